@@ -80,7 +80,7 @@ static const char *type_name(enum store_table table)
             [STORE_CHECKS] = "Register",      [STORE_QUERIES] = "PreparedQuery",
             [STORE_SESSIONS] = "Session",     [STORE_KV] = "KVS",
             [STORE_TOMBSTONES] = "Tombstone", [STORE_COORDINATES] = "CoordinateBatchUpdate",
-            [STORE_SETTINGS] = "Autopilot"};
+            [STORE_SETTINGS] = "Autopilot",   [STORE_DOCUMENTS] = "Document"};
 
         return names[table];
 }

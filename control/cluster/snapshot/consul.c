@@ -111,7 +111,7 @@ static void note_index(struct conversion *c, const json_t *value)
         json_int_t index = json_integer_value(json_object_get(value, "Value"));
 
         for (int i = 0; i < STORE_TABLE_COUNT; i++) {
-                if (name != NULL && strcmp(name, names[i]) == 0 && index > 0)
+                if (name != NULL && names[i] != NULL && strcmp(name, names[i]) == 0 && index > 0)
                         c->table_index[i] = (uint64_t)index;
         }
 }

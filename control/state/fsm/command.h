@@ -17,12 +17,13 @@
  * (raft/README.md).
  */
 
+#include "control/state/fsm/documents.h"
 #include "control/state/store/records.h"
 #include "control/state/store/store_write.h"
 #include <stddef.h>
 #include <stdint.h>
 
-#define COMMAND_VERSION 1 /* the newest that this program reads and writes */
+#define COMMAND_VERSION 2 /* the newest that this program reads and writes */
 #define COMMAND_BYTES_MAX                                                                          \
         (4u << 20) /* a transaction of 128 operations at 512 KiB request size fits */
 #define COMMAND_TXN_MAX         128  /* operations of a transaction, as Consul */
@@ -45,6 +46,7 @@ enum command_type {
         COMMAND_COORDINATES = 10,
         COMMAND_SETTING = 11,
         COMMAND_RESTORE = 12,
+        COMMAND_DOCUMENTS = 13, /* since version 2 */
         COMMAND_TYPE_COUNT
 };
 
@@ -158,6 +160,7 @@ struct command {
                 struct command_coordinates coordinates;
                 struct command_setting setting;
                 struct command_restore restore;
+                struct command_documents documents;
         };
 };
 

@@ -165,6 +165,11 @@ static int put_body(const struct command *command, struct byte_buffer *out)
         case COMMAND_RESTORE:
                 put_restore(&command->restore, out);
                 return 0;
+        case COMMAND_DOCUMENTS:
+                msgpack_put_map(out, 1);
+                msgpack_put_text(out, "Ops");
+                command_documents_encode(&command->documents, out);
+                return 0;
         case COMMAND_TYPE_COUNT:
                 break;
         }
@@ -173,8 +178,13 @@ static int put_body(const struct command *command, struct byte_buffer *out)
 
 uint8_t command_version_needed(const struct command *command)
 {
-        (void)command;
-        return 1;
+        const struct command_restore *piece = &command->restore;
+
+        // A server that cannot read the restored state would keep its old one.
+        if (command->type == COMMAND_RESTORE && piece->offset == 0 &&
+            store_snapshot_has_documents(piece->bytes, piece->len))
+                return 2;
+        return command->type == COMMAND_DOCUMENTS ? 2 : 1;
 }
 
 int command_encode(const struct command *command, struct byte_buffer *out)
@@ -448,6 +458,10 @@ static int get_body(struct input *in, struct command *out)
                 return get_setting(in, key_count, &out->setting);
         case COMMAND_RESTORE:
                 return get_restore(in, key_count, &out->restore);
+        case COMMAND_DOCUMENTS:
+                if (key_count != 1 || !at_key(in, "Ops"))
+                        return -EBADMSG;
+                return command_documents_decode(&in->reader, in->arena, &out->documents);
         case COMMAND_TYPE_COUNT:
                 break;
         }

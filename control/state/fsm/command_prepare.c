@@ -284,6 +284,8 @@ int command_prepare(struct command *command, struct fsm_result *result)
                                strlen(command->setting.setting.value) <= SETTING_VALUE_MAX
                            ? 0
                            : store_error_set(error, "a setting needs a name and a short value");
+        case COMMAND_DOCUMENTS:
+                return command_documents_prepare(&command->documents, error);
         case COMMAND_TOMBSTONE_REAP:
         case COMMAND_COORDINATES:
         case COMMAND_RESTORE:

@@ -138,6 +138,9 @@ static int apply_command(struct store *s, const struct command *command, struct 
         case COMMAND_SETTING:
                 apply_setting(s, &command->setting, result);
                 return 0;
+        case COMMAND_DOCUMENTS:
+                result->refused = !command_documents_apply(&command->documents, s);
+                return 0;
         case COMMAND_RESTORE:
         case COMMAND_TYPE_COUNT:
                 break;

@@ -2,6 +2,7 @@ lictor_core(ct_store
   SOURCES
     address.c
     coordinate_record.c
+    document_record.c
     kv_record.c
     ordered_index.c
     ordered_index_build.c
@@ -17,6 +18,7 @@ lictor_core(ct_store
     store_catalog.c
     store_compare.c
     store_coordinate.c
+    store_document.c
     store_gather.c
     store_kv.c
     store_read.c

@@ -170,7 +170,8 @@ enum record_kind {
         RECORD_TOMBSTONE,
         RECORD_SESSION,
         RECORD_COORDINATE,
-        RECORD_SETTING
+        RECORD_SETTING,
+        RECORD_DOCUMENT
 };
 
 /* The first member of every record. */

@@ -122,8 +122,8 @@ void store_abort(struct store *s)
 static void touch_table(struct store *s, enum store_table table)
 {
         static const uint8_t keys[STORE_TABLE_COUNT] = {
-            STORE_NODES, STORE_SERVICES,   STORE_CHECKS,      STORE_QUERIES, STORE_SESSIONS,
-            STORE_KV,    STORE_TOMBSTONES, STORE_COORDINATES, STORE_SETTINGS};
+            STORE_NODES, STORE_SERVICES,   STORE_CHECKS,      STORE_QUERIES,  STORE_SESSIONS,
+            STORE_KV,    STORE_TOMBSTONES, STORE_COORDINATES, STORE_SETTINGS, STORE_DOCUMENTS};
 
         store_touch(s, STORE_WATCH_TABLE, &keys[table], 1);
 }
@@ -237,6 +237,9 @@ static void mark_change(struct store *s, const struct store_change *c, uint64_t 
         case STORE_COORDINATES:
                 store_touch(s, STORE_WATCH_COORDINATE, row.coordinate->key,
                             strlen((const char *)row.coordinate->key));
+                break;
+        case STORE_DOCUMENTS:
+                store_touch(s, STORE_WATCH_DOCUMENT, row.document->key, row.document->key_len);
                 break;
         case STORE_QUERIES:
         case STORE_TOMBSTONES:

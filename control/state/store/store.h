@@ -14,6 +14,7 @@
  */
 
 #include "control/state/store/coordinate_record.h"
+#include "control/state/store/document_record.h"
 #include "control/state/store/kv_record.h"
 #include "control/state/store/ordered_index.h"
 #include "control/state/store/records.h"
@@ -32,6 +33,7 @@ enum store_table {
         STORE_TOMBSTONES, /* of deleted keys */
         STORE_COORDINATES,
         STORE_SETTINGS,
+        STORE_DOCUMENTS,
         STORE_TABLE_COUNT
 };
 
@@ -56,6 +58,8 @@ const struct query_record *store_query_find(const struct store *s, const char *n
 const struct setting_record *store_setting_get(const struct store *s, const char *name);
 const struct session_record *store_session_get(const struct store *s, const char *id);
 const struct kv_record *store_kv_get(const struct store *s, const char *key);
+const struct document_record *store_document_get(const struct store *s, const char *kind,
+                                                 const char *name);
 
 struct store_error;
 
@@ -96,6 +100,8 @@ void store_kv_of_session(const struct store *s, const char *id, struct store_ite
 void store_coordinates(const struct store *s, struct store_iter *it);
 void store_coordinates_of_node(const struct store *s, const char *node, struct store_iter *it);
 
+void store_documents(const struct store *s, const char *kind, struct store_iter *it); /* by name */
+
 /** The next record of a walk of that kind, or NULL at its end. */
 const struct node_record *store_next_node(struct store_iter *it);
 const struct service_record *store_next_service(struct store_iter *it);
@@ -104,6 +110,7 @@ const struct query_record *store_next_query(struct store_iter *it);
 const struct session_record *store_next_session(struct store_iter *it);
 const struct kv_record *store_next_kv(struct store_iter *it);
 const struct coordinate_record *store_next_coordinate(struct store_iter *it);
+const struct document_record *store_next_document(struct store_iter *it);
 
 /** Each service name once, spelled as by its first instance. Borrowed as records are. */
 void store_service_names(const struct store *s, struct store_iter *it);
@@ -160,6 +167,9 @@ uint64_t store_node_index(const struct store *s, const char *node);
  */
 uint64_t store_kv_prefix_index(const struct store *s, const char *prefix);
 
+/** The last index that set or deleted a document of this kind. */
+uint64_t store_documents_index(const struct store *s, const char *kind);
+
 /** The index of the oldest tombstone; UINT64_MAX when there is none. */
 uint64_t store_oldest_tombstone(const struct store *s);
 
@@ -177,6 +187,7 @@ enum store_watch_kind {
         STORE_WATCH_SESSION, /* a session, by its id */
         STORE_WATCH_KEY,     /* a key of the key/value store, exactly as written */
         STORE_WATCH_COORDINATE, /* the coordinates of a node, by its name */
+        STORE_WATCH_DOCUMENT,   /* a document, by kind and name */
         STORE_WATCH_KIND_COUNT
 };
 
@@ -197,6 +208,11 @@ void store_watch_table(const struct store *s, struct watch *watch, enum store_ta
 void store_watch_name(const struct store *s, struct watch *watch, enum store_watch_kind kind,
                       const char *name);
 
+/** Add a watch for one document, which need not exist; for all of a kind. */
+void store_watch_document(const struct store *s, struct watch *watch, const char *kind,
+                          const char *name);
+void store_watch_documents(const struct store *s, struct watch *watch, const char *kind);
+
 /* ---- Change feed ---- */
 
 union store_row {
@@ -210,6 +226,7 @@ union store_row {
         const struct tombstone_record *tombstone;
         const struct coordinate_record *coordinate;
         const struct setting_record *setting;
+        const struct document_record *document;
 };
 
 struct store_change {
@@ -228,7 +245,7 @@ struct store_change {
 typedef void (*store_listener_fn)(void *arg, uint64_t index, const struct store_change changes[],
                                   size_t change_count);
 
-#define STORE_LISTENER_MAX 8
+#define STORE_LISTENER_MAX 24
 
 /** returns 0, or -ENOSPC beyond STORE_LISTENER_MAX. */
 int store_listen(struct store *s, store_listener_fn fn, void *arg);
@@ -334,7 +351,10 @@ int store_snapshot_read(struct store *s, const uint8_t *bytes, size_t len);
  */
 int store_snapshot_check(const uint8_t *bytes, size_t len, uint64_t *index);
 
-/** Called with a row: its encoded length, and its key if it is of the key/value store. */
+/** Whether a snapshot that begins with these bytes has the table of documents. */
+bool store_snapshot_has_documents(const uint8_t *bytes, size_t len);
+
+/** Called with a row: its encoded length, and its key (key/value store) or kind (document). */
 typedef void (*store_visit_fn)(void *arg, enum store_table table, size_t len, const char *key);
 
 /** Visit every row of a snapshot. returns  as store_snapshot_check(). */

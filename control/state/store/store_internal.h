@@ -40,6 +40,7 @@ struct store_tables {
         struct ordered_index *tombstones_by_index; /* by index, key */
         struct ordered_index *coordinates;         /* by node, segment */
         struct ordered_index *settings;            /* by name */
+        struct ordered_index *documents;           /* by kind, name */
         struct ordered_index *node_marks;
         struct ordered_index *service_marks;
         uint64_t table_index[STORE_TABLE_COUNT];
@@ -64,11 +65,18 @@ struct store_touch {
  * The format of a snapshot: a magic, one version byte, then msgpack: the applied index, the index
  * offset, the table indexes, the vanished index; for each table its row count and rows (create
  * index, modify index, value); the marks of nodes and services in key order, whose number follows
- * from the rows.
+ * from the rows. Until the first document is set the version without them is written, which
+ * release 0.1.0 reads.
  */
-#define SNAPSHOT_VERSION        5
-#define SNAPSHOT_VERSION_OLDEST 4 /* without the index offset */
+#define SNAPSHOT_VERSION              6
+#define SNAPSHOT_VERSION_NO_DOCUMENTS 5
+#define SNAPSHOT_VERSION_OLDEST       4 /* without the index offset */
 extern const uint8_t store_snapshot_magic[8];
+
+static inline int snapshot_table_count(uint8_t version)
+{
+        return version > SNAPSHOT_VERSION_NO_DOCUMENTS ? STORE_TABLE_COUNT : STORE_DOCUMENTS;
+}
 
 /* Objects that were removed from the tables but are still in use: a list of blocks of pointers. */
 struct store_retired {
@@ -203,6 +211,9 @@ struct ordered_index **store_table_index_at(struct store_tables *t, enum store_t
 void store_row_keys(union store_row row, struct ordered_entry keys[STORE_INDEX_MAX]);
 
 void store_delete_coordinates(struct store *s, const char *node);
+
+/** Move the index of a kind of documents to that of the open command. */
+void store_advance_kind(struct store *s, const char *kind);
 
 /** End the sessions that depend on a check, or on a node. */
 void store_invalidate_check(struct store *s, const char *node, const char *check_id);

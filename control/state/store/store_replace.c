@@ -109,6 +109,7 @@ static bool has_owner(const struct store *s, union store_row row)
         case RECORD_QUERY:
         case RECORD_TOMBSTONE:
         case RECORD_SETTING:
+        case RECORD_DOCUMENT:
                 return true;
         }
         return false;
@@ -126,6 +127,7 @@ int store_load(struct store *s, const struct record *take_record)
             [RECORD_SESSION] = STORE_SESSIONS,
             [RECORD_COORDINATE] = STORE_COORDINATES,
             [RECORD_SETTING] = STORE_SETTINGS,
+            [RECORD_DOCUMENT] = STORE_DOCUMENTS,
         };
         enum store_table table = tables[take_record->kind];
         union store_row after = {.record = take_record}, before;
@@ -139,6 +141,8 @@ int store_load(struct store *s, const struct record *take_record)
         before.record = ordered_index_get(*store_table_index_at(&s->tables, table, 0), keys[0].key,
                                           keys[0].key_len);
         store_put(s, table, before, after);
+        if (table == STORE_DOCUMENTS)
+                store_advance_kind(s, after.document->document.kind);
         return 0;
 }
 

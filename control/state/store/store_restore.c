@@ -116,6 +116,7 @@ static bool has_owner(struct source *src, union store_row row)
         case RECORD_QUERY:
         case RECORD_TOMBSTONE:
         case RECORD_SETTING:
+        case RECORD_DOCUMENT:
                 return true;
         }
         return false;
@@ -147,6 +148,17 @@ static int decode_setting(struct source *src, uint64_t create_index, uint64_t mo
         if (catalog_setting_decode(&src->reader, &src->arena, &value) < 0)
                 return -EBADMSG;
         out->setting = setting_record_create(&value, create_index, modify_index);
+        return 0;
+}
+
+static int decode_document(struct source *src, uint64_t create_index, uint64_t modify_index,
+                           union store_row *out)
+{
+        struct document value;
+
+        if (document_decode(&src->reader, &src->arena, &value) < 0)
+                return -EBADMSG;
+        out->document = document_record_create(&value, create_index, modify_index);
         return 0;
 }
 
@@ -210,6 +222,9 @@ static int decode_row(struct source *src, enum store_table table, uint64_t creat
                 break;
         case STORE_SETTINGS:
                 ret = decode_setting(src, create_index, modify_index, out);
+                break;
+        case STORE_DOCUMENTS:
+                ret = decode_document(src, create_index, modify_index, out);
                 break;
         case STORE_TABLE_COUNT:
                 break;
@@ -365,11 +380,11 @@ static int read_tables(struct source *src, uint8_t version)
                 ret = msgpack_get_uint(&src->reader, &t->index_offset);
         if (ret == 0 && (t->applied_index > INDEX_MAX || t->index_offset > t->applied_index))
                 ret = -EBADMSG;
-        for (int i = 0; i < STORE_TABLE_COUNT && ret == 0; i++)
+        for (int i = 0; i < snapshot_table_count(version) && ret == 0; i++)
                 ret = msgpack_get_uint(&src->reader, &t->table_index[i]);
         if (ret == 0)
                 ret = msgpack_get_uint(&src->reader, &t->vanished_index);
-        for (int i = 0; i < STORE_TABLE_COUNT && ret == 0; i++)
+        for (int i = 0; i < snapshot_table_count(version) && ret == 0; i++)
                 ret = read_table(src, (enum store_table)i);
         if (ret == 0)
                 ret = read_marks(src, &t->node_marks, read_node_marks);

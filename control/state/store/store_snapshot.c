@@ -53,6 +53,9 @@ static void encode_row(struct byte_buffer *out, const union store_row *row)
                 entry = kv_record_entry(row->kv);
                 kv_entry_encode(&entry, out);
                 break;
+        case RECORD_DOCUMENT:
+                document_encode(&row->document->document, out);
+                break;
         case RECORD_SETTING:
                 catalog_setting_encode(&row->setting->setting, out);
                 break;
@@ -95,17 +98,19 @@ static int write_marks(struct sink *sink, const struct ordered_frozen *marks)
 static int encode(const struct store_snapshot *h, unsigned tables, store_write_fn write, void *arg)
 {
         struct sink sink = {BYTE_BUFFER_INIT, write, arg};
-        const uint8_t version = SNAPSHOT_VERSION;
+        const bool documents =
+            (tables >> STORE_DOCUMENTS & 1) && ordered_frozen_count(h->rows[STORE_DOCUMENTS]) > 0;
+        const uint8_t version = documents ? SNAPSHOT_VERSION : SNAPSHOT_VERSION_NO_DOCUMENTS;
         int ret = 0;
 
         byte_buffer_append(&sink.buffer, store_snapshot_magic, sizeof(store_snapshot_magic));
         byte_buffer_append(&sink.buffer, &version, 1);
         msgpack_put_uint(&sink.buffer, h->applied_index);
         msgpack_put_uint(&sink.buffer, h->index_offset);
-        for (int i = 0; i < STORE_TABLE_COUNT; i++)
+        for (int i = 0; i < snapshot_table_count(version); i++)
                 msgpack_put_uint(&sink.buffer, tables >> i & 1 ? h->table_index[i] : 0);
         msgpack_put_uint(&sink.buffer, h->vanished_index);
-        for (int i = 0; i < STORE_TABLE_COUNT && ret == 0; i++) {
+        for (int i = 0; i < snapshot_table_count(version) && ret == 0; i++) {
                 if (tables >> i & 1)
                         ret = write_rows(&sink, h->rows[i]);
                 else
@@ -140,4 +145,11 @@ int store_snapshot_write(struct store *s, store_write_fn write, void *arg)
 
         store_snapshot_release(h);
         return ret;
+}
+
+bool store_snapshot_has_documents(const uint8_t *bytes, size_t len)
+{
+        return len > sizeof(store_snapshot_magic) &&
+               memcmp(bytes, store_snapshot_magic, sizeof(store_snapshot_magic)) == 0 &&
+               bytes[sizeof(store_snapshot_magic)] > SNAPSHOT_VERSION_NO_DOCUMENTS;
 }

@@ -24,6 +24,7 @@ static int decode(struct visit *v, enum store_table table, const char **key)
                 struct catalog_session session;
                 struct catalog_coordinate coordinate;
                 struct catalog_setting setting;
+                struct document document;
                 struct kv_entry kv;
         } value;
         struct msgpack_reader *r = &v->reader;
@@ -51,6 +52,11 @@ static int decode(struct visit *v, enum store_table table, const char **key)
                 return catalog_coordinate_decode(r, &v->arena, &value.coordinate);
         case STORE_SETTINGS:
                 return catalog_setting_decode(r, &v->arena, &value.setting);
+        case STORE_DOCUMENTS:
+                ret = document_decode(r, &v->arena, &value.document);
+                if (ret == 0)
+                        *key = value.document.kind;
+                return ret;
         case STORE_TABLE_COUNT:
                 break;
         }
@@ -82,17 +88,19 @@ int store_snapshot_visit(const uint8_t *bytes, size_t len, store_visit_fn fn, vo
 {
         struct visit v = {.arena = ARENA_INIT, .fn = fn, .arg = arg};
         const size_t head_len = sizeof(store_snapshot_magic) + 1;
-        uint64_t index, numbers;
+        uint64_t index;
+        int tables, numbers;
         int ret = store_snapshot_check(bytes, len, &index);
 
         if (ret < 0)
                 return ret;
         v.reader = (struct msgpack_reader){bytes + head_len, bytes + len};
+        tables = snapshot_table_count(bytes[head_len - 1]);
         // The applied index, the offset in newer versions, the tables' indexes, the vanished index.
-        numbers = STORE_TABLE_COUNT + 2 + (bytes[head_len - 1] > SNAPSHOT_VERSION_OLDEST);
-        for (uint64_t i = 0; ret == 0 && i < numbers; i++)
+        numbers = tables + 2 + (bytes[head_len - 1] > SNAPSHOT_VERSION_OLDEST);
+        for (int i = 0; ret == 0 && i < numbers; i++)
                 ret = msgpack_get_uint(&v.reader, &index);
-        for (int i = 0; ret == 0 && i < STORE_TABLE_COUNT; i++)
+        for (int i = 0; ret == 0 && i < tables; i++)
                 ret = visit_rows(&v, (enum store_table)i);
         arena_fini(&v.arena);
         return ret;

@@ -97,6 +97,10 @@ bool store_destroy_session(struct store *s, const char *id);
 /** Set one of the cluster's settings. */
 void store_set_setting(struct store *s, const struct catalog_setting *setting);
 
+/** Set a document; remove one if it is there. */
+void store_set_document(struct store *s, const struct document *document);
+void store_delete_document(struct store *s, const char *kind, const char *name);
+
 /** Set a node's coordinate. returns  false for an unknown node. */
 bool store_set_coordinate(struct store *s, const struct catalog_coordinate *coordinate);
 
