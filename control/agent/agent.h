@@ -17,6 +17,7 @@
 #include "control/local/services/local_catalog.h"
 
 struct store;
+struct tokens;
 struct fsm;
 struct relay;
 struct remote_serving;
@@ -89,6 +90,7 @@ struct agent {
 
         struct store *store;
         struct fsm *fsm;
+        struct tokens *tokens;                 /* secrets to identities */
         struct members *members;               /* gossip */
         struct server *server;                 /* NULL for a client */
         struct follower *follower;             /* the copy of the catalog; NULL for a server */
