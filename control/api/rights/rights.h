@@ -1,0 +1,32 @@
+#ifndef CONTROL_API_RIGHTS_RIGHTS_H
+#define CONTROL_API_RIGHTS_RIGHTS_H
+
+// The ACL rights of an HTTP request, for handlers. Those of an RPC are in consul_internal.h.
+
+#include "control/state/acl/identity.h"
+
+struct api;
+struct http_request;
+
+/** The request's secret: its own, or else the agent's default token, or else "". */
+const char *api_secret(const struct api *api, const struct http_request *request);
+
+/**
+ * The caller; NULL with ACLs off. Borrowed until the handler returns, since a blocking read
+ * resolves its token again before it answers.
+ */
+const struct acl_identity *api_identity(const struct http_request *request);
+
+/** Ask for a right. returns  false when the request has been refused with 403. */
+bool api_require(struct http_request *request, enum acl_resource resource, enum acl_access access,
+                 const char *name);
+
+/** Whether an item of a list may be read; if not, api_mark_filtered() is called. */
+bool api_may_list(struct http_request *request, enum acl_resource resource, const char *name);
+/** Send X-Consul-Results-Filtered-By-ACLs, unless the caller is anonymous. May be repeated. */
+void api_mark_filtered(struct http_request *request);
+
+/** Answer with an error: 403 if acl_is_refusal(), otherwise 500. */
+void api_reply_refusal(struct http_request *request, const char *text);
+
+#endif

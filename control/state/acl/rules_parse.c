@@ -1,0 +1,217 @@
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+#include <strings.h>
+
+#include "control/base/text/json_read.h"
+#include "control/config/hcl/hcl.h"
+#include "control/state/acl/rules.h"
+
+#define SYNTAX_TEXT "Failed to parse ACL rules: "
+#define PREFIX      "_prefix"
+#define QUOTED_MAX  256
+
+// Consul prints an invalid rule as a Go structure.
+static const struct {
+        const char *head; // its type, and the field with the name
+        bool has_enterprise_field;
+} go_rules[ACL_ACL] = {
+    [ACL_AGENT] = {"AgentRule{Node", false},      [ACL_EVENT] = {"EventRule{Event", false},
+    [ACL_IDENTITY] = {"IdentityRule{Name", true}, [ACL_KEY] = {"KeyRule{Prefix", true},
+    [ACL_NODE] = {"NodeRule{Name", true},         [ACL_QUERY] = {"PreparedQueryRule{Prefix", false},
+    [ACL_SERVICE] = {"ServiceRule{Name", true},   [ACL_SESSION] = {"SessionRule{Node", false},
+};
+
+struct parser {
+        struct acl_rules *rules;
+        struct acl_error *error;
+        const char *keyword;  // "service_prefix"
+        struct acl_rule rule; // what is known of the current one
+};
+
+// A scalar as Go's %q prints it, cut to fit.
+struct quoted {
+        char text[QUOTED_MAX];
+};
+
+static struct quoted quote(const char *text)
+{
+        struct quoted out = {"\""};
+        size_t at = 1;
+
+        for (; *text != '\0' && at < QUOTED_MAX - 4; text++) {
+                if (strchr("\"\\\n\t", *text) != NULL)
+                        out.text[at++] = '\\';
+                out.text[at++] = (char)(*text == '\n' ? 'n' : *text == '\t' ? 't' : *text);
+        }
+        out.text[at] = '"';
+        return out;
+}
+
+static bool has_intentions(const struct parser *p)
+{
+        return p->rule.resource == ACL_SERVICE || p->rule.resource == ACL_IDENTITY;
+}
+
+static bool refuse_type(const struct parser *p, const char *expected)
+{
+        snprintf(p->error->text, ACL_ERROR_MAX, SYNTAX_TEXT "root.%s: expected %s", p->keyword,
+                 expected);
+        return false;
+}
+
+static bool refuse_rule(const struct parser *p, const char *field, const char *policy,
+                        const char *intentions)
+{
+        const struct quoted values[] = {quote(p->rule.name), quote(policy), quote(intentions)};
+
+        snprintf(p->error->text, ACL_ERROR_MAX, "Invalid %s %s: &acl.%s:%s, Policy:%s%s%s%s}",
+                 p->keyword, field, go_rules[p->rule.resource].head, values[0].text, values[1].text,
+                 has_intentions(p) ? ", Intentions:" : "", has_intentions(p) ? values[2].text : "",
+                 go_rules[p->rule.resource].has_enterprise_field
+                     ? ", EnterpriseRule:acl.EnterpriseRule{}"
+                     : "");
+        return false;
+}
+
+static bool add(const struct parser *p, enum acl_resource resource, const char *access)
+{
+        struct acl_rule rule = p->rule;
+
+        rule.resource = resource;
+        rule.access = acl_access_parse(access);
+        if (rule.access == ACL_UNSET || (rule.access == ACL_LIST && resource != ACL_KEY))
+                return false;
+        acl_rules_add(p->rules, &rule);
+        return true;
+}
+
+// returns  "" when the field is absent, NULL when it is no string.
+static const char *field_of(json_t *body, const char *name)
+{
+        const char *key, *found = "";
+        json_t *value;
+
+        json_object_foreach(body, key, value)
+        {
+                if (strcasecmp(key, name) == 0)
+                        found = json_string_value(value);
+        }
+        return found;
+}
+
+static bool parse_body(struct parser *p, json_t *body)
+{
+        const char *policy = field_of(body, "policy");
+        const char *intentions = has_intentions(p) ? field_of(body, "intentions") : "";
+
+        if (policy == NULL || intentions == NULL)
+                return refuse_type(p, "a string");
+        if (!add(p, p->rule.resource, policy))
+                return refuse_rule(p, "policy", policy, intentions);
+        if (p->rule.resource == ACL_SERVICE && *intentions != '\0' &&
+            !add(p, ACL_INTENTION, intentions))
+                return refuse_rule(p, "intentions policy", policy, intentions);
+        return true;
+}
+
+// A repeated block is a list of objects, a single one is an object.
+static bool each_block(struct parser *p, json_t *value,
+                       bool (*parse)(struct parser *p, json_t *block))
+{
+        size_t count = json_is_array(value) ? json_array_size(value) : 1;
+
+        for (size_t i = 0; i < count; i++) {
+                json_t *block = json_is_array(value) ? json_array_get(value, i) : value;
+
+                if (!json_is_object(block))
+                        return refuse_type(p, "a block with a name");
+                if (!parse(p, block))
+                        return false;
+        }
+        return true;
+}
+
+static bool parse_names(struct parser *p, json_t *block)
+{
+        json_t *bodies;
+
+        json_object_foreach(block, p->rule.name, bodies)
+        {
+                if (!each_block(p, bodies, parse_body))
+                        return false;
+        }
+        return true;
+}
+
+static bool parse_unnamed(const struct parser *p, const char *access)
+{
+        struct quoted value;
+
+        if (access == NULL)
+                return refuse_type(p, "a string");
+        if (*access == '\0' || add(p, p->rule.resource, access))
+                return true;
+        value = quote(access);
+        snprintf(p->error->text, ACL_ERROR_MAX, "Invalid %s policy: %s", p->keyword, value.text);
+        return false;
+}
+
+// Unknown keywords are skipped, as in Consul, whose stored policies may hold them.
+static bool parse_keyword(struct parser *p, json_t *value)
+{
+        const char *suffix = p->keyword + strcspn(p->keyword, "_");
+        char word[16];
+
+        snprintf(word, sizeof(word), "%.*s", (int)(suffix - p->keyword), p->keyword);
+        p->rule.resource = acl_resource_parse(word);
+        p->rule.is_prefix = *suffix != '\0';
+        if (p->rule.resource == ACL_RESOURCE_COUNT || p->rule.resource == ACL_INTENTION ||
+            (p->rule.is_prefix && strcasecmp(suffix, PREFIX) != 0))
+                return true;
+        if (acl_resource_has_names(p->rule.resource))
+                return each_block(p, value, parse_names);
+        return p->rule.is_prefix || parse_unnamed(p, json_string_value(value));
+}
+
+static json_t *read_tree(const char *text, size_t length, struct acl_error *error)
+{
+        struct hcl_error hcl;
+        json_error_t json;
+        json_t *tree;
+        size_t at = 0;
+
+        while (at < length && (unsigned char)text[at] <= ' ')
+                at++;
+        if (at < length && text[at] == '{') {
+                // Of a repeated key only the last would count, and a deny rule could be lost.
+                tree = json_read(text, length, JSON_REJECT_DUPLICATES, &json);
+                if (tree == NULL)
+                        snprintf(error->text, ACL_ERROR_MAX, SYNTAX_TEXT "%d:%d: %s", json.line,
+                                 json.column, json.text);
+                return tree;
+        }
+        tree = hcl_read(text, length, &hcl);
+        if (tree == NULL)
+                snprintf(error->text, ACL_ERROR_MAX, SYNTAX_TEXT "At %u:%u: %s", hcl.line,
+                         hcl.column, hcl.text);
+        return tree;
+}
+
+int acl_rules_parse(struct acl_rules *rules, const char *text, size_t length, const char *source,
+                    struct acl_error *error)
+{
+        struct parser p = {.rules = rules, .error = error, .rule.source = source};
+        json_t *tree = read_tree(text, length, error), *value;
+        size_t count_before = rules->count;
+        bool is_valid = tree != NULL;
+
+        json_object_foreach(tree, p.keyword, value)
+        {
+                is_valid = is_valid && parse_keyword(&p, value);
+        }
+        json_decref(tree);
+        if (!is_valid)
+                rules->count = count_before;
+        return is_valid ? 0 : -EINVAL;
+}
