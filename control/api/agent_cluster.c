@@ -51,7 +51,7 @@ void api_agent_force_leave(struct http_request *request, void *app)
 
         if (members_force_leave(api->agent->members, name,
                                 http_request_param(request, "prune") != NULL,
-                                *api_param(request, "wan") != '\0') == 0)
+                                http_request_param(request, "wan") != NULL) == 0)
                 http_reply_empty(request, 200);
         else
                 http_reply_text(request, 500, "agent: No node found with name '%.200s'", name);

@@ -171,7 +171,7 @@ void api_agent_health_id(struct http_request *request, void *app)
         struct json_writer w;
 
         if (id[0] == '\0') {
-                http_reply_text(request, 500, "Bad request: Missing serviceID");
+                http_reply_text(request, 500, "Missing serviceID");
                 return;
         }
         json_writer_init(&w, http_request_pretty(request));
@@ -199,7 +199,7 @@ void api_agent_health_name(struct http_request *request, void *app)
         size_t cursor = 0;
 
         if (name[0] == '\0') {
-                http_reply_text(request, 500, "Bad request: Missing service Name");
+                http_reply_text(request, 500, "Missing service Name");
                 return;
         }
         json_writer_init(&w, http_request_pretty(request));

@@ -86,7 +86,10 @@ static void write_listed(const struct api *api, struct json_writer *w, const voi
 
 void api_agent_members(struct http_request *request, void *app)
 {
-        static const char *const selectors[] = {"Name", "Addr", "#Port", "Tags.*", "#Status", NULL};
+        static const char *const selectors[] = {"Name",         "Addr",         "#Port",
+                                                "Tags.*",       "#Status",      "#ProtocolMin",
+                                                "#ProtocolMax", "#ProtocolCur", "#DelegateMin",
+                                                "#DelegateMax", "#DelegateCur", NULL};
         const struct api *api = app;
         bool wan = *api_param(request, "wan") != '\0';
         const struct serf *serf = members_serf(api->agent->members, wan ? MEMBER_WAN : MEMBER_LAN);

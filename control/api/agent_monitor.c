@@ -61,7 +61,7 @@ void api_agent_monitor(struct http_request *request, void *app)
         enum log_level wanted = LOG_LEVEL_INFO;
 
         if (level != NULL && *level != '\0' && log_level_parse(level, &wanted) < 0) {
-                http_reply_text(request, 400, "Bad request: Unknown log level: %.60s", level);
+                http_reply_text(request, 400, "Unknown log level: %.60s", level);
                 return;
         }
         monitor = calloc(1, sizeof(*monitor));

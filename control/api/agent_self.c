@@ -39,6 +39,7 @@ static void write_config(const struct api *api, struct json_writer *w)
         json_writer_put_bool(w, "Server", config->server);
         // Clients choose their features by it, so it is the Consul version whose API this is.
         json_writer_put_string(w, "Version", LICTOR_CONSUL_API_VERSION);
+        json_writer_put_string(w, "BuildDate", LICTOR_BUILD_DATE);
         json_writer_put_string(w, "LictorVersion", LICTOR_VERSION);
         json_writer_end_object(w);
 }
@@ -60,6 +61,12 @@ static void write_dns_addresses(const struct config_listen *listen, struct json_
         json_writer_end_array(w);
 }
 
+// returns  -1 for a port that is closed.
+static int64_t grpc_port(const struct api *api, bool tls)
+{
+        return setting_int(api->agent->config->merged, tls ? "ports.grpc_tls" : "ports.grpc", -1);
+}
+
 static void write_debug_config(const struct api *api, struct json_writer *w)
 {
         const struct config *config = api->agent->config;
@@ -78,11 +85,14 @@ static void write_debug_config(const struct api *api, struct json_writer *w)
         json_writer_put_bool(w, "EnableRemoteScriptChecks", config->enable_remote_script_checks);
         write_dns_addresses(&config->dns_listen, w);
         json_writer_put_int(w, "DNSPort", config->ports.dns);
-        // Commands of Consul 1.14 and later need the switch, whatever it says.
-        json_writer_put_bool(w, "EnableDebug", setting_bool(config->merged, "enable_debug", false));
-        // Nothing is served there, even when a port is configured.
-        json_writer_put_int(w, "GRPCPort", -1);
-        json_writer_put_int(w, "GRPCTLSPort", -1);
+        json_writer_put_bool(w, "EnableDebug",
+                             setting_bool(config->merged, "enable_debug", config->dev_mode));
+        json_writer_put_bool(w, "ConnectEnabled",
+                             setting_bool(config->merged, "connect.enabled", true));
+        json_writer_put_bool(w, "PeeringEnabled",
+                             setting_bool(config->merged, "peering.enabled", true));
+        json_writer_put_int(w, "GRPCPort", grpc_port(api, false));
+        json_writer_put_int(w, "GRPCTLSPort", grpc_port(api, true));
         json_writer_put_int(w, "HTTPPort", config->ports.http);
         json_writer_put_string(w, "NodeID", api->agent->node_id);
         json_writer_put_string(w, "NodeName", config->node_name);
@@ -106,6 +116,23 @@ static void begin_group(struct json_writer *w, const char *name)
 {
         json_writer_key(w, name);
         json_writer_begin_object(w);
+}
+
+// Clients find the gRPC ports here. No version of Envoy is supported.
+static void put_xds(const struct api *api, struct json_writer *w)
+{
+        int64_t plain = grpc_port(api, false), tls = grpc_port(api, true);
+
+        if (plain <= 0 && tls <= 0)
+                return;
+        begin_group(w, "xDS");
+        api_put_json(w, "SupportedProxies", "", "{\"envoy\":[]}");
+        json_writer_put_int(w, "Port", tls > 0 ? tls : plain);
+        begin_group(w, "Ports");
+        json_writer_put_int(w, "Plaintext", plain);
+        json_writer_put_int(w, "TLS", tls);
+        json_writer_end_object(w);
+        json_writer_end_object(w);
 }
 
 static void write_raft_stats(const struct server *server, struct json_writer *w)
@@ -207,6 +234,7 @@ void api_agent_self(struct http_request *request, void *app)
         json_writer_key(&w, "Stats");
         write_stats(api, &w);
         api_put_map(&w, "Meta", &local_node(api->agent->local)->meta, false);
+        put_xds(api, &w);
         json_writer_end_object(&w);
         http_reply_json(request, 200, &w);
 }
@@ -219,6 +247,7 @@ void api_agent_version(struct http_request *request, void *app)
         json_writer_init(&w, http_request_pretty(request));
         json_writer_begin_object(&w);
         json_writer_put_string(&w, "SHA", "");
+        json_writer_put_string(&w, "BuildDate", LICTOR_BUILD_DATE);
         json_writer_put_string(&w, "HumanVersion", LICTOR_CONSUL_API_VERSION);
         json_writer_put_string(&w, "FIPS", "");
         json_writer_put_string(&w, "LictorVersion", LICTOR_VERSION);

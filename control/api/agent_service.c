@@ -148,7 +148,7 @@ void api_agent_service_register(struct http_request *request, void *app)
         if (!api_parse_body(request, &definition_service_body, 0, false, &body))
                 return;
         if (*json_schema_string(body, "Name") != '\0' && !mesh_rules_check(body, error)) {
-                http_reply_text(request, 400, "%s", error);
+                http_reply_text(request, 400, "Validation failed: %s", error);
                 json_decref(body);
                 return;
         }

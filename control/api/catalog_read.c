@@ -145,7 +145,10 @@ void api_write_flat_instance(const struct api *api, struct json_writer *w,
         json_writer_put_bool(w, "ServiceEnableTagOverride", service->enable_tag_override);
         api_put_proxy(w, "ServiceProxy", service->proxy_json);
         api_put_json(w, "ServiceConnect", service->connect_json, "{}");
-        api_put_locality(w, "ServiceLocality", &service->locality);
+        if (*service->locality.region == '\0' && *service->locality.zone == '\0')
+                json_writer_put_null(w, "ServiceLocality");
+        else
+                api_put_locality(w, "ServiceLocality", &service->locality);
         api_put_indexes(w, &record->head);
         json_writer_end_object(w);
 }

@@ -7,7 +7,9 @@
 #include "control/api/write.h"
 #include "control/base/text/duration.h"
 #include "control/cluster/server/server.h"
+#include "control/local/services/local.h"
 
+#include <ctype.h>
 #include <string.h>
 
 #define NS_PER_MS INT64_C(1000000)
@@ -60,14 +62,14 @@ static void on_readable(void *arg, const char *error)
 
 // Refuses a part of the cluster that only Consul Enterprise has, named by a header or parameter.
 static bool check_part(struct http_request *request, const char *header, const char *param,
-                       const char *what, const char *wrong)
+                       const char *what)
 {
         const char *value = http_request_header(request, header);
         bool in_header = value != NULL && *value != '\0';
 
         if (!in_header && *api_param(request, param) == '\0')
                 return true;
-        http_reply_text(request, 400, "%s%s: \"%s\" - %s are a Consul Enterprise feature", wrong,
+        http_reply_text(request, 400, "Invalid %s: \"%s\" - %s are a Consul Enterprise feature",
                         in_header ? "header" : "query parameter", in_header ? header : param, what);
         return false;
 }
@@ -75,22 +77,40 @@ static bool check_part(struct http_request *request, const char *header, const c
 static bool check_parts(struct http_request *request)
 {
         return (!(api_route_of(request)->rules & NS) ||
-                check_part(request, "X-Consul-Namespace", "ns", "Namespaces",
-                           "Bad request: Invalid ")) &&
-               check_part(request, "X-Consul-Partition", "partition", "Partitions", "Invalid ");
+                check_part(request, "X-Consul-Namespace", "ns", "Namespaces")) &&
+               check_part(request, "X-Consul-Partition", "partition", "Partitions");
 }
 
-static bool unescape_name(struct http_request *request)
+static bool is_local_name(const struct local_state *local, const char *name)
 {
+        const struct catalog_service *service;
+        size_t cursor = 0;
+
+        if (local_service(local, name) != NULL || local_check(local, name) != NULL)
+                return true;
+        while ((service = local_next_service(local, &cursor)) != NULL) {
+                if (strcmp(service->name, name) == 0)
+                        return true;
+        }
+        return false;
+}
+
+// Clients older than Consul 1.12 escape names twice. The second escape is undone unless the name
+// is in use as it stands.
+static void unescape_name(const struct api *api, struct http_request *request)
+{
+        const char *name = http_request_rest(request);
         char broken[4];
 
-        if (!(api_route_of(request)->rules & UNESCAPE) ||
-            http_request_unescape_rest(request, broken) == NULL)
-                return true;
-        http_reply_text(request, 500,
-                        "failure in unescaping path param \"%.200s\": invalid URL escape \"%s\"",
-                        http_request_rest(request), broken);
-        return false;
+        if (!(api_route_of(request)->rules & UNESCAPE) || strchr(name, '%') == NULL ||
+            is_local_name(api->agent->local, name))
+                return;
+        for (const char *at = strchr(name, '%'); at != NULL; at = strchr(at + 1, '%')) {
+                if (!isxdigit((unsigned char)at[1]) || !isxdigit((unsigned char)at[2]) ||
+                    strncmp(at, "%00", 3) == 0)
+                        return;
+        }
+        (void)http_request_unescape_rest(request, broken);
 }
 
 void api_dispatch(struct http_request *request, const struct http_route *route, void *app)
@@ -98,7 +118,8 @@ void api_dispatch(struct http_request *request, const struct http_route *route, 
         struct api *api = app;
         struct api_pending *pending;
 
-        if (!check_parts(request) || !unescape_name(request) || api_relay(api, request))
+        unescape_name(api, request);
+        if (!check_parts(request) || api_relay(api, request))
                 return;
         if (api->agent->server == NULL || !reads_cluster(request)) {
                 route->handler(request, app);

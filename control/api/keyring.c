@@ -36,9 +36,9 @@ struct elsewhere {
 const char *keyring_check(const struct keyring_wish *wish)
 {
         if (wish->relay_factor < 0 || wish->relay_factor > RELAY_FACTOR_MAX)
-                return "Bad request: Invalid relay-factor: Relay factor must be in range: [0, 5]";
+                return "Invalid relay-factor: Relay factor must be in range: [0, 5]";
         if (wish->local_only && wish->action != KEY_LIST)
-                return "Bad request: Invalid use of local-only: local-only can only be set for "
+                return "Invalid use of local-only: local-only can only be set for "
                        "list requests";
         return NULL;
 }

@@ -44,7 +44,7 @@ void api_connect_pair(struct http_request *request, void *app)
 
 void api_discovery_chain(struct http_request *request, void *app)
 {
-        if (require_name(request, "Bad request: Missing chain name"))
+        if (require_name(request, "Missing chain name"))
                 api_connect_disabled(request, app);
 }
 
@@ -64,10 +64,9 @@ void api_connect_authorize(struct http_request *request, void *app)
         if (!api_parse_body(request, &schema, 0, false, &body))
                 return;
         if (*json_schema_string(body, "Target") == '\0')
-                http_reply_text(request, 400, "Bad request: Target service must be specified");
+                http_reply_text(request, 400, "Target service must be specified");
         else if (!is_identity(json_schema_string(body, "ClientCertURI")))
-                http_reply_text(request, 400,
-                                "Bad request: ClientCertURI not a valid Connect identifier");
+                http_reply_text(request, 400, "ClientCertURI not a valid Connect identifier");
         else
                 api_connect_disabled(request, app);
         json_decref(body);

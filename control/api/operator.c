@@ -102,11 +102,10 @@ void api_operator_raft_peer(struct http_request *request, void *app)
                 return;
         if (address == NULL && id == NULL) {
                 http_reply_text(request, 400,
-                                "Bad request: Must specify either ?id with the server's ID or "
+                                "Must specify either ?id with the server's ID or "
                                 "?address with IP:port of peer to remove");
         } else if (address != NULL && id != NULL) {
-                http_reply_text(request, 400,
-                                "Bad request: Must specify only one of ?id or ?address");
+                http_reply_text(request, 400, "Must specify only one of ?id or ?address");
         } else {
                 pending = api_pending_create(api, request);
                 if (pending != NULL)
@@ -120,8 +119,16 @@ void api_operator_raft_transfer(struct http_request *request, void *app)
         const char *id = http_request_param(request, "id");
         struct api *api = app;
 
-        if (check_server(api, request))
-                operate(api, request, OPERATOR_TRANSFER, id != NULL ? id : "");
+        if (!check_server(api, request))
+                return;
+        // Consul takes POST alone. Earlier releases took PUT too, so it stays where it can succeed.
+        if (http_request_method(request) == HTTP_PUT &&
+            raft_node_configuration(server_raft_node(api->agent->server))->server_count == 1) {
+                http_reply_header(request, "Allow", "OPTIONS,POST");
+                http_reply_text(request, 405, "method PUT not allowed");
+                return;
+        }
+        operate(api, request, OPERATOR_TRANSFER, id != NULL ? id : "");
 }
 
 void api_operator_autopilot_health(struct http_request *request, void *app)
@@ -182,7 +189,7 @@ static bool parse_cas(struct http_request *request, struct command_setting *out)
         if (fault == NULL)
                 return true;
         http_reply_text(request, 400,
-                        "Bad request: Error parsing cas value: strconv.ParseUint: parsing "
+                        "Error parsing cas value: strconv.ParseUint: parsing "
                         "\"%.60s\": %s",
                         text, fault);
         return false;
@@ -201,8 +208,7 @@ void api_operator_autopilot_set(struct http_request *request, void *app)
                 return;
         body = http_request_body(request, &len);
         if (autopilot_config_parse(body, len, &config, error) < 0) {
-                http_reply_text(request, 400, "Bad request: Error parsing autopilot config: %s",
-                                error);
+                http_reply_text(request, 400, "Error parsing autopilot config: %s", error);
                 return;
         }
         if (!parse_cas(request, &command.setting))

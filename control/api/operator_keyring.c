@@ -28,7 +28,7 @@ static bool read_relay_factor(struct http_request *request, int64_t *out)
         fault = go_parse_int(text, out);
         if (fault != NULL)
                 http_reply_text(request, 400,
-                                "Bad request: Error parsing relay factor: strconv.Atoi: parsing "
+                                "Error parsing relay factor: strconv.Atoi: parsing "
                                 "\"%.60s\": %s",
                                 text, fault);
         return fault == NULL;
@@ -42,7 +42,7 @@ static bool read_local_only(struct http_request *request, bool *out)
         if (text == NULL || *text == '\0' || go_parse_bool(text, out))
                 return true;
         http_reply_text(request, 400,
-                        "Bad request: Error parsing local-only: strconv.ParseBool: parsing "
+                        "Error parsing local-only: strconv.ParseBool: parsing "
                         "\"%.60s\": invalid syntax",
                         text);
         return false;
@@ -100,7 +100,7 @@ static bool parse_body(struct http_request *request, const struct json_schema *s
 
         if (json_schema_parse(schema, 0, body, len, false, out, error) == 0)
                 return true;
-        http_reply_text(request, 400, "Bad request: Request decode failed: %s", error);
+        http_reply_text(request, 400, "Request decode failed: %s", error);
         return false;
 }
 

@@ -51,6 +51,7 @@ static void put_meta(const struct api *api, struct http_request *request, struct
         json_writer_put_string(w, "ConsistencyLevel", level);
         json_writer_put_bool(w, "NotModified", false);
         json_writer_put_int(w, "Backend", 0);
+        json_writer_put_bool(w, "ResultsFilteredByACLs", false);
         http_reply_header_uint(request, "X-Consul-Index", index > 0 ? index : 1);
         api_reply_contact(api, request);
         http_reply_header(request, "X-Consul-Query-Backend", "blocking-query");
@@ -61,6 +62,7 @@ static void answer_nodes(struct api *api, struct http_request *request,
                          const struct query_plan *plan, const struct nearest *found, size_t limit)
 {
         const json_t *dns = json_object_get(plan->definition, "DNS");
+        const char *peer = json_schema_string(json_object_get(plan->definition, "Service"), "Peer");
         struct json_writer w;
 
         json_writer_init(&w, http_request_pretty(request));
@@ -75,7 +77,9 @@ static void answer_nodes(struct api *api, struct http_request *request,
         json_writer_begin_object(&w);
         json_writer_put_string(&w, "TTL", json_schema_string(dns, "TTL"));
         json_writer_end_object(&w);
-        json_writer_put_string(&w, "Datacenter", api->agent->config->datacenter);
+        json_writer_put_string(&w, "Datacenter",
+                               *peer == '\0' ? api->agent->config->datacenter : "");
+        json_writer_put_string(&w, "PeerName", peer);
         json_writer_put_int(&w, "Failovers", 0);
         put_meta(api, request, &w, store_table_index(api->agent->store, STORE_QUERIES));
         json_writer_end_object(&w);

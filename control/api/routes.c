@@ -12,7 +12,7 @@
 //
 // Who answers? A server of the datacenter in ?dc, to which agents pass the request on. Otherwise:
 //   HERE        the agent that was asked
-//   AGENT       HERE, and escapes that are left in the name at the path's end are undone
+//   AGENT       HERE, and the name at the path's end may be escaped twice
 //   HERE_IN_DC  HERE, unless ?dc is another datacenter
 //   ANY_DC      any server: all give the same answer, or the body names the datacenter
 // And on a client of Consul's own servers? One of the calls in upstream_table.c, or 501. Otherwise:
@@ -58,7 +58,7 @@ const struct api_route api_routes[] = {
     {HTTP_GET, "/v1/agent/self", api_agent_self, AGENT_READ, AGENT},
     {HTTP_GET, "/v1/agent/members", api_agent_members, NODE_READ, AGENT},
     {HTTP_GET, "/v1/agent/host", api_agent_host, AGENT_READ, AGENT},
-    {HTTP_GET, "/v1/agent/version", api_agent_version, AGENT_READ, AGENT},
+    {HTTP_GET, "/v1/agent/version", api_agent_version, ANYONE, AGENT},
     {HTTP_GET, "/v1/agent/metrics", api_agent_metrics, AGENT_READ, AGENT},
     {HTTP_GET, "/v1/agent/monitor", api_agent_monitor, AGENT_READ, AGENT},
     {HTTP_PUT, "/v1/agent/join/", api_agent_join, AGENT_WRITE, AGENT},
@@ -165,12 +165,6 @@ const struct api_route api_routes[] = {
     {HTTP_GET, "/v1/internal/ui/metrics-proxy/", api_metrics_proxy, SERVICE_READ, FRESH},
 
     {HTTP_PUT, "/v1/acl/bootstrap", api_acl_disabled, ANYONE, HERE},
-    {HTTP_PUT, "/v1/acl/create", api_acl_disabled, ANYONE, HERE},
-    {HTTP_PUT, "/v1/acl/update", api_acl_disabled, ANYONE, HERE},
-    {HTTP_PUT, "/v1/acl/destroy/", api_acl_disabled, ANYONE, HERE},
-    {HTTP_GET, "/v1/acl/info/", api_acl_disabled, ANYONE, HERE},
-    {HTTP_PUT, "/v1/acl/clone/", api_acl_disabled, ANYONE, HERE},
-    {HTTP_GET, "/v1/acl/list", api_acl_disabled, ANYONE, HERE},
     {HTTP_POST, "/v1/acl/login", api_acl_disabled, ANYONE, HERE},
     {HTTP_POST, "/v1/acl/logout", api_acl_disabled, ANYONE, HERE},
     {HTTP_GET, "/v1/acl/replication", api_acl_disabled, ANYONE, HERE},
@@ -192,8 +186,6 @@ const struct api_route api_routes[] = {
     {HTTP_PUT, "/v1/acl/token", api_acl_disabled, ANYONE, HERE},
     {HTTP_GET, "/v1/acl/token/self", api_acl_disabled, ANYONE, HERE},
     {HTTP_GET | HTTP_PUT | HTTP_DELETE, "/v1/acl/token/", api_acl_disabled, ANYONE, HERE},
-    {HTTP_POST, "/v1/acl/rules/translate", api_acl_disabled, ANYONE, HERE},
-    {HTTP_GET, "/v1/acl/rules/translate/", api_acl_disabled, ANYONE, HERE},
     {HTTP_PUT, "/v1/agent/token/", api_acl_disabled, ANYONE, AGENT},
     {HTTP_POST, "/v1/internal/acl/authorize", api_acl_disabled, ANYONE},
 

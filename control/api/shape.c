@@ -25,8 +25,9 @@
             prefix "Proxy.Upstreams[].LocalBindAddress",                                           \
             "#" prefix "Proxy.Upstreams[].LocalBindPort"
 
-const char *const api_node_selectors[] = {
-    "ID", "Node", "Address", "Datacenter", "Meta.*", "TaggedAddresses.*", "PeerName", NULL};
+const char *const api_node_selectors[] = {"ID",         "Node",      "Address",
+                                          "Datacenter", "Meta.*",    "TaggedAddresses.*",
+                                          "PeerName",   "Partition", NULL};
 
 const char *const api_service_selectors[] = {SERVICE_SELECTORS(""), "Service", "PeerName", NULL};
 
@@ -57,6 +58,7 @@ const char *const api_health_selectors[] = {
     "Node.TaggedAddresses.*",
     "Node.Meta.*",
     "Node.PeerName",
+    "Node.Partition",
     "Service.Service",
     "Service.PeerName",
     SERVICE_SELECTORS("Service."),
@@ -69,6 +71,8 @@ const char *const api_health_selectors[] = {
     "Checks[].ServiceID",
     "Checks[].ServiceName",
     "Checks[].Type",
+    "Checks[].ServiceTags[]",
+    "Checks[].PeerName",
     NULL,
 };
 
@@ -209,6 +213,7 @@ static void write_service(struct json_writer *w, const struct service_record *re
         api_put_locality(w, "Locality", &service->locality);
         api_put_proxy(w, "Proxy", service->proxy_json);
         api_put_json(w, "Connect", service->connect_json, NO_CONNECT);
+        json_writer_string(JSON_KEY(w, "PeerName"), "");
         api_put_indexes(w, &record->head);
         json_writer_end_object(w);
 }

@@ -85,6 +85,7 @@ static void reply(const struct api *api, struct http_request *request,
                 json_writer_put_string(&w, "ConsistencyLevel", "");
                 json_writer_put_bool(&w, "NotModified", false);
                 json_writer_put_uint(&w, "Backend", 0);
+                json_writer_put_bool(&w, "ResultsFilteredByACLs", false);
                 api_reply_contact(api, request);
         }
         json_writer_end_object(&w);

@@ -9,7 +9,9 @@ void api_root(struct http_request *request, void *app)
         const struct api *api = app;
 
         if (*api->agent->config->ui_path == '\0') {
-                http_reply_text(request, 200, "Consul Agent");
+                http_reply_text(request, 200,
+                                "Consul Agent: UI disabled. To enable, set ui_config.enabled=true "
+                                "in the agent configuration and restart.");
                 return;
         }
         http_reply_header(request, "Location", api->agent->config->ui_path);

@@ -111,6 +111,7 @@ struct list {
 struct summary {
         const char *kind, *datacenter;
         size_t instance_count, proxy_count, transparent_count;
+        bool native;
         struct list tags, nodes, sources, checks;
 };
 
@@ -167,6 +168,7 @@ static void add_instance(const struct store *store, const struct service_record 
         sum->kind = service->kind;
         sum->datacenter = node != NULL ? node->node.datacenter : "";
         sum->instance_count++;
+        sum->native |= *service->kind == '\0' && query_is_mesh_of(record, service->name);
         add(&sum->nodes, node != NULL ? node->node.name : service->node);
         for (uint32_t i = 0; i < service->tags.count; i++)
                 add(&sum->tags, service->tags.items[i]);
@@ -241,6 +243,7 @@ static void write_summary(struct json_writer *w, const char *name, struct summar
         json_writer_end_object(w);
         json_writer_put_bool(w, "TransparentProxy",
                              sum->proxy_count > 0 && sum->transparent_count == sum->proxy_count);
+        json_writer_put_bool(w, "ConnectNative", sum->native);
         json_writer_put_bool(w, "ConnectedWithProxy", sum->proxy_count > 0);
         // Configuration entries would link services to gateways; there are none.
         json_writer_put_bool(w, "ConnectedWithGateway", false);
@@ -260,6 +263,7 @@ static void sum_up(const struct api_read *read, struct json_writer *w, const cha
         struct store_iter it;
 
         sum->instance_count = sum->proxy_count = sum->transparent_count = 0;
+        sum->native = false;
         sum->tags.count = sum->nodes.count = sum->sources.count = sum->checks.count = 0;
         store_instances(store, name, &it);
         while ((record = store_next_service(&it)) != NULL) {

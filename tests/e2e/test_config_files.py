@@ -96,7 +96,7 @@ class ConfigFiles(TestCase):
                 self.assertTrue(body.endswith("</html>\n"))
             self.assertEqual(agent.get("/ui/")[0], 404)
         with Agent() as agent:
-            self.assertEqual(agent.get("/"), (200, "Consul Agent"))
+            self.assertRegex(agent.get("/")[1], "^Consul Agent: UI disabled")
             self.assertEqual(agent.get("/ui/")[0], 404)
 
     def test_hcl_on_the_command_line_beats_files_and_flags(self):

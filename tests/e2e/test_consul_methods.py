@@ -522,7 +522,7 @@ class Methods(TestCase):
             self.assertEqual(self.ask(f"Operator.{method}"), told)
         for settings in ({"Odd": 1}, {"MinQuorum": -1}, {"MaxTrailingLogs": "x"}):
             told = self.agent.request("PUT", "/v1/operator/autopilot/configuration", settings)[1]
-            self.assertIn("Bad request: Error parsing autopilot config", told)
+            self.assertIn("Error parsing autopilot config", told)
             self.assertEqual(self.ask("Operator.AutopilotSetConfiguration", Config=settings), told)
         for name, what in (("ID", "id"), ("Address", "address")):
             told = self.agent.request("DELETE", f"/v1/operator/raft/peer?{what}={'x' * 200}")[1]

@@ -234,7 +234,7 @@ static void set_autopilot(struct consul_call *call, const json_t *settings, bool
         if (text != NULL)
                 consul_propose(call, &command, consul_put_applied);
         else
-                consul_call_refuse(call, "Bad request: Error parsing autopilot config: %s", error);
+                consul_call_refuse(call, "Error parsing autopilot config: %s", error);
         free(text);
         free(given);
 }

@@ -5,6 +5,10 @@
 
 #include "control/base/text/duration.h"
 
+#define DEFAULT_CONTACT_NS       INT64_C(200000000)
+#define DEFAULT_STABILIZATION_NS INT64_C(10000000000)
+#define DEFAULT_TRAILING_LOGS    250
+
 static const struct json_field fields[] = {
     {"CleanupDeadServers", JSON_KIND_BOOL, NULL},
     {"LastContactThreshold", JSON_KIND_DURATION, NULL},
@@ -26,6 +30,11 @@ static int take_tag(const json_t *body, const char *name, char out[AUTOPILOT_TAG
         return len < (int)AUTOPILOT_TAG_MAX ? 0 : -EINVAL;
 }
 
+static json_int_t number_or(const json_t *body, const char *name, json_int_t otherwise)
+{
+        return json_object_get(body, name) != NULL ? json_schema_int(body, name) : otherwise;
+}
+
 int autopilot_config_parse(const char *text, size_t len, struct autopilot_config *out,
                            char error[JSON_SCHEMA_ERROR_MAX])
 {
@@ -35,14 +44,17 @@ int autopilot_config_parse(const char *text, size_t len, struct autopilot_config
         if (ret < 0)
                 return -EINVAL;
         *out = (struct autopilot_config){
-            .cleanup_dead_servers = json_schema_bool(body, "CleanupDeadServers"),
+            .cleanup_dead_servers = !json_is_false(json_object_get(body, "CleanupDeadServers")),
             .disable_upgrade_migration = json_schema_bool(body, "DisableUpgradeMigration"),
-            .last_contact_threshold_ns = json_schema_int(body, "LastContactThreshold"),
-            .server_stabilization_time_ns = json_schema_int(body, "ServerStabilizationTime"),
+            .last_contact_threshold_ns =
+                number_or(body, "LastContactThreshold", DEFAULT_CONTACT_NS),
+            .server_stabilization_time_ns =
+                number_or(body, "ServerStabilizationTime", DEFAULT_STABILIZATION_NS),
         };
         if (json_schema_int(body, "MaxTrailingLogs") < 0 || json_schema_int(body, "MinQuorum") < 0)
                 ret = -EINVAL;
-        out->max_trailing_logs = (uint64_t)json_schema_int(body, "MaxTrailingLogs");
+        out->max_trailing_logs =
+            (uint64_t)number_or(body, "MaxTrailingLogs", DEFAULT_TRAILING_LOGS);
         out->min_quorum = (uint64_t)json_schema_int(body, "MinQuorum");
         if (ret == 0)
                 ret = take_tag(body, "RedundancyZoneTag", out->redundancy_zone_tag);

@@ -8,7 +8,7 @@
 #include "control/cluster/server/autopilot.h"
 
 /**
- * Read settings; missing ones are zero, as with Consul.
+ * Read settings; missing ones have their defaults, as with Consul.
  * @error   a sentence on failure.
  * returns  0 or -EINVAL.
  */

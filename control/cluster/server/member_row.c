@@ -146,6 +146,17 @@ static void replace_node(const struct store *store, const struct node_record *no
         out->txn = (struct command_txn){ops, (uint32_t)(op - ops)};
 }
 
+// The metadata of a node until its agent registers its own.
+static struct text_map version_meta(const struct member_row *row, struct arena *arena)
+{
+        struct text_pair *pair = arena_get(arena, sizeof(*pair));
+        char *version = arena_get(arena, VERSION_MAX);
+
+        member_build_version(row->info, version, VERSION_MAX);
+        *pair = (struct text_pair){"consul-version", version};
+        return (struct text_map){pair, *version != '\0'};
+}
+
 void member_row_write(const struct store *store, const struct member_row *row, struct arena *arena,
                       struct command *out)
 {
@@ -162,6 +173,7 @@ void member_row_write(const struct store *store, const struct member_row *row, s
         reg->node.id = row->info->node_id;
         reg->node.address = row->address;
         reg->node.datacenter = row->info->datacenter;
+        reg->node.meta = version_meta(row, arena);
         reg->skip_node_update = true;
         reg->has_service = row->info->role == MEMBER_SERVER;
         reg->service = (struct catalog_service)CATALOG_SERVICE_INIT;

@@ -135,7 +135,7 @@ static void transfer(struct server *server, const struct operator_request *reque
                 }
                 if (to == RAFT_NO_SERVER) {
                         operator_answer_text(done, arg, 500,
-                                             "id \"%s\" was not found in the Raft configuration",
+                                             "Could not find address for server id %s",
                                              request->argument);
                         return;
                 }

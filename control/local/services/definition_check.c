@@ -31,7 +31,8 @@ static const char *find_contradiction(const json_t *definition)
         if (interval > 0 && ttl > 0)
                 return "Interval and TTL cannot both be specified";
         if (has_target && interval <= 0)
-                return "Interval must be > 0 for Script, HTTP, H2PING, or TCP checks";
+                return "Interval must be > 0 for Script, HTTP, H2PING, TCP, UDP or OSService "
+                       "checks";
         if (is_alias && (has_target || interval > 0))
                 return "Interval cannot be set for Alias checks";
         if (is_alias && ttl > 0)

@@ -6,7 +6,6 @@ static const struct json_field check_common_fields[] = {
     {"Notes", JSON_KIND_STRING, NULL},
     {"Status", JSON_KIND_STRING, NULL},
     {"Args", JSON_KIND_STRINGS, NULL},
-    {"TCPUseTLS", JSON_KIND_BOOL, NULL},
     {"ICMP", JSON_KIND_STRING, NULL},
     {"Prober", JSON_KIND_STRING, NULL},
     {"SuccessBeforePassing", JSON_KIND_INT, NULL},

@@ -193,6 +193,13 @@ void local_register_check(struct local_state *local, const json_t *definition, l
         local_push_check(local, local_find_check(local, id), local_receipt_pushed, receipt);
 }
 
+static void fail_unknown(local_done_fn done, void *arg, const char *kind, const char *id)
+{
+        fail(done, arg, 404,
+             "Unknown %s ID \"%.120s\". Ensure that the %s ID is passed, not the %s name.", kind,
+             id, kind, kind);
+}
+
 void local_deregister_service(struct local_state *local, const char *id, local_done_fn done,
                               void *arg)
 {
@@ -201,7 +208,7 @@ void local_deregister_service(struct local_state *local, const char *id, local_d
 
         touch_clock(local);
         if (id[0] == '\0') {
-                fail(done, arg, 500, "ServiceID missing");
+                fail_unknown(done, arg, "service", id);
         } else if (entry == NULL) {
                 log_warn(local->options.log, "agent", "Failed to deregister service: service=%s",
                          id);
@@ -234,7 +241,7 @@ void local_deregister_check(struct local_state *local, const char *id, local_don
 
         touch_clock(local);
         if (id[0] == '\0') {
-                fail(done, arg, 500, "CheckID missing");
+                fail_unknown(done, arg, "check", id);
         } else if (entry == NULL) {
                 succeed(done, arg);
         } else {
@@ -257,11 +264,7 @@ void local_update_ttl(struct local_state *local, const char *check_id, const cha
 
         // Programs register anew when they are told this.
         if (entry == NULL) {
-                fail(done, arg, 404,
-                     "Unknown check ID \"%.120s\". Ensure that the check ID is passed, not the "
-                     "check "
-                     "name.",
-                     check_id);
+                fail_unknown(done, arg, "check", check_id);
                 return;
         }
         if (entry->view.ttl_ns <= 0) {
@@ -368,7 +371,7 @@ void local_set_maintenance(struct local_state *local, const char *service_id, bo
         if (service_id[0] == '\0') {
                 change_maintenance(local, "_node_maintenance", "", enable, reason, done, arg);
         } else if (local_find_service(local, service_id) == NULL) {
-                fail(done, arg, 404, "No service registered with ID \"%.120s\"", service_id);
+                fail_unknown(done, arg, "service", service_id);
         } else if (asprintf(&check_id, "_service_maintenance:%s", service_id) < 0) {
                 fail(done, arg, 500, "out of memory");
         } else {

@@ -8,6 +8,7 @@
 #include "control/base/bytes/ascii.h"
 #include "control/config/settings.h"
 #include "control/local/services/local_internal.h"
+#include "lictor/version.h"
 
 // The definitions of a configuration, in canonical form and checked.
 struct definitions {
@@ -143,6 +144,20 @@ static struct text_map map_of(const struct config_meta *meta, size_t count, stru
         return (struct text_map){pairs, (uint32_t)count};
 }
 
+// The configured metadata, and the pairs that every agent of Consul adds.
+static struct text_map node_meta_of(const struct config *config, struct arena *arena)
+{
+        size_t count = config->node_meta_count;
+        struct text_pair *pairs = arena_get(arena, (count + 2) * sizeof(*pairs));
+
+        for (size_t i = 0; i < count; i++)
+                pairs[i] = (struct text_pair){config->node_meta[i].key, config->node_meta[i].value};
+        pairs[count++] = (struct text_pair){"consul-network-segment", ""};
+        pairs[count++] = (struct text_pair){"consul-version", LICTOR_CONSUL_API_VERSION};
+        qsort(pairs, count, sizeof(*pairs), text_order);
+        return (struct text_map){pairs, (uint32_t)count};
+}
+
 static void set_node(struct local_state *local, const struct config *config)
 {
         struct catalog_node node = CATALOG_NODE_INIT;
@@ -157,7 +172,7 @@ static void set_node(struct local_state *local, const struct config *config)
                                           setting_string(config->merged, "locality.zone", "")};
         node.tagged_addresses =
             map_of(config->tagged_addresses, config->tagged_address_count, &arena);
-        node.meta = map_of(config->node_meta, config->node_meta_count, &arena);
+        node.meta = node_meta_of(config, &arena);
         record = node_record_create(&node, 0, 0);
         arena_fini(&arena);
         if (local->node == NULL || !catalog_node_equal(&local->node->node, &record->node))

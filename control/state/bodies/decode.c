@@ -224,7 +224,7 @@ static json_t *number_of(const json_t *object, const char *name)
         return json_integer(json_schema_int(object, name));
 }
 
-// Answers show targets only where there are some, as before there were any.
+// Targets are stored only where there are some, as older releases stored queries.
 static json_t *complete_failover(const json_t *failover)
 {
         json_t *targets = json_object_get(failover, "Targets");
@@ -240,10 +240,11 @@ json_t *api_complete_query(const json_t *body, const char *id)
         const json_t *service = json_object_get(body, "Service");
         const json_t *shape = json_object_get(body, "Template");
         const json_t *dns = json_object_get(body, "DNS");
+        const char *peer = json_schema_string(service, "Peer");
 
         return json_pack(
             "{s:s, s:s, s:s, s:s, s:{s:s, s:s, s:b},"
-            " s:{s:s, s:o, s:b, s:o, s:s, s:o, s:o, s:o, s:b}, s:{s:s}}",
+            " s:{s:s, s:o, s:b, s:o, s:s, s:o, s:o, s:o, s:b, s:s*}, s:{s:s}}",
             "ID", id, "Name", json_schema_string(body, "Name"), "Session",
             json_schema_string(body, "Session"), "Token", json_schema_string(body, "Token"),
             "Template", "Type", json_schema_string(shape, "Type"), "Regexp",
@@ -254,6 +255,6 @@ json_t *api_complete_query(const json_t *body, const char *id)
             json_schema_bool(service, "OnlyPassing"), "IgnoreCheckIDs",
             or_null(service, "IgnoreCheckIDs"), "Near", json_schema_string(service, "Near"), "Tags",
             or_null(service, "Tags"), "NodeMeta", or_null(service, "NodeMeta"), "ServiceMeta",
-            or_null(service, "ServiceMeta"), "Connect", json_schema_bool(service, "Connect"), "DNS",
-            "TTL", json_schema_string(dns, "TTL"));
+            or_null(service, "ServiceMeta"), "Connect", json_schema_bool(service, "Connect"),
+            "Peer", *peer != '\0' ? peer : NULL, "DNS", "TTL", json_schema_string(dns, "TTL"));
 }

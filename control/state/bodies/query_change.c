@@ -71,10 +71,6 @@ static int check_selection(const json_t *service, struct store_error *error)
         if (json_schema_string(service, "SamenessGroup")[0] != '\0')
                 return store_error_set(error, INVALID_TEXT
                                        "sameness-groups are an enterprise-only feature");
-        if (json_schema_string(service, "Peer")[0] != '\0')
-                return store_error_set(
-                    error, INVALID_TEXT "Peer '%.60s' is unknown: there are no peerings here",
-                    json_schema_string(service, "Peer"));
         return 0;
 }
 

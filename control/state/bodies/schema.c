@@ -55,6 +55,7 @@ static const struct json_field probe_fields[] = {
     {"Body", JSON_KIND_STRING, NULL},
     {"DisableRedirects", JSON_KIND_BOOL, NULL},
     {"TCP", JSON_KIND_STRING, NULL},
+    {"TCPUseTLS", JSON_KIND_BOOL, NULL},
     {"UDP", JSON_KIND_STRING, NULL},
     {"H2PING", JSON_KIND_STRING, NULL},
     {"H2PingUseTLS", JSON_KIND_BOOL, NULL},
@@ -130,6 +131,18 @@ static const struct json_field coordinate_fields[] = {
 };
 const struct json_schema api_coordinate_schema = JSON_SCHEMA(coordinate_fields);
 
+// Transactions take the structures of Consul's client library, whose Enterprise members the
+// community edition reads and drops.
+static const struct json_field enterprise_fields[] = {
+    {"Namespace", JSON_KIND_IGNORED, NULL},
+    {"Partition", JSON_KIND_IGNORED, NULL},
+};
+static const struct json_schema enterprise_schema = JSON_SCHEMA(enterprise_fields);
+static const struct json_schema txn_service_schema =
+    JSON_SCHEMA_WITH(enterprise_fields, .more = &service_schema);
+static const struct json_schema txn_check_schema =
+    JSON_SCHEMA_WITH(enterprise_fields, .more = &check_schema);
+
 static const struct json_field node_fields[] = {
     {"ID", JSON_KIND_STRING, NULL},
     {"Node", JSON_KIND_STRING, NULL},
@@ -142,7 +155,8 @@ static const struct json_field node_fields[] = {
     {"CreateIndex", JSON_KIND_INT, NULL},
     {"ModifyIndex", JSON_KIND_INT, NULL},
 };
-static const struct json_schema node_schema = JSON_SCHEMA(node_fields);
+static const struct json_schema node_schema =
+    JSON_SCHEMA_WITH(node_fields, .more = &enterprise_schema);
 
 static const struct json_field node_op_fields[] = {
     {"Verb", JSON_KIND_STRING, NULL},
@@ -153,13 +167,13 @@ static const struct json_schema node_op_schema = JSON_SCHEMA(node_op_fields);
 static const struct json_field service_op_fields[] = {
     {"Verb", JSON_KIND_STRING, NULL},
     {"Node", JSON_KIND_STRING, NULL},
-    {"Service", JSON_KIND_OBJECT, &service_schema},
+    {"Service", JSON_KIND_OBJECT, &txn_service_schema},
 };
 static const struct json_schema service_op_schema = JSON_SCHEMA(service_op_fields);
 
 static const struct json_field check_op_fields[] = {
     {"Verb", JSON_KIND_STRING, NULL},
-    {"Check", JSON_KIND_OBJECT, &check_schema},
+    {"Check", JSON_KIND_OBJECT, &txn_check_schema},
 };
 static const struct json_schema check_op_schema = JSON_SCHEMA(check_op_fields);
 
@@ -168,7 +182,8 @@ static const struct json_field kv_op_fields[] = {
     {"Value", JSON_KIND_STRING, NULL}, {"Flags", JSON_KIND_ANY, NULL},
     {"Index", JSON_KIND_ANY, NULL},    {"Session", JSON_KIND_STRING, NULL},
 };
-static const struct json_schema kv_op_schema = JSON_SCHEMA(kv_op_fields);
+static const struct json_schema kv_op_schema =
+    JSON_SCHEMA_WITH(kv_op_fields, .more = &enterprise_schema);
 
 static const struct json_field session_fields[] = {
     {"ID", JSON_KIND_STRING, NULL},

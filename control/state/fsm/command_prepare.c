@@ -116,7 +116,9 @@ static int prepare_service(struct catalog_service *service, struct store_error *
         if (*service->id == '\0')
                 service->id = service->name;
         if (*service->id && *service->name == '\0')
-                return store_error_set(error, "Must provide service name with ID");
+                return store_error_set(
+                    error,
+                    "Must provide service name (Service.Service) when service ID is provided");
         if (*service->name == '\0')
                 return store_error_set(error, "Must provide service name");
         if (strcmp(service->address, "0.0.0.0") == 0 || strcmp(service->address, "::") == 0 ||

@@ -8,6 +8,16 @@
 #include "control/state/query/query.h"
 #include "control/state/store/record_json.h"
 
+// A query for a peer's instances selects no local ones: it demands a reserved key of node metadata.
+// In that form the stored record means the same to older releases.
+static struct text_map nodes_of_peer(const char *peer, struct arena *arena)
+{
+        struct text_pair *pair = arena_get(arena, sizeof(*pair));
+
+        *pair = (struct text_pair){"consul-peer", peer};
+        return (struct text_map){pair, 1};
+}
+
 void query_definition_read(const json_t *definition, struct arena *arena, struct catalog_query *out)
 {
         const json_t *service = json_object_get(definition, "Service");
@@ -26,6 +36,8 @@ void query_definition_read(const json_t *definition, struct arena *arena, struct
         out->tags = record_list(json_object_get(service, "Tags"), arena);
         out->ignore_check_ids = record_list(json_object_get(service, "IgnoreCheckIDs"), arena);
         out->node_meta = record_map(json_object_get(service, "NodeMeta"), arena);
+        if (*json_text(service, "Peer") != '\0')
+                out->node_meta = nodes_of_peer(json_text(service, "Peer"), arena);
         out->service_meta = record_map(json_object_get(service, "ServiceMeta"), arena);
 }
 

@@ -45,7 +45,7 @@ static const struct {
     {"GET", "/v1/catalog/nodes?partition=team", NULL, 400,
      "Invalid query parameter: \"partition\" - Partitions are a Consul Enterprise feature"},
     {"GET", "/v1/catalog/services?ns=team", NULL, 400,
-     "Bad request: Invalid query parameter: \"ns\" - Namespaces are a Consul Enterprise feature"},
+     "Invalid query parameter: \"ns\" - Namespaces are a Consul Enterprise feature"},
     {"GET", "/v1/catalog/service/web?tag=nope", NULL, 200, "[]"},
     {"GET", "/v1/catalog/service/WEB?tag=PRIMARY&tag=v1", NULL, 200, "~\"ServiceID\":\"web1\""},
     {"GET", "/v1/catalog/service/ghost", NULL, 200, "[]"},

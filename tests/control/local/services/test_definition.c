@@ -115,7 +115,9 @@ Test(definition, contradictions_are_refused_as_consul_does)
             {"{\"name\":\"a\",\"interval\":\"1s\",\"ttl\":\"1s\"}",
              "Invalid check: Interval and TTL cannot both be specified", 400},
             {"{\"name\":\"a\",\"http\":\"u\"}",
-             "Invalid check: Interval must be > 0 for Script, HTTP, H2PING, or TCP checks", 400},
+             "Invalid check: Interval must be > 0 for Script, HTTP, H2PING, TCP, UDP or OSService "
+             "checks",
+             400},
             {"{\"name\":\"a\",\"alias_node\":\"u\",\"interval\":\"1s\"}",
              "Invalid check: Interval cannot be set for Alias checks", 400},
             {"{\"name\":\"a\",\"alias_node\":\"u\",\"ttl\":\"1s\"}",

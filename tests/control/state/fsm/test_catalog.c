@@ -25,7 +25,7 @@ Test(catalog, refusals_speak_as_consul_does)
             {"no address", "x", "", "", 0, 0, 0, 0, 0,
              "Must provide address if SkipNodeUpdate is not set"},
             {"service without name", "foo", "", "10.1.0.1", "a", "", "", 0, 0,
-             "Must provide service name with ID"},
+             "Must provide service name (Service.Service) when service ID is provided"},
             {"any address", "foo", "", "10.1.0.1", "", "a", "0.0.0.0", 0, 0,
              "Invalid service address"},
             {"unknown service", "foo", "", "10.1.0.1", 0, 0, 0, "", "ghost",
