@@ -65,11 +65,8 @@ static void emit_computed(struct dns_reply *reply, struct dns_alias *alias, uint
         uint8_t record[DNS_RECORD_AAAA_LENGTH];
 
         store_be16(record, DNS_POINTER_QUESTION);
-        store_be16(record + 2, target->address_length == 4 ? DNS_TYPE_A : DNS_TYPE_AAAA);
-        store_be16(record + 4, DNS_CLASS_IN);
-        store_be32(record + DNS_RECORD_TTL, reply->env->zone->node_ttl_s);
-        store_be16(record + 10, target->address_length);
-        memcpy(record + DNS_RECORD_DATA, target->address, target->address_length);
+        dns_address_write(record + 2, target->address, target->address_length,
+                          reply->env->zone->node_ttl_s);
         emit_below(reply, alias, owner_at, record, DNS_RECORD_DATA + target->address_length);
 }
 

@@ -201,48 +201,49 @@ static void answer_zone(const struct dns_env *env, struct dns_message *message,
         dns_reply_close(&reply, message, DNS_NOERROR);
 }
 
-// Compute the record of an addr name from its digits, whatever type was asked for. Its owner is
-// written below the main domain.
+// The record of an addr name is computed from its digits; to other types it is additional.
 static void answer_address(const struct dns_env *env, struct dns_message *message,
                            const struct dns_query *query)
 {
-        const struct dns_domain *domain = dns_zone_main(env->zone);
         const uint8_t *text = query->text + DNS_QUERY_NAME;
-        uint16_t type = query->address_length == 4 ? DNS_TYPE_A : DNS_TYPE_AAAA;
-        bool as_asked;
-        uint32_t owner_length;
+        const uint16_t type = query->address_length == 4 ? DNS_TYPE_A : DNS_TYPE_AAAA;
+        const bool is_answer = query->type == type || query->type == DNS_TYPE_ANY;
+        uint32_t owner_length = query->name_length;
         struct dns_reply reply;
         uint8_t *to;
 
         dns_reply_open(&reply, env, message, query);
-        if (query->domain_offset + domain->length > (int)DNS_NAME_MAX) {
-                close_without_data(&reply, message, DNS_NXDOMAIN);
-                return;
-        }
-        as_asked = !reply.full_owners && query->main_domain &&
-                   memcmp(text, reply.data + DNS_HEADER_LENGTH, query->name_length) == 0;
-        owner_length = as_asked ? 2u : (uint32_t)query->domain_offset + domain->length;
+        // As in Consul, the owner is in lower case.
+        if (!reply.full_owners && memcmp(text, reply.data + DNS_HEADER_LENGTH, owner_length) == 0)
+                owner_length = 2;
         if (reply.answer_max == 0 ||
             dns_reply_room(&reply) < owner_length + 10 + query->address_length) {
-                reply.truncated = true;
+                reply.truncated = is_answer;
                 dns_reply_close(&reply, message, DNS_NOERROR);
                 return;
         }
         to = reply.data + reply.at;
-        if (as_asked) {
+        if (owner_length == 2)
                 store_be16(to, DNS_POINTER_QUESTION);
-        } else {
-                memcpy(to, text, query->domain_offset);
-                memcpy(to + query->domain_offset, domain->name.wire, domain->length);
-        }
-        to += owner_length;
-        store_be16(to, type);
-        store_be16(to + 2, DNS_CLASS_IN);
-        store_be32(to + 4, env->zone->node_ttl_s);
-        store_be16(to + 8, query->address_length);
-        memcpy(to + 10, query->address, query->address_length);
+        else
+                memcpy(to, text, owner_length);
+        dns_address_write(to + owner_length, query->address, query->address_length,
+                          env->zone->node_ttl_s);
         reply.at += owner_length + 10 + query->address_length;
-        reply.counts[DNS_ANSWER]++;
+        reply.counts[is_answer ? DNS_ANSWER : DNS_ADDITIONAL]++;
+        dns_reply_close(&reply, message, DNS_NOERROR);
+}
+
+void dns_answer_virtual(const struct dns_env *env, struct dns_message *message,
+                        const struct dns_query *query, const uint8_t address[4])
+{
+        uint8_t record[DNS_RECORD_A_LENGTH + DNS_PAYLOAD_SLACK] = {0};
+        struct dns_reply reply;
+
+        store_be16(record, DNS_POINTER_QUESTION);
+        dns_address_write(record + 2, address, 4, env->zone->node_ttl_s);
+        dns_reply_open(&reply, env, message, query);
+        emit_addresses(&reply, &(struct dns_addresses){.a = record, .a_count = 1});
         dns_reply_close(&reply, message, DNS_NOERROR);
 }
 
@@ -289,13 +290,14 @@ static void answer_parent(const struct dns_env *env, struct dns_message *message
         close_without_data(&reply, message, DNS_NOERROR);
 }
 
-// Whether _TAG.service.DOMAIN was looked up, below which names of RFC 2782 are found.
+// Whether _TAG.service.DOMAIN or _TAG.query.DOMAIN was looked up, below which names of RFC 2782 are
+// found.
 static bool is_tag_of_srv(const struct dns_query *query)
 {
         const uint8_t *label = query->text + DNS_QUERY_NAME;
 
         // The rare mark comes first, since branches on the type are mispredicted.
-        return label[1] == '_' && query->action == DNS_LOOK_UP && query->kind == DNS_KIND_SERVICE &&
+        return label[1] == '_' && query->action == DNS_LOOK_UP && query->kind <= DNS_KIND_QUERY &&
                query->type != DNS_TYPE_SRV && query->key_length == label[0] + 2u;
 }
 
@@ -343,6 +345,17 @@ static void answer_found(const struct dns_env *env, struct dns_message *message,
                 answer_node(env, message, query, payload);
 }
 
+static void answer_mesh(const struct dns_env *env, struct dns_message *message,
+                        const struct dns_query *query)
+{
+        if (env->mesh_names && !env->answer_all)
+                message->verdict = DNS_PUNT;
+        else if (query->action == DNS_SAY_VIRTUAL && !env->unreached)
+                answer_plainly(env, message, query, DNS_NOERROR);
+        else
+                answer_missing(env, message, query);
+}
+
 void dns_answer_failed(const struct dns_env *env, struct dns_message *message,
                        const struct dns_query *query)
 {
@@ -371,6 +384,10 @@ void dns_answer(const struct dns_env *env, struct dns_message *message,
                         message->verdict = DNS_PUNT;
                 else
                         answer_missing(env, message, query);
+                return;
+        case DNS_SAY_CONNECT:
+        case DNS_SAY_VIRTUAL:
+                answer_mesh(env, message, query);
                 return;
         case DNS_SAY_NOTHING:
                 answer_plainly(env, message, query, DNS_NOERROR);

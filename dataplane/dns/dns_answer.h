@@ -12,6 +12,21 @@
 void dns_answer(const struct dns_env *env, struct dns_message *message,
                 const struct dns_query *query, const struct svc_entry *entry);
 
+/** Answer a DNS_SAY_VIRTUAL question with the service's IPv4 address. */
+void dns_answer_virtual(const struct dns_env *env, struct dns_message *message,
+                        const struct dns_query *query, const uint8_t address[4]);
+
+/** Write what follows the owner of an A or AAAA record: ten bytes and the address. */
+static inline void dns_address_write(uint8_t *to, const uint8_t *address, uint8_t length,
+                                     uint32_t ttl_s)
+{
+        store_be16(to, length == 4 ? DNS_TYPE_A : DNS_TYPE_AAAA);
+        store_be16(to + 2, DNS_CLASS_IN);
+        store_be32(to + 4, ttl_s);
+        store_be16(to + 8, length);
+        memcpy(to + 10, address, length);
+}
+
 /** The entry for a question in the environment's table; NULL without one, or without a table. */
 const struct svc_entry *dns_find(const struct dns_env *env, const struct dns_query *query);
 

@@ -53,10 +53,20 @@ static const uint8_t *first_glue(const struct dns_block *block)
         return dns_block_wire(block) + block->record_length + block->node_length;
 }
 
-static uint32_t owner_length(const struct dns_block *block, enum dns_glue_owner owner)
+// Whether a block's target is a name of ours that goes under the alternative domain.
+static bool moves_target(const struct dns_reply *reply, const struct dns_block *block)
 {
-        return owner == DNS_GLUE_NODE ? block->node_length
-                                      : (uint32_t)block->record_length - block->target;
+        return reply->query->alt_domain && block->target != 0 && block->flags == 0;
+}
+
+static uint32_t owner_length(const struct dns_reply *reply, const struct dns_block *block,
+                             enum dns_glue_owner owner)
+{
+        const uint32_t target = (uint32_t)block->record_length - block->target;
+
+        if (owner == DNS_GLUE_NODE)
+                return dns_reply_name_size(reply, block->node_length);
+        return moves_target(reply, block) ? dns_reply_name_size(reply, target) : target;
 }
 
 // The number of glue records to emit: all, or when lean only the address, which is first.
@@ -77,12 +87,14 @@ static uint32_t glue_size(const struct dns_reply *reply, const struct dns_block 
 
         if (count == 0)
                 return 0;
-        if (!lean && !reply->full_owners && end + block->glue_length < DNS_POINTER_REACH)
+        if (!lean && !reply->full_owners &&
+            (block->node_length == 0 || !reply->query->alt_domain) &&
+            end + block->glue_length < DNS_POINTER_REACH)
                 return block->glue_length;
         for (unsigned i = 0; i < count; i++) {
                 uint32_t length = dns_glue_length(glue);
 
-                size += length - 2 + owner_length(block, dns_glue_owner(glue));
+                size += length - 2 + owner_length(reply, block, dns_glue_owner(glue));
                 glue += length;
         }
         return size;
@@ -101,7 +113,7 @@ static void emit_glue(struct dns_reply *reply, const struct dns_block *block, ui
                 uint32_t length = dns_glue_length(glue);
                 uint32_t owner_at = of_node ? node_at : target_at;
                 bool pointer = !reply->full_owners && owner_at < DNS_POINTER_REACH;
-                uint32_t owner = pointer ? 2 : owner_length(block, dns_glue_owner(glue));
+                uint32_t owner = pointer ? 2 : owner_length(reply, block, dns_glue_owner(glue));
 
                 if (dns_reply_room(reply) < length - 2 + owner)
                         return;
@@ -113,8 +125,11 @@ static void emit_glue(struct dns_reply *reply, const struct dns_block *block, ui
                         dns_reply_copy(reply, glue, length);
                         store_be16(reply->data + at, (uint16_t)(DNS_POINTER | owner_at));
                 } else {
-                        memcpy(reply->data + reply->at,
-                               wire + (of_node ? block->record_length : block->target), owner);
+                        if (of_node)
+                                dns_reply_name(reply, reply->data + reply->at,
+                                               wire + block->record_length, block->node_length);
+                        else
+                                memcpy(reply->data + reply->at, reply->data + target_at, owner);
                         memcpy(reply->data + reply->at + owner, glue + 2, length - 2);
                         reply->at += owner + length - 2;
                 }
@@ -125,24 +140,35 @@ static void emit_glue(struct dns_reply *reply, const struct dns_block *block, ui
 static uint32_t block_size(const struct dns_reply *reply, const struct dns_block *block,
                            enum dns_block_owner owner)
 {
+        const uint32_t length = block->target + owner_length(reply, block, DNS_GLUE_TARGET);
+
         if (owner == DNS_OWNER_QUESTION)
-                return dns_reply_size(reply, block->record_length);
-        return dns_reply_domain_owner_size(reply) + block->record_length - 2;
+                return dns_reply_size(reply, length);
+        return dns_reply_domain_owner_size(reply) + length - 2;
 }
 
 // Emit a block's record. Returns the offset of its target name.
 static uint32_t emit_block(struct dns_reply *reply, enum dns_section section,
                            enum dns_block_owner owner, const struct dns_block *block)
 {
+        const uint8_t *wire = dns_block_wire(block);
+        const uint32_t kept = moves_target(reply, block) ? block->target : block->record_length;
         uint32_t at;
 
-        if (owner == DNS_OWNER_QUESTION)
-                return dns_reply_emit(reply, section, dns_block_wire(block), block->record_length) +
-                       block->target;
-        at = reply->at + dns_reply_domain_owner(reply) - 2;
-        memcpy(reply->data + at + 2, dns_block_wire(block) + 2, block->record_length - 2u);
-        reply->at = at + block->record_length;
-        reply->counts[section]++;
+        if (owner == DNS_OWNER_QUESTION) {
+                at = dns_reply_emit(reply, section, wire, kept);
+        } else {
+                at = reply->at + dns_reply_domain_owner(reply) - 2;
+                memcpy(reply->data + at + 2, wire + 2, kept - 2);
+                reply->at = at + kept;
+                reply->counts[section]++;
+        }
+        if (kept < block->record_length) {
+                reply->at += dns_reply_name(reply, reply->data + reply->at, wire + kept,
+                                            block->record_length - kept);
+                store_be16(reply->data + at + DNS_RECORD_DATA - 2,
+                           (uint16_t)(reply->at - at - DNS_RECORD_DATA));
+        }
         return at + block->target;
 }
 
@@ -216,7 +242,8 @@ static uint32_t reply_many(struct dns_reply *reply, const struct dns_payload *pa
 // Whether a block is one record and one address of its target, as in nearly every SRV answer.
 static inline bool is_plain_pair(const struct dns_reply *reply, const struct dns_block *block)
 {
-        return !reply->full_owners && block->glue_count == 1 && block->node_length == 0 &&
+        return !reply->full_owners && !reply->query->alt_domain && block->glue_count == 1 &&
+               block->node_length == 0 &&
                dns_reply_room(reply) >= block->record_length + block->glue_length &&
                reply->at < DNS_POINTER_REACH - DNS_NAME_MAX;
 }

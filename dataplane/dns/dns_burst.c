@@ -185,8 +185,11 @@ static void answer_other(const struct dns_env *env, const struct svc_directory *
                 return;
         }
         entry = svc_lookup_entry(directory, q->candidate, &key);
-        // Long names, those with a tag and prepared queries have ready answers as well.
+        // Long names, those with a tag and prepared queries have ready answers as well. The targets
+        // in them
+        // are under the main domain.
         if (entry != NULL && q->plain.ready != DNS_NOT_READY && has_ready_answers(env) &&
+            (q->plain.ready == DNS_READY_A || !query->alt_domain) &&
             dns_plain_has_envelope(message->data, query->end, message->length) &&
             dns_answer_ready(message, query->end, dns_payload_of(entry), q->plain.ready,
                              dns_ready_flags(env->zone)))

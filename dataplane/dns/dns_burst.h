@@ -60,6 +60,7 @@ struct dns_env {
         bool follow_aliases; /* true on the slow path: resolve names inside the zone here */
         bool answer_all;     /* nobody else can be asked: answer what would be punted */
         bool unreached;      /* the other datacenter was asked and did not answer */
+        bool mesh_names;     /* the slow path knows connect and virtual names */
         enum dns_when_stale when_stale;
         /*
          * Tables of other datacenters, or NULL. peer_of finds one by its datacenter's label,

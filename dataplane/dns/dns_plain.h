@@ -153,6 +153,7 @@ static inline void dns_plain_to_query(const struct dns_zone *zone,
         query->name_length = (uint8_t)(plain->end - DNS_HEADER_LENGTH - 4);
         query->domain_offset = (uint8_t)(query->name_length - dns_zone_main(zone)->length);
         query->main_domain = true;
+        query->alt_domain = false;
         query->key_length = plain->key_length;
         memcpy(query->text + DNS_QUERY_NAME - 1, plain->key, sizeof(plain->key));
 }

@@ -16,7 +16,9 @@ enum dns_action {
         DNS_SAY_ADDRESS,        /* an addr name; address is set */
         DNS_SAY_UNSUPPORTED,    /* NOTIMP with the question: zone transfers */
         DNS_SAY_NO_REVERSE,     /* a reverse name that is no address */
-        DNS_SAY_ELSEWHERE,      /* a name of another datacenter, its label before the domain */
+        DNS_SAY_ELSEWHERE,      /* a name of another datacenter; datacenter_at is set */
+        DNS_SAY_CONNECT,        /* the proxies of the service that the key names */
+        DNS_SAY_VIRTUAL,        /* its virtual address */
         DNS_SAY_FOREIGN,        /* a name in none of our domains */
         DNS_SAY_BAD_VERSION,    /* BADVERS: of EDNS */
         DNS_SAY_ERROR,          /* header only; rcode is set */
@@ -44,7 +46,9 @@ struct dns_query {
         bool has_edns;
         bool is_other_edns; /* of a version that is not known; for the parser alone */
         bool has_ecs;
-        bool main_domain; /* asked under the main domain, not the alternative one */
+        bool main_domain;      /* asked under the main domain */
+        bool alt_domain;       /* or under the alternative one */
+        uint8_t datacenter_at; /* where the datacenter's label starts, inside the name */
         uint8_t address_length;
         uint16_t key_length; /* of dns_query_key() */
         /*
@@ -65,15 +69,10 @@ static inline const uint8_t *dns_query_key(const struct dns_query *query)
         return query->text + DNS_QUERY_NAME - 1;
 }
 
-/* The label before the domain, where action says that the name is of another datacenter. */
+/* The datacenter's label, with DNS_SAY_ELSEWHERE. */
 static inline const uint8_t *dns_query_datacenter(const struct dns_query *query)
 {
-        const uint8_t *name = query->text + DNS_QUERY_NAME;
-        unsigned at = 0;
-
-        while (at + name[at] + 1u < query->domain_offset)
-                at += name[at] + 1u;
-        return name + at;
+        return query->text + DNS_QUERY_NAME + query->datacenter_at;
 }
 
 /** Parse a message. Reads nothing behind message->length; changes nothing in it. */

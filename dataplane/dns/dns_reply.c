@@ -40,84 +40,109 @@ void dns_reply_error(struct dns_message *message, enum dns_rcode rcode)
         message->verdict = DNS_ANSWERED;
 }
 
-// Where names may point for the main domain: the question, if it is spelled the same there.
-static uint32_t find_domain(const struct dns_reply *reply)
+static const struct dns_domain *asked_domain(const struct dns_reply *reply)
 {
-        const struct dns_domain *domain = dns_zone_main(reply->env->zone);
-        uint32_t at = DNS_HEADER_LENGTH + reply->query->domain_offset;
+        const struct dns_zone *zone = reply->env->zone;
 
-        if (reply->domain_at != 0)
-                return reply->domain_at;
-        if (reply->query->main_domain &&
-            memcmp(reply->data + at, domain->name.wire, domain->length) == 0)
-                return at;
-        return 0;
+        return &zone->domains[zone->main_domain ^ reply->query->alt_domain];
 }
 
-// A name that ends in the main domain: a prefix, then the domain or a pointer to it.
-static uint8_t *put_below_domain(const struct dns_reply *reply, uint8_t *to, const char *prefix,
-                                 size_t prefix_length)
+uint32_t dns_reply_name(const struct dns_reply *reply, uint8_t *to, const uint8_t *name,
+                        uint32_t length)
 {
-        const struct dns_domain *domain = dns_zone_main(reply->env->zone);
+        const uint32_t prefix = length - dns_zone_main(reply->env->zone)->length;
+        const uint32_t domain = asked_domain(reply)->length;
 
-        memcpy(to, prefix, prefix_length);
-        to += prefix_length;
-        if (!reply->full_owners) {
-                store_be16(to, (uint16_t)(DNS_POINTER | reply->domain_at));
+        if (!reply->query->alt_domain || prefix + domain > DNS_NAME_MAX) {
+                memcpy(to, name, length);
+                return length;
+        }
+        memcpy(to, name, prefix);
+        memcpy(to + prefix, reply->data + DNS_HEADER_LENGTH + reply->query->domain_offset, domain);
+        return prefix + domain;
+}
+
+// Where names may point for a domain, or 0. The main one keeps its own spelling.
+static uint32_t find_domain(const struct dns_reply *reply, const struct dns_domain *domain)
+{
+        const struct dns_query *query = reply->query;
+
+        if (reply->full_owners)
+                return 0;
+        if (!domain->main ||
+            (query->main_domain && memcmp(reply->data + DNS_HEADER_LENGTH + query->domain_offset,
+                                          domain->name.wire, domain->length) == 0))
+                return DNS_HEADER_LENGTH + query->domain_offset;
+        return reply->domain_at;
+}
+
+static uint32_t domain_size(const struct dns_reply *reply, const struct dns_domain *domain)
+{
+        return find_domain(reply, domain) != 0 ? 2 : domain->length;
+}
+
+// Write a domain, or a pointer to it if @at is not 0. returns  the byte behind.
+static uint8_t *put_domain(uint8_t *to, const struct dns_domain *domain, uint32_t at)
+{
+        if (at != 0) {
+                store_be16(to, (uint16_t)(DNS_POINTER | at));
                 return to + 2;
         }
         memcpy(to, domain->name.wire, domain->length);
         return to + domain->length;
 }
 
+// @at  find_domain(); afterwards where later names may point.
+static uint8_t *put_owner(struct dns_reply *reply, const struct dns_domain *domain, uint32_t *at)
+{
+        uint8_t *end = put_domain(reply->data + reply->at, domain, *at);
+
+        if (*at == 0 && !reply->full_owners && reply->at < DNS_POINTER_REACH)
+                *at = reply->domain_at = reply->at;
+        return end;
+}
+
 uint32_t dns_reply_domain_owner(struct dns_reply *reply)
 {
-        const struct dns_domain *domain = dns_zone_main(reply->env->zone);
-        uint8_t *to = reply->data + reply->at;
+        uint32_t at = find_domain(reply, asked_domain(reply));
 
-        if (!reply->full_owners)
-                reply->domain_at = find_domain(reply);
-        if (reply->domain_at != 0) {
-                store_be16(to, (uint16_t)(DNS_POINTER | reply->domain_at));
-                return 2;
-        }
-        memcpy(to, domain->name.wire, domain->length);
-        if (!reply->full_owners && reply->at < DNS_POINTER_REACH)
-                reply->domain_at = reply->at;
-        return domain->length;
+        return (uint32_t)(put_owner(reply, asked_domain(reply), &at) - reply->data) - reply->at;
 }
 
 uint32_t dns_reply_domain_owner_size(const struct dns_reply *reply)
 {
-        if (!reply->full_owners && find_domain(reply) != 0)
-                return 2;
-        return dns_zone_main(reply->env->zone)->length;
+        return domain_size(reply, asked_domain(reply));
 }
 
 void dns_reply_soa(struct dns_reply *reply, enum dns_section section)
 {
-        static const char mname[] = "\2ns", rname[] = "\12hostmaster";
-        const struct lictor_soa *soa = &reply->env->zone->soa;
-        uint32_t inner = reply->full_owners ? dns_zone_main(reply->env->zone)->length : 2u;
-        uint32_t data_length =
-            (uint32_t)(sizeof(mname) - 1 + sizeof(rname) - 1) + 2 * inner + 5 * 4;
+        static const uint8_t mname[3] = "\2ns", rname[11] = "\12hostmaster";
+        const struct dns_zone *zone = reply->env->zone;
+        // As in Consul, the alternative domain itself gets the main one's record.
+        const struct dns_domain *domain =
+            reply->query->alt_domain && reply->query->domain_offset > 0 ? asked_domain(reply)
+                                                                        : dns_zone_main(zone);
+        const uint32_t inner = reply->full_owners ? domain->length : 2u;
+        const uint32_t data_length = (uint32_t)(sizeof(mname) + sizeof(rname)) + 2 * inner + 5 * 4;
+        uint32_t at = find_domain(reply, domain);
         uint8_t *to;
 
-        if (dns_reply_room(reply) < dns_reply_domain_owner_size(reply) + 10 + data_length)
+        if (dns_reply_room(reply) < (at != 0 ? 2u : domain->length) + 10 + data_length)
                 return;
-        to = reply->data + reply->at;
-        to += dns_reply_domain_owner(reply);
+        to = put_owner(reply, domain, &at);
         store_be16(to, DNS_TYPE_SOA);
         store_be16(to + 2, DNS_CLASS_IN);
-        store_be32(to + 4, soa->min_ttl_s);
+        store_be32(to + 4, zone->soa.min_ttl_s);
         store_be16(to + 8, (uint16_t)data_length);
-        to = put_below_domain(reply, to + 10, mname, sizeof(mname) - 1);
-        to = put_below_domain(reply, to, rname, sizeof(rname) - 1);
+        memcpy(to + 10, mname, sizeof(mname));
+        to = put_domain(to + 10 + sizeof(mname), domain, at);
+        memcpy(to, rname, sizeof(rname));
+        to = put_domain(to + sizeof(rname), domain, at);
         store_be32(to, reply->env->now_s);
-        store_be32(to + 4, soa->refresh_s);
-        store_be32(to + 8, soa->retry_s);
-        store_be32(to + 12, soa->expire_s);
-        store_be32(to + 16, soa->min_ttl_s);
+        store_be32(to + 4, zone->soa.refresh_s);
+        store_be32(to + 8, zone->soa.retry_s);
+        store_be32(to + 12, zone->soa.expire_s);
+        store_be32(to + 16, zone->soa.min_ttl_s);
         reply->at = (uint32_t)(to + 20 - reply->data);
         reply->counts[section]++;
 }

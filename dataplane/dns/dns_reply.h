@@ -40,9 +40,28 @@ void dns_reply_error(struct dns_message *message, enum dns_rcode rcode);
 /** The zone's SOA, where there is room for it. */
 void dns_reply_soa(struct dns_reply *reply, enum dns_section section);
 
-/** Write the main domain as the next record's owner; returns the bytes it took. */
+/** Write the answer's domain as the next record's owner; returns the bytes it took. */
 uint32_t dns_reply_domain_owner(struct dns_reply *reply);
 uint32_t dns_reply_domain_owner_size(const struct dns_reply *reply);
+
+/**
+ * Write a name that was compiled under the main domain; to a question under the alternative one,
+ * under that, if a name can be so long. returns  the bytes it took.
+ */
+uint32_t dns_reply_name(const struct dns_reply *reply, uint8_t *to, const uint8_t *name,
+                        uint32_t length);
+
+static inline uint32_t dns_reply_name_size(const struct dns_reply *reply, uint32_t length)
+{
+        const struct dns_query *query = reply->query;
+        uint32_t moved;
+
+        if (!query->alt_domain)
+                return length;
+        moved = length - dns_zone_main(reply->env->zone)->length + query->name_length -
+                query->domain_offset;
+        return moved <= DNS_NAME_MAX ? moved : length;
+}
 
 static inline uint32_t dns_reply_room(const struct dns_reply *reply)
 {

@@ -222,6 +222,7 @@ static unsigned serve_queue(struct worker *w, const struct worker_unit *u)
             .random = &w->random,
             .now_s = unix_time_s(),
             .transport = DNS_UDP,
+            .mesh_names = true,
         };
         plane_env_peers(w->dp, &env);
         if (u->host != NULL)
