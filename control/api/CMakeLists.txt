@@ -41,6 +41,8 @@ lictor_shell(ct_api
     read.c
     relay.c
     request_log.c
+    rights/permission.c
+    rights/rights.c
     routes.c
     session.c
     shape.c

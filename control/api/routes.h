@@ -1,6 +1,7 @@
 #ifndef CONTROL_API_ROUTES_H
 #define CONTROL_API_ROUTES_H
 
+#include "control/api/rights/permission.h"
 #include "control/wire/http/http.h"
 
 // By this path, servers ask those of other datacenters for the keys of their gossip pool.
@@ -8,26 +9,6 @@
 
 // Columns of the table, which has their meanings in routes.c. The names have no prefix, so that an
 // endpoint takes one line there.
-
-enum api_permission {
-        ANYONE,
-        AGENT_READ,
-        AGENT_WRITE,
-        NODE_READ,
-        NODE_WRITE,
-        SERVICE_READ,
-        SERVICE_WRITE,
-        QUERY_READ,
-        QUERY_WRITE,
-        OPERATOR_READ,
-        OPERATOR_WRITE,
-        KEY_READ,
-        KEY_WRITE,
-        SESSION_READ,
-        SESSION_WRITE,
-        EVENT_READ,
-        EVENT_WRITE,
-};
 
 enum api_rule {
         HERE = 1 << 0,

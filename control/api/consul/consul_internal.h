@@ -6,6 +6,7 @@
 
 #include "control/agent/agent.h"
 #include "control/api/consul/service.h"
+#include "control/api/rights/permission.h"
 #include "control/api/shape.h"
 #include "control/cluster/server/server.h"
 #include "control/state/query/nearest.h"
@@ -45,6 +46,7 @@ struct consul_method {
         void (*serve)(struct consul_call *call);
         const void *what; // for serve: a text, a kind of read, ...
         bool anywhere;    // answered here whatever datacenter it names
+        enum api_permission permission;
 };
 
 typedef void consul_put_fn(struct byte_buffer *b, const struct fsm_result *result);
@@ -55,7 +57,8 @@ struct consul_call {
         struct pack_slice args; // until serve returns, or kept
         struct arena *arena;    // for what serve reads of them
         uint8_t *kept_args;
-        struct rpc_call *rpc; // one of the two is NULL
+        struct acl_identity *identity; // the caller; NULL with ACLs off
+        struct rpc_call *rpc;          // one of the two is NULL
         struct relay_incoming *incoming;
         void (*cancelled)(void *arg);
         void *arg;
@@ -97,6 +100,12 @@ size_t consul_kept_size(const struct consul_call *call);
 void consul_call_when_readable(struct consul_call *call, enum server_consistency consistency,
                                void (*go_on)(struct consul_call *call));
 
+// --- rights.c: ACLs.
+
+// Asks for a right. returns  false when the call has been refused.
+bool consul_require(struct consul_call *call, enum acl_resource resource, enum acl_access access,
+                    const char *name);
+
 // --- read.c: methods that read.
 
 #define CONSUL_WATCHES_MAX 3
@@ -110,7 +119,9 @@ struct consul_read {
         const struct consul_read_kind *kind;
         struct consul_query query;
         struct filter *filter;
-        struct consul_waiting *waiting; // once the call waits for a change
+        struct consul_waiting *waiting;      // once the call waits for a change
+        const struct acl_identity *identity; // the caller; NULL with ACLs off
+        bool *is_filtered;                   // set by write when ACLs hide something
 };
 
 // A set of store tables, a bit each.
@@ -142,6 +153,11 @@ struct consul_read_kind {
 #define CONSUL_EMPTY_MAP   0x80
 
 void consul_read_serve(struct consul_call *call);
+// Whether an item of a list may be read; if not, the answer says that it is filtered.
+bool consul_may_list(const struct consul_read *read, enum acl_resource resource, const char *name);
+// For consul_read_kind.refuse: asks for a right. returns  false with @error set.
+bool consul_read_require(const struct consul_read *read, enum acl_resource resource,
+                         enum acl_access access, const char *name, struct store_error *error);
 // consul_call_when_readable() for the freshness that the arguments ask for.
 void consul_call_when_fresh(struct consul_call *call, void (*go_on)(struct consul_call *call));
 struct watch *consul_next_watch(const struct consul_read *read);

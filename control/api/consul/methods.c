@@ -1,12 +1,13 @@
 #include "control/api/consul/consul_internal.h"
 
-#define METHOD(name, serve, what, anywhere)                                                        \
+// The last argument is what a method needs with ACLs on: api/rights/permission.h.
+#define METHOD(name, serve, what, anywhere, permission)                                            \
         {                                                                                          \
-                {name, consul_serve}, serve, what, anywhere                                        \
+                {name, consul_serve}, serve, what, anywhere, permission                            \
         }
-#define CALL(name, serve, anywhere) METHOD(name, serve, NULL, anywhere)
-#define READ(name, kind)            METHOD(name, consul_read_serve, &(kind), false)
-#define REFUSE(name, why)           METHOD(name, consul_refuse, why, true)
+#define CALL(name, serve, anywhere, permission) METHOD(name, serve, NULL, anywhere, permission)
+#define READ(name, kind, permission)            METHOD(name, consul_read_serve, &(kind), false, permission)
+#define REFUSE(name, why)                       METHOD(name, consul_refuse, why, true, ANYONE)
 
 // Consul's error texts for features that are off.
 static const char no_acl[] = "ACL support disabled";
@@ -16,68 +17,70 @@ static const char no_config[] = "configuration entries cannot be kept by this se
 static const char no_federation[] = "federation states cannot be kept by this server";
 
 const struct consul_method consul_methods[] = {
-    CALL("Status.Ping", consul_ping, true),
-    CALL("Status.Leader", consul_leader, false),
-    CALL("Status.Peers", consul_peers, false),
+    CALL("Status.Ping", consul_ping, true, ANYONE),
+    CALL("Status.Leader", consul_leader, false, ANYONE),
+    CALL("Status.Peers", consul_peers, false, ANYONE),
 
-    CALL("Catalog.Register", consul_register, false),
-    CALL("Catalog.Deregister", consul_deregister, false),
-    CALL("Catalog.ListDatacenters", consul_datacenters, true),
-    READ("Catalog.ListNodes", consul_list_nodes),
-    READ("Catalog.ListServices", consul_list_services),
-    READ("Catalog.ServiceList", consul_service_list),
-    READ("Catalog.ServiceNodes", consul_service_nodes),
-    READ("Catalog.NodeServices", consul_node_services),
-    READ("Catalog.NodeServiceList", consul_node_service_list),
-    READ("Catalog.GatewayServices", consul_gateway_services),
+    CALL("Catalog.Register", consul_register, false, NODE_WRITE),
+    CALL("Catalog.Deregister", consul_deregister, false, NODE_WRITE),
+    CALL("Catalog.ListDatacenters", consul_datacenters, true, ANYONE),
+    READ("Catalog.ListNodes", consul_list_nodes, NODE_READ),
+    READ("Catalog.ListServices", consul_list_services, SERVICE_READ),
+    READ("Catalog.ServiceList", consul_service_list, SERVICE_READ),
+    READ("Catalog.ServiceNodes", consul_service_nodes, SERVICE_READ),
+    READ("Catalog.NodeServices", consul_node_services, NODE_READ),
+    READ("Catalog.NodeServiceList", consul_node_service_list, NODE_READ),
+    READ("Catalog.GatewayServices", consul_gateway_services, SERVICE_READ),
 
-    READ("Health.ChecksInState", consul_checks_in_state),
-    READ("Health.NodeChecks", consul_node_checks),
-    READ("Health.ServiceChecks", consul_service_checks),
-    READ("Health.ServiceNodes", consul_health_nodes),
+    READ("Health.ChecksInState", consul_checks_in_state, NODE_READ),
+    READ("Health.NodeChecks", consul_node_checks, NODE_READ),
+    READ("Health.ServiceChecks", consul_service_checks, SERVICE_READ),
+    READ("Health.ServiceNodes", consul_health_nodes, SERVICE_READ),
 
-    CALL("KVS.Apply", consul_kvs_apply, false),
-    READ("KVS.Get", consul_kvs_read),
-    READ("KVS.List", consul_kvs_list),
-    READ("KVS.ListKeys", consul_kvs_keys),
+    CALL("KVS.Apply", consul_kvs_apply, false, KEY_WRITE),
+    READ("KVS.Get", consul_kvs_read, KEY_READ),
+    READ("KVS.List", consul_kvs_list, KEY_READ),
+    READ("KVS.ListKeys", consul_kvs_keys, KEY_READ),
 
-    CALL("Session.Apply", consul_session_apply, false),
-    CALL("Session.Renew", consul_session_renew, false),
-    READ("Session.Get", consul_session_get),
-    READ("Session.List", consul_session_list),
-    READ("Session.NodeSessions", consul_session_of_node),
+    CALL("Session.Apply", consul_session_apply, false, SESSION_WRITE),
+    CALL("Session.Renew", consul_session_renew, false, SESSION_WRITE),
+    READ("Session.Get", consul_session_get, SESSION_READ),
+    READ("Session.List", consul_session_list, SESSION_READ),
+    READ("Session.NodeSessions", consul_session_of_node, SESSION_READ),
 
-    CALL("Txn.Apply", consul_txn_apply, false),
-    CALL("Txn.Read", consul_txn_read, false),
+    CALL("Txn.Apply", consul_txn_apply, false, BY_HANDLER),
+    CALL("Txn.Read", consul_txn_read, false, BY_HANDLER),
 
-    CALL("Coordinate.Update", consul_coordinate_update, false),
-    CALL("Coordinate.ListDatacenters", consul_coordinate_datacenters, true),
-    READ("Coordinate.ListNodes", consul_coordinates),
-    READ("Coordinate.Node", consul_node_coordinates),
+    CALL("Coordinate.Update", consul_coordinate_update, false, NODE_WRITE),
+    CALL("Coordinate.ListDatacenters", consul_coordinate_datacenters, true, ANYONE),
+    READ("Coordinate.ListNodes", consul_coordinates, NODE_READ),
+    READ("Coordinate.Node", consul_node_coordinates, NODE_READ),
 
-    READ("Internal.NodeInfo", consul_node_info),
-    READ("Internal.NodeDump", consul_node_dump),
-    READ("Internal.ServiceDump", consul_service_dump),
-    READ("Internal.GatewayServiceDump", consul_gateway_dump),
-    READ("Internal.GatewayIntentions", consul_gateway_intentions),
-    CALL("Internal.ServiceTopology", consul_service_topology, false),
+    READ("Internal.NodeInfo", consul_node_info, NODE_READ),
+    READ("Internal.NodeDump", consul_node_dump, NODE_READ),
+    READ("Internal.ServiceDump", consul_service_dump, SERVICE_READ),
+    READ("Internal.GatewayServiceDump", consul_gateway_dump, SERVICE_READ),
+    READ("Internal.GatewayIntentions", consul_gateway_intentions, SERVICE_READ),
+    CALL("Internal.ServiceTopology", consul_service_topology, false, SERVICE_READ),
     REFUSE("Internal.IntentionUpstreams", no_connect),
-    CALL("Internal.EventFire", consul_event_fire, false),
-    CALL("Internal.KeyringOperation", consul_keyring, true),
+    CALL("Internal.EventFire", consul_event_fire, false, EVENT_WRITE),
+    CALL("Internal.KeyringOperation", consul_keyring, true, BY_HANDLER),
 
-    CALL("PreparedQuery.Apply", consul_query_apply, false),
-    READ("PreparedQuery.Get", consul_query_get_kind),
-    READ("PreparedQuery.List", consul_query_list),
-    CALL("PreparedQuery.Execute", consul_query_execute, false),
-    CALL("PreparedQuery.Explain", consul_query_explain, false),
+    CALL("PreparedQuery.Apply", consul_query_apply, false, QUERY_WRITE),
+    READ("PreparedQuery.Get", consul_query_get_kind, QUERY_READ),
+    READ("PreparedQuery.List", consul_query_list, QUERY_READ),
+    CALL("PreparedQuery.Execute", consul_query_execute, false, QUERY_READ),
+    CALL("PreparedQuery.Explain", consul_query_explain, false, QUERY_READ),
 
-    CALL("Operator.RaftGetConfiguration", consul_raft_configuration, false),
-    CALL("Operator.AutopilotGetConfiguration", consul_autopilot_configuration, false),
-    CALL("Operator.AutopilotSetConfiguration", consul_autopilot_set, false),
-    CALL("Operator.AutopilotState", consul_autopilot_state, false),
-    CALL("Operator.ServerHealth", consul_server_health, false),
-    METHOD("Operator.RaftRemovePeerByAddress", consul_remove_peer, "Address", false),
-    METHOD("Operator.RaftRemovePeerByID", consul_remove_peer, "ID", false),
+    CALL("Operator.RaftGetConfiguration", consul_raft_configuration, false, OPERATOR_READ),
+    CALL("Operator.AutopilotGetConfiguration", consul_autopilot_configuration, false,
+         OPERATOR_READ),
+    CALL("Operator.AutopilotSetConfiguration", consul_autopilot_set, false, OPERATOR_WRITE),
+    CALL("Operator.AutopilotState", consul_autopilot_state, false, OPERATOR_READ),
+    CALL("Operator.ServerHealth", consul_server_health, false, OPERATOR_READ),
+    METHOD("Operator.RaftRemovePeerByAddress", consul_remove_peer, "Address", false,
+           OPERATOR_WRITE),
+    METHOD("Operator.RaftRemovePeerByID", consul_remove_peer, "ID", false, OPERATOR_WRITE),
 
     REFUSE("ACL.Apply", no_acl),
     REFUSE("ACL.AuthMethodDelete", no_acl),
@@ -132,16 +135,16 @@ const struct consul_method consul_methods[] = {
     REFUSE("Intention.Test", no_connect),
 
     REFUSE("FederationState.Apply", no_federation),
-    READ("FederationState.Get", consul_federation_state),
-    READ("FederationState.List", consul_federation_states),
-    READ("FederationState.ListMeshGateways", consul_mesh_gateways),
+    READ("FederationState.Get", consul_federation_state, OPERATOR_READ),
+    READ("FederationState.List", consul_federation_states, OPERATOR_READ),
+    READ("FederationState.ListMeshGateways", consul_mesh_gateways, SERVICE_READ),
 
     REFUSE("ConfigEntry.Apply", no_config),
     REFUSE("ConfigEntry.Delete", no_config),
-    CALL("ConfigEntry.Get", consul_no_config_entry, false),
-    CALL("ConfigEntry.List", consul_no_config_entries, false),
-    CALL("ConfigEntry.ListAll", consul_no_config_at_all, false),
-    CALL("ConfigEntry.ResolveServiceConfig", consul_no_service_config, false),
+    CALL("ConfigEntry.Get", consul_no_config_entry, false, BY_HANDLER),
+    CALL("ConfigEntry.List", consul_no_config_entries, false, BY_HANDLER),
+    CALL("ConfigEntry.ListAll", consul_no_config_at_all, false, BY_HANDLER),
+    CALL("ConfigEntry.ResolveServiceConfig", consul_no_service_config, false, BY_HANDLER),
 };
 
 const size_t consul_method_count = sizeof(consul_methods) / sizeof(consul_methods[0]);

@@ -8,6 +8,8 @@
 struct api;
 struct http_request;
 
+/** The secret in ?token, X-Consul-Token or Authorization; "" without one. */
+const char *api_sent_secret(const struct http_request *request);
 /** The request's secret: its own, or else the agent's default token, or else "". */
 const char *api_secret(const struct api *api, const struct http_request *request);
 

@@ -223,6 +223,11 @@ bool http_request_pretty(const struct http_request *request);
  */
 void http_request_on_cancel(struct http_request *request, void (*cancel)(void *arg), void *arg);
 
+/** Give the request data of the application, once. @release  called when the request is freed. */
+void http_request_attach(struct http_request *request, void *data, void (*release)(void *data));
+/** That data, or NULL. */
+void *http_request_attached(const struct http_request *request);
+
 // --- The answer. A handler that returns without one leaves the connection waiting for it.
 
 /** Add a header to the answer; headers beyond 4 KiB in all are left out. */

@@ -149,6 +149,8 @@ struct http_request {
 
         void (*cancel)(void *arg);
         void *cancel_arg;
+        void *attached;
+        void (*release_attached)(void *data);
         struct http_request *next, **link; // in server->waiting
 };
 

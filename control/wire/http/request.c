@@ -28,6 +28,8 @@ void http_request_destroy(struct http_request *request)
         size_t text_capacity = request->text_capacity;
 
         assert(!request->suspended);
+        if (request->attached != NULL)
+                request->release_attached(request->attached);
         if (request->uri_parsed)
                 uri_fini(&request->uri);
         http_answer_release(request->answer);
@@ -45,6 +47,17 @@ void http_request_destroy(struct http_request *request)
             .text = text, .text_capacity = text_capacity, .next = server->spare};
         server->spare = request;
         server->spare_count++;
+}
+
+void http_request_attach(struct http_request *request, void *data, void (*release)(void *data))
+{
+        request->attached = data;
+        request->release_attached = release;
+}
+
+void *http_request_attached(const struct http_request *request)
+{
+        return request->attached;
 }
 
 void http_request_free_spare(struct http_server *server)

@@ -1,0 +1,28 @@
+#include "control/api/rights/permission.h"
+
+#include <stdio.h>
+
+static const struct {
+        enum acl_resource resource;
+        enum acl_access access;
+} rights[BY_HANDLER] = {
+    [AGENT_READ] = {ACL_AGENT, ACL_READ},       [AGENT_WRITE] = {ACL_AGENT, ACL_WRITE},
+    [OPERATOR_READ] = {ACL_OPERATOR, ACL_READ}, [OPERATOR_WRITE] = {ACL_OPERATOR, ACL_WRITE},
+    [KEYRING_READ] = {ACL_KEYRING, ACL_READ},   [KEYRING_WRITE] = {ACL_KEYRING, ACL_WRITE},
+    [MESH_READ] = {ACL_MESH, ACL_READ},         [MESH_WRITE] = {ACL_MESH, ACL_WRITE},
+    [PEERING_READ] = {ACL_PEERING, ACL_READ},   [PEERING_WRITE] = {ACL_PEERING, ACL_WRITE},
+    [ACLS_READ] = {ACL_ACL, ACL_READ},          [ACLS_WRITE] = {ACL_ACL, ACL_WRITE},
+};
+
+bool api_permission_admits(enum api_permission permission, const struct acl_identity *identity,
+                           const char *node, struct acl_error *error)
+{
+        if (permission == UNDECLARED) {
+                snprintf(error->text, sizeof(error->text),
+                         ACL_DENIED_TEXT ": the endpoint declares no permission");
+                return false;
+        }
+        return permission < AGENT_READ || permission >= BY_HANDLER ||
+               acl_require(identity, rights[permission].resource, rights[permission].access, node,
+                           error);
+}

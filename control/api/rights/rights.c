@@ -1,0 +1,72 @@
+#include <string.h>
+#include <strings.h>
+
+#include "control/api/rights/rights_internal.h"
+#include "control/wire/http/http.h"
+
+#define BEARER "Bearer "
+
+const char *api_sent_secret(const struct http_request *request)
+{
+        const char *secret = http_request_param(request, "token");
+
+        if (secret == NULL || *secret == '\0')
+                secret = http_request_header(request, "X-Consul-Token");
+        if (secret != NULL && *secret != '\0')
+                return secret;
+        secret = http_request_header(request, "Authorization");
+        if (secret == NULL || strncasecmp(secret, BEARER, strlen(BEARER)) != 0)
+                return "";
+        secret += strlen(BEARER);
+        return secret + strspn(secret, " ");
+}
+
+const char *api_secret(const struct api *api, const struct http_request *request)
+{
+        const struct api_caller *caller = http_request_attached(request);
+
+        (void)api;
+        return caller != NULL ? caller->secret : api_sent_secret(request);
+}
+
+const struct acl_identity *api_identity(const struct http_request *request)
+{
+        const struct api_caller *caller = http_request_attached(request);
+
+        return caller != NULL ? caller->identity : NULL;
+}
+
+void api_reply_refusal(struct http_request *request, const char *text)
+{
+        http_reply_text(request, acl_is_refusal(text) ? 403 : 500, "%s", text);
+}
+
+bool api_require(struct http_request *request, enum acl_resource resource, enum acl_access access,
+                 const char *name)
+{
+        struct acl_error error;
+
+        if (acl_require(api_identity(request), resource, access, name, &error))
+                return true;
+        api_reply_refusal(request, error.text);
+        return false;
+}
+
+void api_mark_filtered(struct http_request *request)
+{
+        struct api_caller *caller = http_request_attached(request);
+
+        // Without a token, the header would reveal that something hidden exists.
+        if (caller == NULL || caller->is_marked || caller->secret[0] == '\0')
+                return;
+        caller->is_marked = true;
+        http_reply_header(request, "X-Consul-Results-Filtered-By-ACLs", "true");
+}
+
+bool api_may_list(struct http_request *request, enum acl_resource resource, const char *name)
+{
+        if (acl_allows(api_identity(request), resource, ACL_READ, name))
+                return true;
+        api_mark_filtered(request);
+        return false;
+}
