@@ -33,6 +33,8 @@ struct leader;
 struct local_state;
 struct beats;
 struct api;
+struct grpc_ports;
+struct upstream;
 struct drop_report;
 struct descriptor_report;
 struct loop_meter;
@@ -95,6 +97,7 @@ struct agent {
         struct server *server;                 /* NULL for a client */
         struct follower *follower;             /* the copy of the catalog; NULL for a server */
         struct relay *relay;                   /* calls to servers elsewhere */
+        struct upstream *federation;           /* a server's calls to Consul's datacenters */
         struct loads *loads;                   /* NULL until one is heard of */
         struct consul_servers *consul_servers; /* a client's side of Consul's; NULL for a server */
         struct remote_serving *serving;        /* of others' calls; NULL for a client */
@@ -109,6 +112,7 @@ struct agent {
         struct beats *beats;
         struct events *events;
         struct api *api;
+        struct grpc_ports *grpc_ports; /* NULL while none is open */
         struct dns_tcp *dns_tcp;
         struct dns_slow *dns_slow;
         struct dns_resolver *dns_resolver;
@@ -147,6 +151,9 @@ struct agent {
 
 /** Whether servers of a datacenter are known that calls may be sent to. */
 bool agent_knows_datacenter(const struct agent *agent, const char *datacenter);
+
+/** Whether a datacenter is reached by Consul's RPC alone. @datacenter  "": this agent's own. */
+bool agent_asks_consul(const struct agent *agent, const char *datacenter);
 
 /** Whether servers of a datacenter are known, failed ones included. */
 bool agent_remembers_datacenter(const struct agent *agent, const char *datacenter);

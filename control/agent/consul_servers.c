@@ -28,8 +28,9 @@ struct consul_servers {
 
 bool consul_servers_owns(const struct agent *agent, const struct member_info *info)
 {
-        return !agent->config->server &&
-               (agent->config->cluster.consul_rpc || !member_is_ours(info));
+        if (agent->config->server && strcasecmp(info->datacenter, agent->config->datacenter) == 0)
+                return false;
+        return agent->config->cluster.consul_rpc || !member_is_ours(info);
 }
 
 size_t consul_servers_look(struct consul_servers *servers)

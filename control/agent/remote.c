@@ -107,6 +107,8 @@ bool agent_knows_datacenter(const struct agent *agent, const char *datacenter)
         bool known = false;
 
         remote_tell_servers((void *)(uintptr_t)agent, datacenter, note_server, &known);
+        if (!known)
+                tell_consul_servers((void *)(uintptr_t)agent, datacenter, note_server, &known);
         return known;
 }
 
@@ -114,7 +116,53 @@ bool agent_remembers_datacenter(const struct agent *agent, const char *datacente
 {
         bool known = false;
 
-        return tell_those(agent, datacenter, false, has_not_left, note_server, &known) > 0;
+        return tell_those(agent, datacenter, false, has_not_left, note_server, &known) > 0 ||
+               tell_those(agent, datacenter, true, has_not_left, note_server, &known) > 0;
+}
+
+bool agent_asks_consul(const struct agent *agent, const char *datacenter)
+{
+        bool theirs = false, ours = false;
+
+        if (!agent->config->server)
+                return consul_servers_in_use(agent->consul_servers);
+        if (agent->federation == NULL || is_own_datacenter(agent, datacenter))
+                return false;
+        tell_consul_servers((void *)(uintptr_t)agent, datacenter, note_server, &theirs);
+        if (theirs)
+                tell_those(agent, datacenter, false, is_there, note_server, &ours);
+        return theirs && !ours;
+}
+
+static struct relay *divert(void *arg, const struct relay_question *question)
+{
+        const struct agent *agent = arg;
+
+        if (question->kind != RELAY_CALL || !agent_asks_consul(agent, question->datacenter))
+                return NULL;
+        return upstream_relay(agent->config->server
+                                  ? agent->federation
+                                  : consul_servers_upstream(agent->consul_servers));
+}
+
+struct upstream_call *remote_call(const struct agent *agent, const char *datacenter,
+                                  const struct upstream_question *question)
+{
+        return upstream_start_by(agent->relay, agent->config->server ? datacenter : "", question);
+}
+
+struct upstream_call *remote_read(const struct agent *agent, const struct consul_query *query,
+                                  const struct upstream_question *question)
+{
+        struct byte_buffer args = BYTE_BUFFER_INIT;
+        struct upstream_question asked = *question;
+        struct upstream_call *call;
+
+        consul_query_put(&args, query);
+        asked.args = (struct pack_slice){args.bytes, (uint32_t)args.len};
+        call = remote_call(agent, query->datacenter, &asked);
+        byte_buffer_fini(&args);
+        return call;
 }
 
 const char *agent_leader_address(const struct agent *agent)
@@ -144,12 +192,21 @@ static int follow_servers(struct agent *agent, struct relay_options calls,
         return agent->consul_servers != NULL ? 0 : -ENOMEM;
 }
 
+static int federate(struct agent *agent, struct relay_options calls)
+{
+        calls.servers = tell_consul_servers;
+        agent->federation = upstream_create(&calls, agent->config->datacenter);
+        return agent->federation != NULL ? 0 : -ENOMEM;
+}
+
 void remote_stop(struct agent *agent)
 {
         loads_destroy(agent->loads);
         agent->loads = NULL;
         consul_servers_destroy(agent->consul_servers);
         agent->consul_servers = NULL;
+        upstream_close(agent->federation);
+        agent->federation = NULL;
         follower_destroy(agent->follower);
         if (agent->relay != NULL)
                 relay_close(agent->relay, NULL, NULL);
@@ -211,6 +268,7 @@ int remote_start(struct agent *agent)
             .burst = config->cluster.rpc_max_burst,
             .arg = agent,
             .servers = remote_tell_servers,
+            .divert = divert,
         };
 
         const struct follower_options following = {.loop = &agent->loop,
@@ -220,7 +278,9 @@ int remote_start(struct agent *agent)
                                                    .synced = on_synced};
 
         agent->relay = relay_create(&options);
-        if (agent->relay == NULL || config->server)
-                return agent->relay != NULL ? 0 : -ENOMEM;
+        if (agent->relay == NULL)
+                return -ENOMEM;
+        if (config->server)
+                return federate(agent, options);
         return follow_servers(agent, options, following);
 }

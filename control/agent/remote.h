@@ -8,6 +8,7 @@
  */
 
 #include "control/agent/agent.h"
+#include "control/cluster/upstream/upstream.h"
 #include "control/wire/relay/relay.h"
 
 /**
@@ -17,6 +18,18 @@
 int remote_start(struct agent *agent);
 /** End them. Their memory is freed in the loop's next turns. */
 void remote_stop(struct agent *agent);
+
+/**
+ * Call a method of Consul's RPC at servers of either kind: a client asks its own, which pass the
+ * call on by the "Datacenter" of its arguments; a server asks those of @datacenter.
+ * returns  as upstream_start().
+ */
+struct upstream_call *remote_call(const struct agent *agent, const char *datacenter,
+                                  const struct upstream_question *question);
+
+/** Likewise with a query, which names the datacenter, for arguments. */
+struct upstream_call *remote_read(const struct agent *agent, const struct consul_query *query,
+                                  const struct upstream_question *question);
 
 /** Wait until the store shows all changes acknowledged before this call. @arg  the agent. */
 void remote_wait(void *arg, local_catalog_ready_fn done, void *done_arg);

@@ -22,6 +22,7 @@ struct upstream {
 
 struct upstream_call {
         struct relay_call *call;
+        bool own_datacenter;
         upstream_done_fn done;
         void *arg;
 };
@@ -48,7 +49,7 @@ static void on_done(void *arg, enum relay_error error, const uint8_t *bytes, siz
         struct consul_outcome outcome = {{NULL, 0}, {NULL, 0}};
 
         if (error != RELAY_OK)
-                call->done(call->arg, relay_error_text(error, true), outcome.body);
+                call->done(call->arg, relay_error_text(error, call->own_datacenter), outcome.body);
         else if (consul_outcome_get((struct pack_slice){bytes, (uint32_t)len}, &outcome) < 0)
                 call->done(call->arg, UNREADABLE_TEXT, (struct pack_slice){NULL, 0});
         else if (outcome.error.length > 0)
@@ -61,10 +62,16 @@ static void on_done(void *arg, enum relay_error error, const uint8_t *bytes, siz
 struct upstream_call *upstream_start(struct upstream *upstream,
                                      const struct upstream_question *question)
 {
+        return upstream_start_by(upstream->relay, "", question);
+}
+
+struct upstream_call *upstream_start_by(struct relay *relay, const char *datacenter,
+                                        const struct upstream_question *question)
+{
         const struct consul_relayed_call relayed = {
             .method = pack_slice_of(question->method), .args = question->args, .origin = {NULL, 0}};
         struct relay_question asked = {.kind = RELAY_CALL,
-                                       .datacenter = "",
+                                       .datacenter = datacenter,
                                        .repeatable = question->repeatable,
                                        .unlimited = question->unlimited,
                                        .timeout_ms = question->timeout_ms};
@@ -76,9 +83,10 @@ struct upstream_call *upstream_start(struct upstream *upstream,
         consul_relayed_call_put(&bytes, &relayed);
         asked.bytes = bytes.bytes;
         asked.len = bytes.len;
-        *call = (struct upstream_call){.done = question->done, .arg = question->arg};
-        call->call = relay_start(upstream->relay, &asked,
-                                 &(struct relay_events){.arg = call, .done = on_done});
+        *call = (struct upstream_call){
+            .own_datacenter = *datacenter == '\0', .done = question->done, .arg = question->arg};
+        call->call =
+            relay_start(relay, &asked, &(struct relay_events){.arg = call, .done = on_done});
         byte_buffer_fini(&bytes);
         if (call->call != NULL)
                 return call;
@@ -174,6 +182,7 @@ struct upstream *upstream_create(const struct relay_options *options, const char
         if (upstream == NULL)
                 return NULL;
         own.transport = &upstream_transport;
+        own.divert = NULL;
         memcpy(upstream->datacenter, datacenter, size);
         upstream->proposer.take = propose;
         upstream->relay = relay_create(&own);

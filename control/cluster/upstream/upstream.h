@@ -2,7 +2,7 @@
 #define CONTROL_CLUSTER_UPSTREAM_UPSTREAM_H
 
 /**
- * Calls of a client agent to Consul's own servers, by Consul's RPC over a relay, which has the
+ * Calls to Consul's own servers, by Consul's RPC over a relay, which has the
  * connections, limits and retries.
  *
  * context  the loop's thread.
@@ -60,6 +60,10 @@ struct upstream_question {
  */
 struct upstream_call *upstream_start(struct upstream *upstream,
                                      const struct upstream_question *question);
+
+/** Likewise by any relay. @datacenter  whose servers are asked; "": this agent's. */
+struct upstream_call *upstream_start_by(struct relay *relay, const char *datacenter,
+                                        const struct upstream_question *question);
 
 /** Cancel a call; done is not called. */
 void upstream_cancel(struct upstream_call *take_call);

@@ -232,8 +232,8 @@ static void on_tick(uv_timer_t *timer)
                 uv_timer_stop(timer);
 }
 
-struct relay_call *relay_start(struct relay *relay, const struct relay_question *question,
-                               const struct relay_events *events)
+static struct relay_call *start_call(struct relay *relay, const struct relay_question *question,
+                                     const struct relay_events *events)
 {
         struct relay_area *area = find_area(relay, question->datacenter);
         struct relay_call *call = malloc(sizeof(*call) + question->len);
@@ -270,6 +270,16 @@ struct relay_call *relay_start(struct relay *relay, const struct relay_question 
                 try_call(call);
         }
         return call;
+}
+
+struct relay_call *relay_start(struct relay *relay, const struct relay_question *question,
+                               const struct relay_events *events)
+{
+        struct relay *other = NULL;
+
+        if (relay->options.divert != NULL)
+                other = relay->options.divert(relay->options.arg, question);
+        return start_call(other != NULL ? other : relay, question, events);
 }
 
 void relay_more(struct relay_call *call, uint32_t dealt_with)

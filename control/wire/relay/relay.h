@@ -23,6 +23,7 @@
 
 struct relay;
 struct relay_call;
+struct relay_question;
 
 /** Reports a server. @address  "ip:port" of its server port. */
 typedef void (*relay_server_fn)(void *arg, const char *address);
@@ -47,6 +48,9 @@ struct relay_options {
         void *arg;
         /* List the servers of a datacenter. @datacenter  "": this agent's own. */
         void (*servers)(void *arg, const char *datacenter, relay_server_fn tell, void *tell_arg);
+        /* The relay that takes a question instead, as its servers speak another protocol, or NULL.
+         * May be NULL. */
+        struct relay *(*divert)(void *arg, const struct relay_question *question);
 };
 
 /** returns  NULL without memory. */
