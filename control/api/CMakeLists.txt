@@ -65,3 +65,4 @@ lictor_shell(ct_api
   DEPENDS PkgConfig::JANSSON PkgConfig::UV PkgConfig::URCU PkgConfig::DPDK PkgConfig::XXHASH)
 
 add_subdirectory(consul)
+add_subdirectory(grpc)

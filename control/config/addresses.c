@@ -179,6 +179,30 @@ static int add_listen(struct build *build, const char *key, const char *list, in
         return ret;
 }
 
+static int add_grpc(struct build *build, const char *key, int port, struct config_listen *listen)
+{
+        const char *client = setting_string(build->merged, "client_addr", "127.0.0.1");
+        // A wrong client_addr has been reported, and a Unix socket in it is HTTP's.
+        bool inherits = port > 0 && build->errors.count == 0 && strstr(client, "unix://") == NULL;
+
+        return add_listen(build, key, setting_string(build->merged, key, inherits ? client : ""),
+                          port, true, listen);
+}
+
+static int set_grpc(struct build *build)
+{
+        struct config *config = build->config;
+        int ret;
+
+        if (config->dev_mode && setting_get(build->merged, "ports.grpc") == NULL)
+                config->ports.grpc = 8502;
+        ret = add_grpc(build, "addresses.grpc", config->ports.grpc, &config->grpc_listen);
+        if (ret < 0)
+                return ret;
+        return add_grpc(build, "addresses.grpc_tls", config->ports.grpc_tls,
+                        &config->grpc_tls_listen);
+}
+
 static int set_client(struct build *build)
 {
         struct config *config = build->config;
@@ -186,8 +210,7 @@ static int set_client(struct build *build)
         const char *client = setting_string(merged, "client_addr", "127.0.0.1");
         const char *dns = setting_string(merged, "addresses.dns", NULL);
         const char *http = setting_string(merged, "addresses.http", NULL);
-        static const char *const unserved[] = {"addresses.https", "addresses.grpc",
-                                               "addresses.grpc_tls"};
+        static const char *const unserved[] = {"addresses.https"};
         struct config_listen none = {0};
         size_t errors = build->errors.count;
         int ret;
@@ -211,7 +234,7 @@ static int set_client(struct build *build)
         for (size_t i = 0; ret == 0 && i < ARRAY_LEN(unserved); i++)
                 ret = add_listen(build, unserved[i], setting_string(merged, unserved[i], ""), -1,
                                  true, &none);
-        return ret;
+        return ret == 0 ? set_grpc(build) : ret;
 }
 
 static int set_health(struct build *build)

@@ -98,7 +98,7 @@ struct config_cluster {
         unsigned rpc_max_conns_per_client;
         uint64_t rpc_hold_timeout_ms; /* how long a request waits for a leader */
         uint64_t leave_drain_time_ms;
-        bool consul_rpc; /* a client uses Consul's RPC with Lictor's servers, too */
+        bool consul_rpc; /* Lictor's servers and datacenters are asked by Consul's RPC, too */
         struct config_autopilot autopilot;
 };
 
@@ -154,6 +154,7 @@ struct config {
         struct config_ports ports;
         struct config_listen beat_listen; /* addresses.beat; their ports mean nothing */
         struct config_listen dns_listen;
+        struct config_listen grpc_listen, grpc_tls_listen; /* may hold AF_UNIX addresses */
         struct config_listen health_listen;
         struct config_listen http_listen; /* may hold AF_UNIX addresses */
         char *ui_path;                    /* "/ui/", or "" when it is off */

@@ -163,7 +163,7 @@ static int warn_ports(struct build *build)
                 const char *name;
                 int port;
         } unserved[] = {{"https", build->config->ports.https},
-                        {"grpc", build->config->ports.grpc},
+
                         {"grpc_tls", build->config->ports.grpc_tls}};
 
         for (size_t i = 0; i < ARRAY_LEN(unserved); i++) {

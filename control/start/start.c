@@ -17,6 +17,7 @@
 #include "control/agent/settings.h"
 #include "control/api/api.h"
 #include "control/api/consul/service.h"
+#include "control/api/grpc/grpc_api.h"
 #include "control/base/bytes/memory.h"
 #include "control/base/names/names.h"
 #include "control/base/process/descriptors.h"
@@ -328,27 +329,17 @@ static int write_pid_file(struct agent *agent, char *error, size_t error_size)
 int agent_start(struct agent *agent, char *error, size_t error_size)
 {
         static int (*const parts[])(struct agent *, char *, size_t) = {
-            check_settings,
-            write_pid_file,
-            agent_start_registry,
-            agent_start_publisher,
-            agent_start_handles,
-            watch_loop,
-            start_names,
-            agent_start_members,
-            start_log,
-            start_leader,
-            start_local,
-            agent_restore_beats,
-            start_events,
-            agent_await_registry,
-            agent_publish,
-            start_resolver,
-            start_dns,
-            agent_start_beats,
-            start_api,
-            agent_start_own,
-            health_answers_configure,
+            check_settings,       write_pid_file,
+            agent_start_registry, agent_start_publisher,
+            agent_start_handles,  watch_loop,
+            start_names,          grpc_ports_open,
+            agent_start_members,  start_log,
+            start_leader,         start_local,
+            agent_restore_beats,  start_events,
+            agent_await_registry, agent_publish,
+            start_resolver,       start_dns,
+            agent_start_beats,    start_api,
+            agent_start_own,      health_answers_configure,
             measure_turns,
         };
         int ret = uv_loop_init(&agent->loop);
@@ -453,6 +444,7 @@ bool agent_stop(struct agent *agent)
         agent->stopping = true;
         health_answers_stop(agent->health_answers);
         agent_stop_own(agent);
+        grpc_ports_close(agent->grpc_ports);
         consul_service_destroy(agent->consul);
         remote_serve_stop(agent->serving);
         if (agent->api != NULL)

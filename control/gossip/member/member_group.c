@@ -33,6 +33,8 @@ static void describe(const struct member_group *group, struct member_info *info)
             .role = config->server ? MEMBER_SERVER : MEMBER_CLIENT,
             .port = (uint16_t)(config->ports.server > 0 ? config->ports.server : 0),
             .wan_join_port = (uint16_t)(config->ports.serf_wan > 0 ? config->ports.serf_wan : 0),
+            .grpc_port = (uint16_t)(config->ports.grpc > 0 ? config->ports.grpc : 0),
+            .grpc_tls_port = (uint16_t)(config->ports.grpc_tls > 0 ? config->ports.grpc_tls : 0),
             .bootstrap = config->bootstrap || config->dev_mode || config->bootstrap_expect == 1,
             .command_version = config->server ? COMMAND_VERSION : 0,
         };

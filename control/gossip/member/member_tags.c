@@ -7,7 +7,7 @@
 #include "control/base/bytes/uuid.h"
 #include "control/base/text/duration.h"
 
-#define TAGS_MAX  21u
+#define TAGS_MAX  24u
 #define NS_PER_MS INT64_C(1000000)
 
 /* The versions of Consul's protocol: the one spoken, and those accepted. */
@@ -20,6 +20,7 @@
 
 struct tag_list {
         struct tag tags[TAGS_MAX];
+        char numbers[TAGS_MAX][12];
         size_t count;
 };
 
@@ -28,39 +29,43 @@ static void add(struct tag_list *list, const char *name, const char *value)
         list->tags[list->count++] = (struct tag){pack_slice_of(name), pack_slice_of(value)};
 }
 
-static void add_server(struct tag_list *list, const struct member_info *info, bool wan,
-                       const char *port, const char *expect, const char *wan_port,
-                       const char *commands)
+static void add_number(struct tag_list *list, const char *name, uint32_t value)
+{
+        snprintf(list->numbers[list->count], sizeof(list->numbers[0]), "%u", value);
+        add(list, name, list->numbers[list->count]);
+}
+
+static void add_server(struct tag_list *list, const struct member_info *info, bool wan)
 {
         if (!wan && info->command_version > 1)
-                add(list, COMMANDS, commands);
+                add_number(list, COMMANDS, info->command_version);
         if (info->bootstrap)
                 add(list, "bootstrap", "1");
         if (info->expect > 0)
-                add(list, "expect", expect);
+                add_number(list, "expect", info->expect);
         add(list, "ft_fs", "1");
         add(list, "ft_si", "1");
+        if (info->grpc_port > 0)
+                add_number(list, "grpc_port", info->grpc_port);
+        if (info->grpc_tls_port > 0)
+                add_number(list, "grpc_tls_port", info->grpc_tls_port);
         if (info->nonvoter) {
                 add(list, "nonvoter", "1");
                 add(list, "read_replica", "1");
         }
-        add(list, "port", port);
+        add_number(list, "port", info->port);
         add(list, "raft_vsn", "3");
         if (info->use_tls)
                 add(list, "use_tls", "1");
         if (!wan && info->wan_join_port > 0)
-                add(list, "wan_join_port", wan_port);
+                add_number(list, "wan_join_port", info->wan_join_port);
 }
 
 void member_tags_put(const struct member_info *info, bool wan, struct byte_buffer *out)
 {
         struct tag_list list = {.count = 0};
-        char port[8], expect[12], wan_port[8], commands[12], kept[DURATION_TEXT_MAX];
+        char kept[DURATION_TEXT_MAX];
 
-        snprintf(port, sizeof(port), "%u", info->port);
-        snprintf(expect, sizeof(expect), "%u", info->expect);
-        snprintf(wan_port, sizeof(wan_port), "%u", info->wan_join_port);
-        snprintf(commands, sizeof(commands), "%u", info->command_version);
         add(&list, "acls", "0");
         add(&list, "build", info->build);
         add(&list, "dc", info->datacenter);
@@ -74,7 +79,7 @@ void member_tags_put(const struct member_info *info, bool wan, struct byte_buffe
         add(&list, "vsn_max", PROTOCOL_MAX);
         add(&list, "vsn_min", PROTOCOL_MIN);
         if (info->role == MEMBER_SERVER)
-                add_server(&list, info, wan, port, expect, wan_port, commands);
+                add_server(&list, info, wan);
         tags_put(out, list.tags, list.count);
 }
 
@@ -132,6 +137,10 @@ static void take_tag(struct pack_slice name, struct pack_slice value, struct mem
                 out->port = (uint16_t)number_of(value, UINT16_MAX);
         else if (is_text(name, "wan_join_port"))
                 out->wan_join_port = (uint16_t)number_of(value, UINT16_MAX);
+        else if (is_text(name, "grpc_port"))
+                out->grpc_port = (uint16_t)number_of(value, UINT16_MAX);
+        else if (is_text(name, "grpc_tls_port"))
+                out->grpc_tls_port = (uint16_t)number_of(value, UINT16_MAX);
         else if (is_text(name, COMMANDS))
                 out->command_version = number_of(value, UINT8_MAX);
         else if (is_text(name, "expect"))

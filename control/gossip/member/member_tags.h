@@ -1,7 +1,7 @@
 #ifndef CONTROL_GOSSIP_MEMBER_MEMBER_TAGS_H
 #define CONTROL_GOSSIP_MEMBER_MEMBER_TAGS_H
 
-/** The properties of agents in Serf's tags, as Consul 1.10 has them. Pure. */
+/** The properties of agents in Serf's tags, as Consul 1.16 has them. Pure. */
 
 #include "control/gossip/tags.h"
 
@@ -25,6 +25,7 @@ struct member_info {
         char build[64];   /* "1.10.12:revision" */
         uint16_t port;    /* of a server; 0: missing or invalid */
         uint16_t wan_join_port;
+        uint16_t grpc_port, grpc_tls_port; /* of a server; 0: closed */
         uint32_t expect;
         bool bootstrap;
         bool use_tls;

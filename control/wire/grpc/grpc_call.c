@@ -86,10 +86,11 @@ void grpc_call_free(struct grpc_call *take_call)
 {
         LIST_REMOVE(take_call, entry);
         (*take_call->session->options.calls_open)--;
-        take_call->session->kept -= take_call->request.len;
+        take_call->session->kept -= take_call->request.len + take_call->metadata.len;
         while (!STAILQ_EMPTY(&take_call->queue))
                 drop_first(take_call);
         byte_buffer_fini(&take_call->request);
+        byte_buffer_fini(&take_call->metadata);
         free(take_call->path);
         free(take_call->text);
         free(take_call);
@@ -107,6 +108,38 @@ void grpc_call_send(struct grpc_call *call, struct grpc_message *message)
         STAILQ_INSERT_TAIL(&call->queue, queued, entry);
         call->backlog += message->frames.len;
         grpc_call_resume(call);
+}
+
+void grpc_call_send_one(struct grpc_call *call, const struct byte_buffer *message)
+{
+        struct byte_buffer frames = BYTE_BUFFER_INIT;
+        size_t begun = grpc_frame_begin(&frames);
+        struct grpc_message *framed;
+
+        byte_buffer_append(&frames, message->bytes, message->len);
+        grpc_frame_end(&frames, begun);
+        framed = grpc_message_create(&frames, NULL);
+        grpc_call_send(call, framed);
+        grpc_message_release(framed);
+}
+
+const char *grpc_call_metadata(const struct grpc_call *call, const char *name)
+{
+        for (size_t at = 0; at < call->metadata.len;) {
+                const char *key = (const char *)call->metadata.bytes + at;
+                const char *value = key + strlen(key) + 1;
+
+                if (strcmp(key, name) == 0)
+                        return value;
+                at += strlen(key) + strlen(value) + 2;
+        }
+        return "";
+}
+
+void grpc_call_set_metadata(struct grpc_call *call, const char *name, const char *value)
+{
+        call->answer_name = name;
+        call->answer_value = value;
 }
 
 void grpc_call_finish(struct grpc_call *take_call, enum grpc_code code, const char *text)

@@ -44,6 +44,15 @@ struct grpc_method {
 /** Queue messages; takes a reference of its own. */
 void grpc_call_send(struct grpc_call *call, struct grpc_message *message);
 
+/** Queue a copy of one message that has no frame yet. */
+void grpc_call_send_one(struct grpc_call *call, const struct byte_buffer *message);
+
+/** A header of the request, "" when it is missing; borrowed until the method returns. */
+const char *grpc_call_metadata(const struct grpc_call *call, const char *name);
+
+/** Give the answer one header, before anything is sent. Both texts are static. */
+void grpc_call_set_metadata(struct grpc_call *call, const char *name, const char *value);
+
 /** Bytes that the other side has not taken yet. */
 size_t grpc_call_backlog(const struct grpc_call *call);
 

@@ -249,7 +249,7 @@ static const char *over_limit(const struct grpc_server *server,
                                                                                  : NULL;
 }
 
-static void on_connection(void *arg, uv_tcp_t *take_connection, const char *peer)
+void grpc_server_accept(void *arg, uv_tcp_t *take_connection, const char *peer)
 {
         struct grpc_server *server = arg;
         struct grpc_link *link = calloc(1, sizeof(*link));
@@ -326,7 +326,8 @@ int grpc_server_create(const struct grpc_server_options *options, struct grpc_se
         server->timer.data = server;
         server->idle.data = server;
         server->handles_open = 2;
-        demux_register(options->demux, DEMUX_GRPC, on_connection, server);
+        if (options->demux != NULL)
+                demux_register(options->demux, DEMUX_GRPC, grpc_server_accept, server);
         *out = server;
         return 0;
 }
@@ -350,7 +351,8 @@ void grpc_server_destroy(struct grpc_server *take_server)
 {
         if (take_server == NULL)
                 return;
-        demux_register(take_server->options.demux, DEMUX_GRPC, NULL, NULL);
+        if (take_server->options.demux != NULL)
+                demux_register(take_server->options.demux, DEMUX_GRPC, NULL, NULL);
         while (!LIST_EMPTY(&take_server->links)) {
                 struct grpc_link *link = LIST_FIRST(&take_server->links);
 

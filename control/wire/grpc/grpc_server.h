@@ -2,7 +2,8 @@
 #define CONTROL_WIRE_GRPC_GRPC_SERVER_H
 
 /**
- * gRPC on the server port: connections that begin with DEMUX_GRPC.
+ * Connections that carry gRPC: those of the server port that begin with DEMUX_GRPC, or a
+ * listener's.
  *
  * context  the loop's thread.
  */
@@ -17,7 +18,7 @@ struct grpc_server;
 
 struct grpc_server_options {
         uv_loop_t *loop;                   /* borrowed, as all below */
-        struct demux *demux;               /* outlives it */
+        struct demux *demux;               /* outlives it; may be NULL */
         const struct log *log;             /* may be NULL */
         const struct grpc_method *methods; /* with their owners */
         size_t method_count;
@@ -28,6 +29,9 @@ struct grpc_server_options {
 
 /** Create it and take its byte from the demux. returns  0 or -ENOMEM. */
 int grpc_server_create(const struct grpc_server_options *options, struct grpc_server **out);
+
+/** Serve a connection; a demux_accept_fn. @arg  the server. */
+void grpc_server_accept(void *arg, uv_tcp_t *take_connection, const char *peer);
 
 struct grpc_server_stats {
         uint64_t connections; /* taken, since the start */

@@ -68,13 +68,15 @@ static void break_session(struct grpc_session *session, uint32_t code)
 static int begin_answer(struct grpc_call *call)
 {
         const nghttp2_data_provider provider = {.source = {.ptr = call}, .read_callback = on_read};
-        nghttp2_nv headers[4] = {HEADER(":status", "200"),
+        nghttp2_nv headers[5] = {HEADER(":status", "200"),
                                  HEADER("content-type", "application/grpc")};
         char code[12], text[TEXT_MAX];
         size_t count = 2;
         bool is_all = call->is_finished && call->backlog == 0;
 
         call->is_answered = true;
+        if (call->answer_name != NULL)
+                headers[count++] = (nghttp2_nv)HEADER(call->answer_name, call->answer_value);
         if (is_all)
                 count = add_status(call, headers, count, code, text);
         return nghttp2_submit_response(call->session->http, call->stream, headers, count,
@@ -154,7 +156,7 @@ static void serve(struct grpc_call *call)
         int ret;
 
         call->is_served = true;
-        call->session->kept -= request.len;
+        call->session->kept -= request.len + call->metadata.len;
         call->request = (struct byte_buffer)BYTE_BUFFER_INIT;
         ret = grpc_frame_read(request.bytes, request.len, &message, &len);
         if (!call->is_post)
@@ -170,6 +172,7 @@ static void serve(struct grpc_call *call)
         else
                 call->method->serve(call->method->owner, call, message, len);
         byte_buffer_fini(&request);
+        byte_buffer_fini(&call->metadata);
 }
 
 static int on_begin_headers(nghttp2_session *http, const nghttp2_frame *frame, void *arg)
@@ -210,6 +213,20 @@ static void take_path(struct grpc_call *call, const uint8_t *path, size_t len)
                 call->path = strndup((const char *)path, len < PATH_LEN_MAX ? len : PATH_LEN_MAX);
 }
 
+// libnghttp2 ends names and values with NUL, and refuses those that contain one.
+static void take_metadata(struct grpc_call *call, const char *name, const char *value)
+{
+        size_t len = strlen(name) + strlen(value) + 2;
+
+        if (call->metadata.len + len > HEADERS_MAX || call->session->kept + len > KEPT_MAX) {
+                grpc_call_reset(call);
+                return;
+        }
+        byte_buffer_append(&call->metadata, name, strlen(name) + 1);
+        byte_buffer_append(&call->metadata, value, strlen(value) + 1);
+        call->session->kept += len;
+}
+
 static int on_header(nghttp2_session *http, const nghttp2_frame *frame, const uint8_t *name,
                      size_t name_len, const uint8_t *value, size_t value_len, uint8_t flags,
                      void *arg)
@@ -230,6 +247,8 @@ static int on_header(nghttp2_session *http, const nghttp2_frame *frame, const ui
                     value_len >= sizeof(type) - 1 && memcmp(value, type, sizeof(type) - 1) == 0;
         else if (is_text(name, name_len, "grpc-encoding"))
                 call->is_compressed = !is_text(value, value_len, "identity");
+        else if (name[0] != ':' && !call->is_broken)
+                take_metadata(call, (const char *)name, (const char *)value);
         return 0;
 }
 

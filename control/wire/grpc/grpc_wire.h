@@ -17,11 +17,15 @@
 enum grpc_code {
         GRPC_OK = 0,
         GRPC_CODE_UNKNOWN = 2,
+        GRPC_INVALID_ARGUMENT = 3,
+        GRPC_PERMISSION_DENIED = 7,
         GRPC_RESOURCE_EXHAUSTED = 8,
+        GRPC_FAILED_PRECONDITION = 9,
         GRPC_ABORTED = 10,
         GRPC_UNIMPLEMENTED = 12,
         GRPC_INTERNAL = 13,
-        GRPC_UNAVAILABLE = 14
+        GRPC_UNAVAILABLE = 14,
+        GRPC_UNAUTHENTICATED = 16
 };
 
 /** A status code's name as Go prints it: 14 is "Unavailable". */

@@ -163,3 +163,15 @@ void pb_end(struct byte_buffer *b, size_t begun)
         }
         memcpy(b->bytes + begun - 1, bytes, size);
 }
+
+struct pb_field pb_find(const uint8_t *bytes, size_t len, uint32_t number, enum pb_wire wire)
+{
+        struct pb_field found = {.number = number, .wire = wire, .bytes = bytes}, field;
+        struct pb_reader reader = {bytes, bytes + len};
+
+        while (pb_next(&reader, &field) > 0) {
+                if (field.number == number && field.wire == wire)
+                        found = field;
+        }
+        return found;
+}

@@ -33,6 +33,9 @@ struct pb_reader {
 /** The next field. returns  1; 0 at the end; -EBADMSG. */
 int pb_next(struct pb_reader *reader, struct pb_field *out);
 
+/** The last field of a number and shape before any damage; without one it is 0 or empty. */
+struct pb_field pb_find(const uint8_t *bytes, size_t len, uint32_t number, enum pb_wire wire);
+
 /** Append a field; one that holds its default, 0 or "", is left out. */
 void pb_put_uint(struct byte_buffer *b, uint32_t number, uint64_t value);
 void pb_put_int(struct byte_buffer *b, uint32_t number, int64_t value);

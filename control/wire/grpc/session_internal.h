@@ -18,6 +18,8 @@ struct grpc_call {
         const struct grpc_method *method;
         char *path; /* for the error, if no method has it; else NULL */
         struct byte_buffer request;
+        struct byte_buffer metadata; /* names and values, each ended by NUL; until it is served */
+        const char *answer_name, *answer_value; /* a header of the answer, or NULL */
         STAILQ_HEAD(message_queue, queued_message) queue;
         size_t sent; /* of the first one queued */
         size_t backlog;

@@ -1,0 +1,113 @@
+#include <errno.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "control/api/grpc/services.h"
+#include "control/wire/grpc/grpc_listener.h"
+#include "control/wire/grpc/grpc_server.h"
+
+struct grpc_ports {
+        struct agent *agent;
+        struct grpc_server *server;
+        struct grpc_method methods[1];
+        struct grpc_listener *listeners[2 * CONFIG_LISTEN_MAX];
+        size_t listener_count;
+};
+
+struct port {
+        const char *name; // its key in "ports"
+        int *number;
+        struct config_listen *listen;
+        demux_accept_fn accept;
+};
+
+static void close_listeners(struct grpc_ports *ports, size_t keep)
+{
+        while (ports->listener_count > keep)
+                grpc_listener_close(ports->listeners[--ports->listener_count]);
+}
+
+static int listen_all(struct grpc_ports *ports, const struct port *port, char *error,
+                      size_t error_size)
+{
+        const struct config *config = ports->agent->config;
+        struct grpc_listener_options options = {.loop = &ports->agent->loop,
+                                                .user = config->unix_user,
+                                                .group = config->unix_group,
+                                                .mode = config->unix_mode,
+                                                .accept = port->accept,
+                                                .arg = ports->server};
+
+        for (size_t i = 0; i < port->listen->count; i++) {
+                char text[CONFIG_ADDRESS_TEXT_MAX];
+                int ret;
+
+                options.address = &port->listen->addresses[i];
+                config_address_text(options.address, text);
+                ret = grpc_listener_open(&options, &ports->listeners[ports->listener_count]);
+                if (ret < 0) {
+                        snprintf(error, error_size, "gRPC cannot listen on %s: %s", text,
+                                 uv_strerror(ret));
+                        return ret;
+                }
+                ports->listener_count++;
+                log_info(ports->agent->log, "agent",
+                         "Started gRPC listeners: port_name=%s address=%s network=%s", port->name,
+                         text, options.address->ss_family == AF_UNIX ? "unix" : "tcp");
+        }
+        return 0;
+}
+
+// Agents that share a host need not name a port that is open by default: the first one gets it.
+static int open_port(struct grpc_ports *ports, const struct port *port, char *error,
+                     size_t error_size)
+{
+        const json_t *named = json_object_get(ports->agent->config->merged, "ports");
+        size_t before = ports->listener_count;
+        int ret = listen_all(ports, port, error, error_size);
+
+        if (ret == 0 || json_object_get(named, port->name) != NULL)
+                return ret;
+        log_warn(ports->agent->log, "agent", "going on without ports.%s: error=\"%s\"", port->name,
+                 error);
+        close_listeners(ports, before);
+        port->listen->count = 0;
+        *port->number = -1;
+        return 0;
+}
+
+int grpc_ports_open(struct agent *agent, char *error, size_t error_size)
+{
+        struct config *config = agent->config;
+        const struct port plain = {"grpc", &config->ports.grpc, &config->grpc_listen,
+                                   grpc_server_accept};
+        struct grpc_server_options options = {
+            .loop = &agent->loop, .log = agent->log, .per_source_max = UINT_MAX};
+        struct grpc_ports *ports;
+        int ret;
+
+        if (config->grpc_listen.count + config->grpc_tls_listen.count == 0)
+                return 0;
+        snprintf(error, error_size, "out of memory");
+        ports = calloc(1, sizeof(*ports));
+        if (ports == NULL)
+                return -ENOMEM;
+        agent->grpc_ports = ports;
+        ports->agent = agent;
+        ports->methods[0] =
+            (struct grpc_method){"/hashicorp.consul.dns.DNSService/Query", grpc_dns_query, agent};
+        options.methods = ports->methods;
+        options.method_count = 1;
+        ret = grpc_server_create(&options, &ports->server);
+        return ret == 0 ? open_port(ports, &plain, error, error_size) : ret;
+}
+
+void grpc_ports_close(struct grpc_ports *take_ports)
+{
+        if (take_ports == NULL)
+                return;
+        close_listeners(take_ports, 0);
+        grpc_server_destroy(take_ports->server);
+        free(take_ports);
+}
