@@ -20,8 +20,6 @@
 #define TOMBSTONE_INTERVAL_MS 30000
 #define TOMBSTONE_SLOTS       31
 
-enum due { DUE_SESSION, DUE_TOMBSTONES };
-
 // A session with a TTL.
 struct session_timer {
         struct deadline deadline;
@@ -34,11 +32,11 @@ struct leader {
         struct leader_options options;
         struct ordered_index *timers; // by id as the session spells it
         struct deadlines heap;
-        struct deadline reaping;
         uint64_t applied_index[TOMBSTONE_SLOTS]; // at the end of each of the last intervals
         unsigned slot;
         struct lock_delays *delays;
-        uv_timer_t timer;
+        uv_timer_t timer, reaping;
+        unsigned open_timers;
         bool leads;
 };
 
@@ -76,16 +74,17 @@ static void end_session(struct leader *leader, struct session_timer *timer)
         propose(leader, &command);
 }
 
-static void reap_tombstones(struct leader *leader)
+// Followers note the indexes too, or frequent elections would keep tombstones for ever.
+static void reap_tombstones(uv_timer_t *handle)
 {
+        struct leader *leader = handle->data;
         struct command command = {.type = COMMAND_TOMBSTONE_REAP};
         uint64_t *oldest = &leader->applied_index[leader->slot];
 
         command.reap_index = *oldest;
         *oldest = store_applied_index(leader->options.store);
         leader->slot = (leader->slot + 1) % TOMBSTONE_SLOTS;
-        deadlines_set(&leader->heap, &leader->reaping, now_ms(leader) + TOMBSTONE_INTERVAL_MS);
-        if (command.reap_index > 0 &&
+        if (leader->leads && command.reap_index > 0 &&
             store_oldest_tombstone(leader->options.store) <= command.reap_index)
                 propose(leader, &command);
 }
@@ -95,12 +94,8 @@ static void on_timer(uv_timer_t *handle)
         struct leader *leader = handle->data;
         struct deadline *first;
 
-        while ((first = deadlines_first(&leader->heap)) != NULL && first->at_ms <= now_ms(leader)) {
-                if (first->kind == DUE_SESSION)
-                        end_session(leader, first->owner);
-                else
-                        reap_tombstones(leader);
-        }
+        while ((first = deadlines_first(&leader->heap)) != NULL && first->at_ms <= now_ms(leader))
+                end_session(leader, first->owner);
         arm(leader);
 }
 
@@ -121,7 +116,6 @@ static void start_session(struct leader *leader, const struct catalog_session *s
                 size_t len = strlen(session->id);
 
                 timer = memory_get_zeroed(1, sizeof(*timer) + len + 1);
-                timer->deadline.kind = DUE_SESSION;
                 timer->deadline.owner = timer;
                 timer->id_len = (uint32_t)len;
                 memcpy(timer->id, session->id, len + 1);
@@ -191,8 +185,6 @@ static void start_leading(struct leader *leader)
         store_sessions(leader->options.store, &it);
         while ((session = store_next_session(&it)) != NULL)
                 start_session(leader, &session->session);
-        memset(leader->applied_index, 0, sizeof(leader->applied_index));
-        deadlines_set(&leader->heap, &leader->reaping, now_ms(leader) + TOMBSTONE_INTERVAL_MS);
 }
 
 static void stop_leading(struct leader *leader)
@@ -207,7 +199,6 @@ static void stop_leading(struct leader *leader)
                         break;
                 stop_session(leader, timer->id);
         }
-        deadlines_clear(&leader->heap, &leader->reaping);
 }
 
 void leader_set(struct leader *leader, bool leads)
@@ -239,16 +230,20 @@ bool leader_delays_lock(const struct leader *leader, const char *key)
 
 static void free_leader(uv_handle_t *handle)
 {
-        free(handle->data);
+        struct leader *leader = handle->data;
+
+        if (--leader->open_timers == 0)
+                free(leader);
 }
 
 int leader_create(struct leader **out, const struct leader_options *options)
 {
         struct leader *leader = memory_get_zeroed(1, sizeof(*leader));
+        const uint64_t interval_ms =
+            options->reap_interval_ms > 0 ? options->reap_interval_ms : TOMBSTONE_INTERVAL_MS;
         int ret;
 
         leader->options = *options;
-        leader->reaping.kind = DUE_TOMBSTONES;
         ret = store_listen(options->store, on_change, leader);
         if (ret < 0) {
                 free(leader);
@@ -257,7 +252,11 @@ int leader_create(struct leader **out, const struct leader_options *options)
         leader->timers = ordered_index_create();
         leader->delays = lock_delays_create();
         uv_timer_init(options->loop, &leader->timer);
-        leader->timer.data = leader;
+        uv_timer_init(options->loop, &leader->reaping);
+        leader->timer.data = leader->reaping.data = leader;
+        leader->open_timers = 2;
+        uv_timer_start(&leader->reaping, reap_tombstones, interval_ms, interval_ms);
+        uv_unref((uv_handle_t *)&leader->reaping);
         *out = leader;
         return 0;
 }
@@ -272,4 +271,5 @@ void leader_destroy(struct leader *take_leader)
         lock_delays_destroy(take_leader->delays);
         deadlines_fini(&take_leader->heap);
         uv_close((uv_handle_t *)&take_leader->timer, free_leader);
+        uv_close((uv_handle_t *)&take_leader->reaping, free_leader);
 }

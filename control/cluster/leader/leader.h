@@ -23,6 +23,7 @@ struct leader_options {
         struct store *store;
         struct log_proposer *proposer;
         const struct log *log;
+        uint64_t reap_interval_ms; /* a thirtieth of a tombstone's life; 0: 30 s */
 };
 
 /** returns  0 or a negative errno. */

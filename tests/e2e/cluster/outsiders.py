@@ -19,7 +19,6 @@ import contextlib
 import fcntl
 import http.client
 import http.server
-import itertools
 import json
 import os
 import random
@@ -44,6 +43,7 @@ GROWTH = 0.25          # of memory after the first round, and
 GROWTH_BYTES = 32 << 20
 GROWTH_DESCRIPTORS = 16
 KEPT_ROUNDS = 5
+FOLDERS = KEPT_ROUNDS + 2  # used in turn: each deleted name would otherwise leave a tombstone for 15 minutes
 BROKEN = (OSError, ValueError, http.client.HTTPException)
 RECURSOR = "127.0.0.54"
 
@@ -117,11 +117,11 @@ class Writer(threading.Thread):
         self.soak, self.server, self.acknowledged = soak, server, []
 
     def run(self):
-        for number in itertools.count():
-            if self.soak.ended.wait(0.05):
-                return
+        counts = collections.Counter()
+        while not self.soak.ended.wait(0.05):
             round_number = self.soak.round
-            key = f"soak/{round_number}/{self.server.number}-{number}"
+            counts[round_number] += 1
+            key = f"soak/{round_number % FOLDERS}/{self.server.number}-{counts[round_number]}"
             with contextlib.suppress(*BROKEN):
                 if self.server.request("PUT", f"/v1/kv/{key}", key)[0] == 200:
                     self.acknowledged.append((round_number, key))
@@ -332,8 +332,10 @@ class Soak:
     def end_round(self):
         self.check_writes()
         self.round += 1
-        oldest = f"/v1/kv/soak/{self.round - KEPT_ROUNDS}/?recurse"
-        eventually(lambda: self.cluster.servers[0].request("DELETE", oldest, timeout_s=PATIENCE_S)[0] == 200)
+        oldest = f"/v1/kv/soak/{(self.round - KEPT_ROUNDS) % FOLDERS}/?recurse"
+        if not eventually(lambda: self.cluster.servers[0].request("DELETE", oldest, timeout_s=PATIENCE_S)[0] == 200):
+            raise AssertionError(f"cannot delete {oldest}")
+        print(f"round {self.round}:", ", ".join(f"{size >> 10} KiB" for size, _ in self.usage()), flush=True)
 
     def usage(self):
         """(resident bytes, descriptors) of each server."""

@@ -34,7 +34,7 @@ static int pass_on(struct log_proposer *self, const uint8_t *bytes, size_t len,
 
 static void start(struct bench *b)
 {
-        struct leader_options options = {&b->loop, NULL, &b->proposer, &b->log};
+        struct leader_options options = {&b->loop, NULL, &b->proposer, &b->log, 1};
         struct command c = {.type = COMMAND_REGISTER};
 
         memset(b, 0, sizeof(*b));
@@ -100,7 +100,7 @@ static uint64_t wait_for_end(struct bench *b, const char *id)
         uint64_t began_ms = uv_now(&b->loop);
 
         while (store_session_get(b->store, id)) {
-                if (uv_run(&b->loop, UV_RUN_ONCE) == 0)
+                if (uv_run(&b->loop, UV_RUN_ONCE) == 0 && store_session_get(b->store, id))
                         return 0;
         }
         return uv_now(&b->loop) - began_ms;
@@ -187,6 +187,40 @@ Test(leader, keys_of_a_session_that_ended_are_delayed_and_others_are_not)
         cr_expect(leader_delays_lock(b.leader, "held"));
         cr_expect_not(leader_delays_lock(b.leader, "given"), "it was given back in time");
         cr_expect_not(leader_delays_lock(b.leader, "soon"), "its session had no delay");
+        stop(&b);
+}
+
+static void close_timer(uv_timer_t *timer)
+{
+        uv_close((uv_handle_t *)timer, NULL);
+}
+
+static void pass_interval(struct bench *b)
+{
+        uv_timer_t timer = {0};
+
+        uv_timer_init(&b->loop, &timer);
+        uv_timer_start(&timer, close_timer, 1, 0);
+        uv_run(&b->loop, UV_RUN_DEFAULT);
+}
+
+Test(leader, tombstones_are_reaped_however_often_the_leader_changes)
+{
+        struct bench b;
+
+        start(&b);
+        lock_key(&b, "gone", "", TXN_SET);
+        lock_key(&b, "gone", "", TXN_DELETE);
+        for (unsigned i = 0; i < 40; i++)
+                pass_interval(&b);
+        cr_expect_eq(store_count(b.store, STORE_TOMBSTONES), 1, "a follower reaps nothing");
+        lock_key(&b, "fresh", "", TXN_SET);
+        lock_key(&b, "fresh", "", TXN_DELETE);
+        leader_set(b.leader, true);
+        pass_interval(&b);
+        pass_interval(&b);
+        cr_expect_eq(store_count(b.store, STORE_TOMBSTONES), 1);
+        cr_expect_eq(b.proposed, 1);
         stop(&b);
 }
 
