@@ -232,19 +232,23 @@ Test(dns_zone, a_domain_of_many_labels_and_an_alternative_one)
              "= WEB.SERVICE.ALT.TEST. 0 A 10.0.1.1\n"},
             {"web.service.dc1.alt.test", "SRV",
              "NOERROR qr aa rd\n? web.service.dc1.alt.test. SRV\n"
-             "= web.service.dc1.alt.test. 0 SRV 1 1 80 alpha.node.dc1.example.org.\n"
-             "+ alpha.node.dc1.example.org. 0 A 10.0.1.1\n"},
+             "= web.service.dc1.alt.test. 0 SRV 1 1 80 alpha.node.dc1.alt.test.\n"
+             "+ alpha.node.dc1.alt.test. 0 A 10.0.1.1\n"},
             {"nope.service.alt.test", "A",
              "NXDOMAIN qr aa rd\n? nope.service.alt.test. A\n"
-             "^ example.org. 0 SOA ns.example.org. hostmaster.example.org. 1700000000 3600 600 "
+             "^ alt.test. 0 SOA ns.alt.test. hostmaster.alt.test. 1700000000 3600 600 "
              "86400 0\n"},
             {"alt.test", "NS",
-             "NOERROR qr aa rd\n? alt.test. NS\n= example.org. 0 NS node1.node.dc1.example.org.\n"
-             "+ node1.node.dc1.example.org. 0 A 127.0.0.1\n"
-             "+ node1.node.dc1.example.org. 0 TXT \"rack=r7\"\n"},
+             "NOERROR qr aa rd\n? alt.test. NS\n= alt.test. 0 NS node1.node.dc1.alt.test.\n"
+             "+ node1.node.dc1.alt.test. 0 A 127.0.0.1\n"
+             "+ node1.node.dc1.alt.test. 0 TXT \"rack=r7\"\n"},
             {"0a000101.addr.alt.test", "A",
              "NOERROR qr aa rd\n? 0a000101.addr.alt.test. A\n"
-             "= 0a000101.addr.example.org. 0 A 10.0.1.1\n"},
+             "= 0a000101.addr.alt.test. 0 A 10.0.1.1\n"},
+            {"web.service.Alt.Test", "SRV",
+             "NOERROR qr aa rd\n? web.service.Alt.Test. SRV\n"
+             "= web.service.Alt.Test. 0 SRV 1 1 80 alpha.node.dc1.Alt.Test.\n"
+             "+ alpha.node.dc1.Alt.Test. 0 A 10.0.1.1\n"},
             {"org", "A", "REFUSED qr rd\n? org. A\n"},
             {"test", "A", "REFUSED qr rd\n? test. A\n"},
             {"web.service.consul", "A", "REFUSED qr rd\n? web.service.consul. A\n"},
@@ -256,6 +260,41 @@ Test(dns_zone, a_domain_of_many_labels_and_an_alternative_one)
         world_add_service(&w, "web", "", 0, &web, 1);
         add_servers(1);
         world_check(&w, cases, ARRAY_LEN(cases));
+        zone.disable_compression = true;
+        world_set_zone(&w, &zone);
+        world_check(&w, cases, ARRAY_LEN(cases));
+}
+
+Test(dns_zone, labels_behind_the_kind_say_where_to_look)
+{
+        static const struct {
+                const char *name, *type, *part;
+        } cases[] = {
+            {"web.service.dc1.dc.consul", "A", "10.0.1.1"},
+            {"_web._tcp.dc1.dc.consul", "SRV", "10.0.1.1"},
+            {"web.service.dc2.dc.consul", "A", "[punt]"},
+            {"web.service.dc.consul", "A", "[punt]"},
+            {"web.service.p.peer.consul", "A", "NXDOMAIN"},
+            {"web.service.p.peer.dc1.dc.consul", "A", "NXDOMAIN"},
+            {"q.query.dc2.dc.consul", "A", "NXDOMAIN"},
+            {"dc.consul", "A", "NOERROR"},
+            {"dc1.dc.consul", "A", "NOERROR"},
+            {"service.dc1.dc.consul", "A", "NOERROR"},
+            {"_tcp.query.consul", "A", "NOERROR"},
+            {"web.connect.consul", "A", "[punt]"},
+            {"web.virtual.consul", "A", "[punt]"},
+            {"web.virtual.p.peer.consul", "A", "NOERROR"},
+            {"web.ingress.consul", "A", "NXDOMAIN"},
+        };
+        struct lictor_zone zone = world_defaults();
+
+        zone.datacenters = true;
+        world_set_zone(&w, &zone);
+        w.env.mesh_names = true;
+        for (size_t i = 0; i < ARRAY_LEN(cases); i++)
+                cr_expect_not_null(
+                    strstr(world_ask(&w, cases[i].name, cases[i].type), cases[i].part), "%s",
+                    cases[i].name);
 }
 
 Test(dns_zone, the_longer_of_two_nested_domains_decides)
@@ -267,7 +306,9 @@ Test(dns_zone, the_longer_of_two_nested_domains_decides)
         world_set_zone(&w, &zone);
         // Below "service.consul" this is "web", which is no kind; below "consul" it would be found.
         cr_expect_str_eq(world_ask(&w, "web.service.consul", "A"),
-                         "NXDOMAIN qr aa rd\n? web.service.consul. A\n" SOA);
+                         "NXDOMAIN qr aa rd\n? web.service.consul. A\n"
+                         "^ service.consul. 0 SOA ns.service.consul. hostmaster.service.consul. "
+                         "1700000000 3600 600 86400 0\n");
         cr_expect_str_eq(world_ask(&w, "web.service.service.consul", "A"),
                          "NOERROR qr aa rd\n? web.service.service.consul. A\n"
                          "= web.service.service.consul. 0 A 10.0.1.1\n");
@@ -307,7 +348,7 @@ Test(dns_zone, addr_names_are_computed)
              "= 0a000101.addr.consul. 8 A 10.0.1.1\n"},
             {"0a000101.addr.dc1.consul", "AAAA",
              "NOERROR qr aa rd\n? 0a000101.addr.dc1.consul. AAAA\n"
-             "= 0a000101.addr.dc1.consul. 8 A 10.0.1.1\n"},
+             "+ 0a000101.addr.dc1.consul. 8 A 10.0.1.1\n"},
             {"20010db8000000000000000000000007.addr.dc1.consul", "AAAA",
              "NOERROR qr aa rd\n? 20010db8000000000000000000000007.addr.dc1.consul. AAAA\n"
              "= 20010db8000000000000000000000007.addr.dc1.consul. 8 AAAA 2001:db8::7\n"},

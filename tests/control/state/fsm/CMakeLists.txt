@@ -6,5 +6,6 @@ lictor_test(test_restore SOURCES test_restore.c machine.c LIBS ct_fsm ct_store c
 lictor_test(test_snapshot SOURCES test_snapshot.c machine.c LIBS ct_fsm ct_store ct_text ct_bytes)
 lictor_test(test_txn SOURCES test_txn.c machine.c LIBS ct_fsm ct_store ct_text ct_bytes)
 
+lictor_test(test_documents SOURCES test_documents.c machine.c LIBS ct_fsm ct_store ct_text ct_bytes)
 lictor_test(test_coordinate SOURCES test_coordinate.c machine.c LIBS ct_fsm ct_store ct_text ct_bytes)
 lictor_test(test_gather SOURCES test_gather.c machine.c LIBS ct_fsm ct_store ct_text ct_bytes)

@@ -121,6 +121,10 @@ static struct command some_command(enum command_type type, struct txn_op ops[5],
                 c.reap_index = UINT64_MAX;
         } else if (type == COMMAND_SETTING) {
                 c.setting = (struct command_setting){{"autopilot", "{}"}, true, 7};
+        } else if (type == COMMAND_DOCUMENTS) {
+                static struct document_op set = {DOCUMENT_SET, {"kind", "name", "{}"}, 0};
+
+                c.documents = (struct command_documents){&set, 1};
         } else if (type == COMMAND_RESTORE) {
                 c.restore = (struct command_restore){"r", 2, 5, (const uint8_t *)"abc", 3};
         }
