@@ -17,7 +17,6 @@ struct beat_handler {
         struct beat_lane *lane;
         uint64_t turn_cycles;
         bool has_work;
-        uint16_t port;
         unsigned count;
         struct beat_datagram batch[BATCH_MAX];
         uint8_t copies[BATCH_MAX][LICTOR_BEAT_SIZE];
@@ -42,8 +41,9 @@ __attribute__((noinline)) static void absorb_batch(struct beat_handler *h)
         h->count = 0;
 }
 
-static void add(struct beat_handler *h, const uint8_t *data, size_t length)
+static void absorb(struct handler *self, const uint8_t *data, uint16_t length)
 {
+        struct beat_handler *h = (struct beat_handler *)self;
         struct beat_datagram *datagram = &h->batch[h->count++];
 
         *datagram = (struct beat_datagram){data, length};
@@ -64,22 +64,21 @@ static bool names_port(const struct port_packet *p, const struct frame_info *inf
 __attribute__((flatten)) static uint32_t take(struct handler *self, const struct frame_host *host,
                                               struct burst *b, uint32_t offered)
 {
-        struct beat_handler *h = (struct beat_handler *)self;
         struct frame_host beat_host = *host;
         uint32_t taken = 0;
 
         // A heartbeat's frame has to pass the same checks as a query's, on another port.
-        beat_host.dns_port = h->port;
+        beat_host.dns_port = self->udp_port;
         for (; offered != 0; offered &= offered - 1) {
                 const unsigned i = (unsigned)__builtin_ctz(offered);
                 const struct port_packet *p = &b->packets[i];
                 struct frame_info info;
 
-                if (!names_port(p, &b->infos[i], h->port) ||
+                if (!names_port(p, &b->infos[i], self->udp_port) ||
                     frame_classify(&beat_host, p->data, p->length, p->capacity, p->checksums,
                                    &info) != FRAME_DNS)
                         continue;
-                add(h, p->data + info.message_offset, info.message_length);
+                absorb(self, p->data + info.message_offset, info.message_length);
                 b->fates[i] = BURST_DROP;
                 taken |= 1u << i;
         }
@@ -107,6 +106,7 @@ struct handler *beat_handler_create(struct beat_lane *lane, uint16_t port)
         if (h == NULL)
                 return NULL;
         *h = (struct beat_handler){
-            .handler = {.take = take, .turn = turn}, .lane = lane, .port = port};
+            .handler = {.take = take, .turn = turn, .absorb = absorb, .udp_port = port},
+            .lane = lane};
         return &h->handler;
 }

@@ -83,6 +83,16 @@ enum frame_verdict frame_classify(const struct frame_host *host, uint8_t *data, 
                                   uint16_t capacity, struct frame_checksums checksums,
                                   struct frame_info *info);
 
+/**
+ * Recognise the frame nearly every datagram for a UDP port comes in: untagged, IPv4 without options
+ * or fragments, nothing wrong with it.
+ * returns  true with info set as by frame_classify for FRAME_DNS; false for any other frame, which
+ *          may still hold one.
+ */
+bool frame_classify_plain(const struct frame_host *host, uint16_t port, const uint8_t *data,
+                          uint16_t length, uint16_t capacity, struct frame_checksums checksums,
+                          struct frame_info *info);
+
 /** frame_classify without its short way for plain queries. */
 enum frame_verdict frame_classify_any(const struct frame_host *host, uint8_t *data, uint16_t length,
                                       uint16_t capacity, struct frame_checksums checksums,

@@ -57,8 +57,9 @@ enum frame_verdict frame_classify(const struct frame_host *host, uint8_t *data, 
                                   uint16_t capacity, struct frame_checksums checksums,
                                   struct frame_info *info)
 {
-        if (__builtin_expect(frame_classify_plain(host, data, length, capacity, checksums, info),
-                             1))
+        if (__builtin_expect(
+                frame_classify_plain(host, host->dns_port, data, length, capacity, checksums, info),
+                1))
                 return FRAME_DNS;
         return frame_classify_any(host, data, length, capacity, checksums, info);
 }

@@ -156,16 +156,6 @@ bool frame_source_ipv6_good(const struct frame_host *host, const uint8_t *addres
 /** Exchange the header's addresses. */
 void frame_swap_ipv6(uint8_t *ip);
 
-/**
- * Recognise the frame nearly every query comes in: untagged, IPv4 without options or fragments,
- * nothing wrong with it.
- * returns  true with info set as by frame_classify for FRAME_DNS; false for any other frame, which
- *          may still hold a query.
- */
-bool frame_classify_plain(const struct frame_host *host, const uint8_t *data, uint16_t length,
-                          uint16_t capacity, struct frame_checksums checksums,
-                          struct frame_info *info);
-
 /** Classify what follows the Ethernet header. */
 enum frame_verdict frame_classify_arp(const struct frame_packet *p);
 enum frame_verdict frame_classify_ipv4(const struct frame_packet *p);

@@ -33,11 +33,11 @@ static inline bool has_plain_headers(const struct frame_host *host, const uint8_
                    WORD(0, 0, 0, PROTOCOL_UDP);
 }
 
-static inline bool is_for_us(const struct frame_host *host, const uint8_t *ip)
+static inline bool is_for_us(const struct frame_host *host, uint16_t port, const uint8_t *ip)
 {
         const uint8_t *udp = ip + IPV4_LENGTH;
 
-        return load_be16(udp + UDP_DESTINATION_PORT) == host->dns_port &&
+        return load_be16(udp + UDP_DESTINATION_PORT) == port &&
                checksum_load(udp + UDP_SOURCE_PORT) != 0 &&
                frame_is_our_ipv4(host, ip + IPV4_DESTINATION) &&
                frame_source_ipv4_good(host, ip + IPV4_SOURCE);
@@ -58,16 +58,16 @@ static inline bool has_right_udp_checksum(const uint8_t *ip, size_t udp_length)
         return is_right(checksum_add_word(sum, checksum_load_last(end, (size_t)(end - at))));
 }
 
-bool frame_classify_plain(const struct frame_host *host, const uint8_t *data, uint16_t length,
-                          uint16_t capacity, struct frame_checksums checksums,
+bool frame_classify_plain(const struct frame_host *host, uint16_t port, const uint8_t *data,
+                          uint16_t length, uint16_t capacity, struct frame_checksums checksums,
                           struct frame_info *info)
 {
         const uint8_t *ip = data + ETHER_LENGTH;
         unsigned total_length, udp_length, room;
         bool must_sum;
 
-        if (length < PLAIN_HEADERS || !has_plain_headers(host, data) || !is_for_us(host, ip) ||
-            checksums.ip == FRAME_CHECKSUM_BAD)
+        if (length < PLAIN_HEADERS || !has_plain_headers(host, data) ||
+            !is_for_us(host, port, ip) || checksums.ip == FRAME_CHECKSUM_BAD)
                 return false;
         total_length = load_be16(ip + IPV4_TOTAL_LENGTH);
         udp_length = load_be16(ip + IPV4_LENGTH + UDP_DATAGRAM_LENGTH);

@@ -46,6 +46,7 @@ __attribute__((noinline)) void burst_finish_frame(struct port_packet *packet,
 
 // The frames of a burst that the classifier drops or leaves to the kernel.
 struct leftovers {
+        struct handler *handlers; // which are offered them first
         uint32_t set;
         uint8_t verdicts[PORT_BURST_MAX];
 };
@@ -67,12 +68,11 @@ static void settle_frame(struct burst *b, unsigned i, enum frame_verdict verdict
 }
 
 static void settle_leftovers(struct burst *b, const struct frame_host *host,
-                             const struct leftovers *leftovers, struct handler *handlers,
-                             struct runtime_counters *counters)
+                             const struct leftovers *leftovers, struct runtime_counters *counters)
 {
         uint32_t left = leftovers->set;
 
-        for (struct handler *h = handlers; h != NULL && left != 0; h = h->next)
+        for (struct handler *h = leftovers->handlers; h != NULL && left != 0; h = h->next)
                 left &= ~h->take(h, host, b, left);
         for (uint32_t set = leftovers->set; set != 0; set &= set - 1) {
                 const unsigned i = (unsigned)__builtin_ctz(set);
@@ -84,6 +84,33 @@ static void settle_leftovers(struct burst *b, const struct frame_host *host,
         }
 }
 
+// Classify a frame that is no plain query. returns  whether it holds a query all the same.
+STAGE bool classify_other(struct burst *b, unsigned i, const struct frame_host *host,
+                          struct leftovers *leftovers, struct runtime_counters *counters)
+{
+        struct port_packet *p = &b->packets[i];
+        struct frame_info *info = &b->infos[i];
+        enum frame_verdict verdict;
+
+        for (struct handler *h = leftovers->handlers; h != NULL; h = h->next) {
+                if (h->absorb == NULL ||
+                    !frame_classify_plain(host, h->udp_port, p->data, p->length, p->capacity,
+                                          p->checksums, info))
+                        continue;
+                h->absorb(h, p->data + info->message_offset, info->message_length);
+                b->fates[i] = BURST_DROP;
+                return false;
+        }
+        verdict = frame_classify_any(host, p->data, p->length, p->capacity, p->checksums, info);
+        if (verdict == FRAME_REPLY || verdict == FRAME_CONFLICT) {
+                settle_frame(b, i, verdict, counters);
+        } else if (verdict != FRAME_DNS) {
+                leftovers->set |= 1u << i;
+                leftovers->verdicts[i] = (uint8_t)verdict;
+        }
+        return verdict == FRAME_DNS;
+}
+
 STAGE unsigned classify(struct burst *b, const struct frame_host *host,
                         struct dns_message messages[], uint8_t owners[],
                         struct leftovers *leftovers, struct runtime_counters *counters)
@@ -93,18 +120,12 @@ STAGE unsigned classify(struct burst *b, const struct frame_host *host,
         for (unsigned i = 0; i < b->count; i++) {
                 struct port_packet *p = &b->packets[i];
                 struct frame_info *info = &b->infos[i];
-                enum frame_verdict verdict;
+                const bool is_plain = frame_classify_plain(host, host->dns_port, p->data, p->length,
+                                                           p->capacity, p->checksums, info);
 
-                verdict = frame_classify(host, p->data, p->length, p->capacity, p->checksums, info);
-                if (verdict == FRAME_REPLY || verdict == FRAME_CONFLICT) {
-                        settle_frame(b, i, verdict, counters);
+                if (__builtin_expect(!is_plain, 0) &&
+                    !classify_other(b, i, host, leftovers, counters))
                         continue;
-                }
-                if (verdict != FRAME_DNS) {
-                        leftovers->set |= 1u << i;
-                        leftovers->verdicts[i] = (uint8_t)verdict;
-                        continue;
-                }
                 messages[message_count] = (struct dns_message){
                     .data = p->data + info->message_offset,
                     .length = info->message_length,
@@ -177,12 +198,12 @@ void burst_serve_frames(struct burst *b, const struct frame_host *host, const st
 {
         struct dns_message messages[PORT_BURST_MAX];
         uint8_t owners[PORT_BURST_MAX];
-        struct leftovers leftovers = {0};
+        struct leftovers leftovers = {.handlers = handlers};
         unsigned n;
 
         b->send_count = 0;
         n = classify(b, host, messages, owners, &leftovers, counters);
-        settle_leftovers(b, host, &leftovers, handlers, counters);
+        settle_leftovers(b, host, &leftovers, counters);
         if (n == 0)
                 return;
         respond(env, messages, n);

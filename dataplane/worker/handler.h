@@ -31,6 +31,13 @@ struct handler {
          */
         unsigned (*turn)(struct handler *self, struct worker *w);
 
+        /**
+         * A short way past take() for plain frames (frame_classify_plain) to udp_port: their
+         * payload is consumed and not answered. NULL: there is none.
+         */
+        void (*absorb)(struct handler *self, const uint8_t *payload, uint16_t length);
+        uint16_t udp_port;
+
         struct handler *next; /* the worker's */
 };
 

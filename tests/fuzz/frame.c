@@ -89,7 +89,7 @@ static void check_agreement(const struct frame_host *us, const uint8_t *data, ui
 
         require(frame != NULL);
         memcpy(frame, data, length);
-        is_plain = frame_classify_plain(us, frame, length, capacity, told, &plain);
+        is_plain = frame_classify_plain(us, us->dns_port, frame, length, capacity, told, &plain);
         require(frame_classify_any(us, frame, length, capacity, told, &seen) == verdict);
         // Only the short way sums what it may be asked to change.
         seen.sum_known = is_plain && plain.sum_known;

@@ -105,7 +105,8 @@ Test(frame_plain, the_short_way_takes_exactly_the_plain_queries_and_says_the_sam
                 capacity = (uint16_t)(b.length + below(64));
                 if (below(8) == 0)
                         told = (struct frame_checksums){(uint8_t)below(3), (uint8_t)below(3)};
-                is_plain = frame_classify_plain(&host, b.bytes, b.length, capacity, told, &plain);
+                is_plain = frame_classify_plain(&host, host.dns_port, b.bytes, b.length, capacity,
+                                                told, &plain);
                 cr_assert_arr_eq(b.bytes, before.bytes, sizeof(b.bytes));
                 is_expected = frame_classify_any(&host, b.bytes, b.length, capacity, told, &any) ==
                                   FRAME_DNS &&
