@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 struct log_file {
+        char *path;   // "/var/log/agent.log"
         char *prefix; // "/var/log/agent"
         char *suffix; // ".log"
         uint64_t bytes_max;
@@ -35,26 +36,26 @@ static int split_path(struct log_file *file, const char *path)
                 file->prefix = strndup(path, dot != NULL ? (size_t)(dot - path) : strlen(path));
         }
         file->suffix = strdup(*name != '\0' && dot != NULL ? dot : ".log");
-        return file->prefix != NULL && file->suffix != NULL ? 0 : -ENOMEM;
+        if (file->prefix == NULL || file->suffix == NULL ||
+            asprintf(&file->path, "%s%s", file->prefix, file->suffix) < 0)
+                file->path = NULL;
+        return file->path != NULL ? 0 : -ENOMEM;
 }
 
+// Opens the file as named, to append to what an earlier run has written.
 static int begin(struct log_file *file, uint64_t now_ns)
 {
-        char *path;
-        int fd;
+        int fd = open(file->path, O_CREAT | O_APPEND | O_WRONLY | O_CLOEXEC, 0640);
+        off_t size;
 
-        if (asprintf(&path, "%s-%llu%s", file->prefix, (unsigned long long)now_ns, file->suffix) <
-            0)
-                return -ENOMEM;
-        fd = open(path, O_CREAT | O_APPEND | O_WRONLY | O_CLOEXEC, 0640);
-        free(path);
         if (fd < 0)
                 return -errno;
         if (file->fd >= 0)
                 close(file->fd);
+        size = lseek(fd, 0, SEEK_END);
         file->fd = fd;
         file->begun_ns = now_ns;
-        file->byte_count = 0;
+        file->byte_count = size > 0 ? (uint64_t)size : 0;
         return 0;
 }
 
@@ -114,14 +115,23 @@ static bool is_due(const struct log_file *file, uint64_t now_ns)
                now_ns - file->begun_ns >= file->duration_ns;
 }
 
+// On failure the full file is written on.
+static void rotate(struct log_file *file, uint64_t now_ns)
+{
+        char *full;
+
+        if (asprintf(&full, "%s-%llu%s", file->prefix, (unsigned long long)now_ns, file->suffix) <
+            0)
+                return;
+        if ((rename(file->path, full) == 0 || errno == ENOENT) && begin(file, now_ns) == 0)
+                remove_old(file);
+        free(full);
+}
+
 void log_file_write(struct log_file *file, const char *line, size_t length, uint64_t now_ns)
 {
-        // Before the new file exists, so that it does not count as an old one.
-        if (is_due(file, now_ns) && now_ns != file->begun_ns) {
-                remove_old(file);
-                // On failure the old file is written on.
-                (void)begin(file, now_ns);
-        }
+        if (is_due(file, now_ns) && now_ns != file->begun_ns)
+                rotate(file, now_ns);
         while (length > 0) {
                 ssize_t written = write(file->fd, line, length);
 
@@ -141,6 +151,7 @@ void log_file_close(struct log_file *take_file)
                 return;
         if (take_file->fd >= 0)
                 close(take_file->fd);
+        free(take_file->path);
         free(take_file->prefix);
         free(take_file->suffix);
         free(take_file);

@@ -4,9 +4,9 @@
 /**
  * Log lines in files that are replaced by size and age.
  *
- * A path "/var/log/agent.log" makes files "/var/log/agent-NANOSECONDS.log", named by when they were
- * begun; a path ending in '/' makes "consul-NANOSECONDS.log" there, as log collectors set up for
- * Consul expect.
+ * The newest lines are in the file as named, "/var/log/agent.log"; a full one is renamed to
+ * "/var/log/agent-NANOSECONDS.log". A path ending in '/' means "consul.log" there, as log
+ * collectors set up for Consul expect.
  */
 
 #include <stddef.h>
@@ -22,8 +22,8 @@ struct log_file_options {
 };
 
 /**
- * Begin a file.
- * @now_ns  time since 1970; also the name of the file.
+ * Open the file, to append to it.
+ * @now_ns  time since 1970.
  * @error   on failure one line for the operator.
  * returns  0 or a negative errno.
  */

@@ -68,13 +68,12 @@ static const char *listing(void)
         return text;
 }
 
-Test(log_file, names_follow_the_path_and_the_time)
+Test(log_file, names_follow_the_path)
 {
         static const struct {
                 const char *path, *expected;
-        } rows[] = {{"a.log", "a-7.log:2"},
-                    {"a", "a-7.log:2 a-7.txt:2"},
-                    {"", "a-7.log:2 a-7.txt:2 consul-7.log:2"}};
+        } rows[] = {
+            {"a.log", "a.log:2"}, {"a", "a.log:2 a.txt:2"}, {"", "a.log:2 a.txt:2 consul.log:2"}};
         const char *names[] = {"a.log", "a.txt", ""};
 
         for (size_t i = 0; i < 3; i++) {
@@ -91,7 +90,7 @@ Test(log_file, a_name_without_an_ending_gets_one)
         struct log_file *file = open_in("plain", (struct log_file_options){0}, 7);
 
         log_file_close(file);
-        cr_expect_str_eq(listing(), "plain-7.log:0");
+        cr_expect_str_eq(listing(), "plain.log:0");
 }
 
 Test(log_file, a_file_is_replaced_once_it_holds_enough)
@@ -99,11 +98,14 @@ Test(log_file, a_file_is_replaced_once_it_holds_enough)
         struct log_file *file = open_in("a.log", (struct log_file_options){.bytes_max = 4}, 10);
 
         log_file_write(file, "123", 3, 11);
-        cr_expect_str_eq(listing(), "a-10.log:3");
+        cr_expect_str_eq(listing(), "a.log:3");
+        // What was written before a restart counts.
+        log_file_close(file);
+        file = open_in("a.log", (struct log_file_options){.bytes_max = 4}, 11);
         log_file_write(file, "456", 3, 12);
-        cr_expect_str_eq(listing(), "a-10.log:6");
+        cr_expect_str_eq(listing(), "a.log:6");
         log_file_write(file, "7", 1, 13);
-        cr_expect_str_eq(listing(), "a-10.log:6 a-13.log:1");
+        cr_expect_str_eq(listing(), "a-13.log:6 a.log:1");
         log_file_close(file);
 }
 
@@ -112,12 +114,12 @@ Test(log_file, a_file_is_replaced_once_it_is_old_enough)
         struct log_file *file = open_in("a.log", (struct log_file_options){.duration_ns = 10}, 10);
 
         log_file_write(file, "1", 1, 19);
-        cr_expect_str_eq(listing(), "a-10.log:1");
+        cr_expect_str_eq(listing(), "a.log:1");
         log_file_write(file, "2", 1, 20);
-        cr_expect_str_eq(listing(), "a-10.log:1 a-20.log:1");
+        cr_expect_str_eq(listing(), "a-20.log:1 a.log:1");
         // A clock set back makes no file old.
         log_file_write(file, "3", 1, 5);
-        cr_expect_str_eq(listing(), "a-10.log:1 a-20.log:2");
+        cr_expect_str_eq(listing(), "a-20.log:1 a.log:2");
         log_file_close(file);
 }
 
@@ -127,11 +129,11 @@ Test(log_file, old_files_beyond_the_bound_are_removed)
                 int files_max;
                 const char *expected;
         } rows[] = {
-            {-1, "a-14.log:1"},
-            {0, "a-10.log:1 a-11.log:1 a-12.log:1 a-13.log:1 a-14.log:1"},
-            {1, "a-13.log:1 a-14.log:1"},
-            {2, "a-12.log:1 a-13.log:1 a-14.log:1"},
-            {9, "a-10.log:1 a-11.log:1 a-12.log:1 a-13.log:1 a-14.log:1"},
+            {-1, "a.log:1"},
+            {0, "a-11.log:1 a-12.log:1 a-13.log:1 a-14.log:1 a.log:1"},
+            {1, "a-14.log:1 a.log:1"},
+            {2, "a-13.log:1 a-14.log:1 a.log:1"},
+            {9, "a-11.log:1 a-12.log:1 a-13.log:1 a-14.log:1 a.log:1"},
         };
 
         for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
@@ -174,7 +176,7 @@ Test(log_file, lines_of_the_log_reach_it_as_they_reach_the_stream)
         log_warn(&log, "agent", "and JSON");
         fclose(stream);
         log_file_close(log.file);
-        snprintf(expected, sizeof(expected), "a-7.log:%zu", size);
+        snprintf(expected, sizeof(expected), "a.log:%zu", size);
         cr_expect_str_eq(listing(), expected);
         cr_expect_not_null(strstr(text, "agent: hello 1\n"));
         free(text);
