@@ -22,6 +22,7 @@ lictor_shell(ct_cli
     exchange.c
     exec.c
     exec_results.c
+    fetch.c
     flags.c
     holder.c
     info.c
@@ -42,9 +43,13 @@ lictor_shell(ct_cli
     members.c
     membership.c
     monitor.c
-    operator_autopilot.c
-    operator_autopilot_state.c
-    operator_raft.c
+    operator/autopilot.c
+    operator/autopilot_state.c
+    operator/raft.c
+    operator/troubleshoot.c
+    operator/usage.c
+    peering/export.c
+    peering/peering.c
     progress.c
     refuse.c
     reload.c
@@ -52,6 +57,7 @@ lictor_shell(ct_cli
     services.c
     snapshot.c
     snapshot_inspect.c
+    snapshot_name.c
     tls_ca.c
     tls_cert.c
     tls_certificate.c

@@ -75,18 +75,28 @@ int command_members(int argc, char *const argv[]);
 int command_monitor(int argc, char *const argv[]);
 int command_operator_list_peers(int argc, char *const argv[]);
 int command_operator_remove_peer(int argc, char *const argv[]);
+int command_operator_transfer_leader(int argc, char *const argv[]);
+int command_operator_usage(int argc, char *const argv[]);
+int command_peering_delete(int argc, char *const argv[]);
+int command_peering_establish(int argc, char *const argv[]);
+int command_peering_list(int argc, char *const argv[]);
+int command_peering_read(int argc, char *const argv[]);
+int command_peering_token(int argc, char *const argv[]);
 int command_refuse_acl(int argc, char *const argv[]);
 int command_refuse_config(int argc, char *const argv[]);
 int command_refuse_connect(int argc, char *const argv[]);
 int command_reload(int argc, char *const argv[]);
 int command_rtt(int argc, char *const argv[]);
 int command_services_deregister(int argc, char *const argv[]);
+int command_services_export(int argc, char *const argv[]);
 int command_services_register(int argc, char *const argv[]);
 int command_snapshot_inspect(int argc, char *const argv[]);
 int command_snapshot_restore(int argc, char *const argv[]);
 int command_snapshot_save(int argc, char *const argv[]);
 int command_tls_ca_create(int argc, char *const argv[]);
 int command_tls_cert_create(int argc, char *const argv[]);
+int command_troubleshoot_envoy(int argc, char *const argv[]);
+int command_troubleshoot_ports(int argc, char *const argv[]);
 int command_validate(int argc, char *const argv[]);
 int command_version(int argc, char *const argv[]);
 int command_watch(int argc, char *const argv[]);
@@ -99,9 +109,12 @@ extern const struct flag_set agent_flag_set, autopilot_get_config_flag_set,
     keygen_flag_set, keyring_flag_set, kv_delete_flag_set, kv_export_flag_set, kv_get_flag_set,
     kv_import_flag_set, kv_put_flag_set, leave_flag_set, lock_flag_set, maint_flag_set,
     members_flag_set, monitor_flag_set, operator_list_peers_flag_set, operator_remove_peer_flag_set,
-    reload_flag_set, rtt_flag_set, services_deregister_flag_set, services_register_flag_set,
-    snapshot_inspect_flag_set, snapshot_restore_flag_set, snapshot_save_flag_set,
-    tls_ca_create_flag_set, tls_cert_create_flag_set, validate_flag_set, version_flag_set,
+    operator_transfer_leader_flag_set, operator_usage_flag_set, peering_delete_flag_set,
+    peering_establish_flag_set, peering_list_flag_set, peering_read_flag_set,
+    peering_token_flag_set, reload_flag_set, rtt_flag_set, services_deregister_flag_set,
+    services_export_flag_set, services_register_flag_set, snapshot_inspect_flag_set,
+    snapshot_restore_flag_set, snapshot_save_flag_set, tls_ca_create_flag_set,
+    tls_cert_create_flag_set, troubleshoot_ports_flag_set, validate_flag_set, version_flag_set,
     watch_flag_set;
 
 #endif

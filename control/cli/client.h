@@ -18,6 +18,7 @@ struct client_options {
         const char *key_file;        /* CLIENT_KEY */
         const char *tls_server_name; /* TLS_SERVER_NAME */
         const char *namespace;       /* NAMESPACE; of Consul Enterprise */
+        const char *partition;       /* PARTITION; likewise */
         const char *datacenter;      /* NULL: the agent's */
         bool stale;
 };

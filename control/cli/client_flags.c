@@ -22,6 +22,7 @@ int client_flag_set(void *context, const struct flag *flag, const char *value, c
                       {"client-key", offsetof(struct client_options, key_file)},
                       {"tls-server-name", offsetof(struct client_options, tls_server_name)},
                       {"namespace", offsetof(struct client_options, namespace)},
+                      {"partition", offsetof(struct client_options, partition)},
                       {"datacenter", offsetof(struct client_options, datacenter)}};
         struct client_options *options = context;
 

@@ -43,6 +43,9 @@ int client_flag_set(void *context, const struct flag *flag, const char *value, c
              "CONSUL_NAMESPACE.",                                                                  \
              client_flag_set,                                                                      \
              "namespace"},                                                                         \
+            {"partition",     FLAG_STRING,                                                         \
+             "<name>",        "Partition of Consul Enterprise. Or CONSUL_PARTITION.",              \
+             client_flag_set, "partition"},                                                        \
             {"stale",         FLAG_BOOL, "", "Let any server answer, not only the leader.",        \
              client_flag_set, "stale"},                                                            \
             {"tls-server-name",                                                                    \

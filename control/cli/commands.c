@@ -29,6 +29,7 @@ static const struct command catalog_commands[] = {
 static const struct command operator_raft_commands[] = {
     COMMAND("list-peers", "Display the current Raft peer configuration", operator_list_peers),
     COMMAND("remove-peer", "Remove a server from the Raft configuration", operator_remove_peer),
+    COMMAND("transfer-leader", "Hand leadership over to another server", operator_transfer_leader),
     END,
 };
 
@@ -39,9 +40,31 @@ static const struct command operator_autopilot_commands[] = {
     END,
 };
 
+static const struct command operator_usage_commands[] = {
+    COMMAND("instances", "Display the numbers of services and nodes", operator_usage),
+    END,
+};
+
 static const struct command operator_commands[] = {
     GROUP("autopilot", "Provides tools for modifying Autopilot configuration", operator_autopilot),
     GROUP("raft", "Provides cluster-level tools for Raft", operator_raft),
+    GROUP("usage", "Provides figures of what is registered", operator_usage),
+    END,
+};
+
+static const struct command peering_commands[] = {
+    COMMAND("delete", "Delete a peering", peering_delete),
+    COMMAND("establish", "Peer with the cluster that made a token", peering_establish),
+    COMMAND("generate-token", "Make a peering token", peering_token),
+    COMMAND("list", "List peerings", peering_list),
+    COMMAND("read", "Read a peering", peering_read),
+    END,
+};
+
+static const struct command troubleshoot_commands[] = {
+    COMMAND("ports", "Tells which ports of a host are open", troubleshoot_ports),
+    REFUSED("proxy", "Inspects an Envoy proxy", troubleshoot_envoy),
+    REFUSED("upstreams", "Lists the upstreams of an Envoy proxy", troubleshoot_envoy),
     END,
 };
 
@@ -56,6 +79,7 @@ static const struct command kv_commands[] = {
 
 static const struct command services_commands[] = {
     COMMAND("deregister", "Deregister services with the local agent", services_deregister),
+    COMMAND("export", "Export a service to peers", services_export),
     COMMAND("register", "Register services with the local agent", services_register),
     END,
 };
@@ -119,11 +143,13 @@ const struct command commands[] = {
     COMMAND("members", "Lists the members of a Lictor cluster", members),
     COMMAND("monitor", "Stream logs from an agent", monitor),
     GROUP("operator", "Provides cluster-level tools for operators", operator),
+    GROUP("peering", "Interact with peerings of clusters", peering),
     COMMAND("reload", "Triggers the agent to reload configuration files", reload),
     COMMAND("rtt", "Estimates network round trip time between nodes", rtt),
     GROUP("services", "Interact with services", services),
     GROUP("snapshot", "Saves, restores and inspects snapshots of server state", snapshot),
     GROUP("tls", "Builtin helpers for creating certificates", tls),
+    GROUP("troubleshoot", "Tools to find faults in the network", troubleshoot),
     COMMAND("validate", "Validate config files/directories", validate),
     COMMAND("version", "Prints the Lictor version", version),
     COMMAND("watch", "Watch for changes in the cluster", watch),

@@ -18,7 +18,7 @@
 #include "lictor/bytes.h"
 
 #define SECOND_NS       INT64_C(1000000000)
-#define DURATION_NS     (120 * SECOND_NS)
+#define DURATION_NS     (300 * SECOND_NS)
 #define DURATION_MIN_NS (10 * SECOND_NS)
 #define INTERVAL_NS     (30 * SECOND_NS)
 #define INTERVAL_MIN_NS (5 * SECOND_NS)
@@ -95,7 +95,7 @@ static const struct flag flags[] = {
      "everything unless given. pprof is ignored, with a warning.",
      set_capture, "capture"},
     {"duration", FLAG_DURATION, "<duration>",
-     "How long to capture metrics and logs, 10s at least. Default: 2m.", set_option, "duration"},
+     "How long to capture metrics and logs, 10s at least. Default: 5m.", set_option, "duration"},
     {"interval", FLAG_DURATION, "<duration>",
      "How often to capture metrics, 5s at least. Default: 30s.", set_option, "interval"},
     {"output", FLAG_STRING, "<path>",

@@ -87,11 +87,12 @@ static char *full_path(const struct client_options *options, const char *path)
 {
         char *datacenter = parameter("dc", options->datacenter);
         char *namespace = parameter("ns", setting(options->namespace, "NAMESPACE"));
+        char *partition = parameter("partition", setting(options->partition, "PARTITION"));
         const char *stale = options->stale ? "&stale=" : "";
         char *full = NULL, *first;
 
-        if (datacenter != NULL && namespace != NULL &&
-            asprintf(&full, "%s%s%s%s", path, datacenter, namespace, stale) < 0)
+        if (datacenter != NULL && namespace != NULL && partition != NULL &&
+            asprintf(&full, "%s%s%s%s%s", path, datacenter, namespace, partition, stale) < 0)
                 full = NULL;
         // The first parameter of all begins the query.
         if (full != NULL && strchr(path, '?') == NULL) {
@@ -101,6 +102,7 @@ static char *full_path(const struct client_options *options, const char *path)
         }
         free(datacenter);
         free(namespace);
+        free(partition);
         return full;
 }
 

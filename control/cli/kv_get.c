@@ -45,7 +45,9 @@ static const struct flag flags[] = {
      "base64"},
     {"detailed", FLAG_BOOL, "", "Print indexes, flags and session with the value.", set_option,
      "detailed"},
-    {"keys", FLAG_BOOL, "", "Print the names of keys that begin with KEY.", set_option, "keys"},
+    {"keys", FLAG_BOOL, "",
+     "Print the names of keys that begin with KEY; with -recurse those of all levels.", set_option,
+     "keys"},
     {"recurse", FLAG_BOOL, "", "Print all keys that begin with KEY, and their values.", set_option,
      "recurse"},
     {"separator", FLAG_STRING, "<text>",
@@ -98,7 +100,10 @@ static void print_detailed(const struct options *options, const json_t *pair)
                                (unsigned long long)json_integer_value(
                                    json_object_get(pair, numbers[i])));
         }
-        printf("%-17s%s\nValue", "Session", session != NULL && *session != '\0' ? session : "-");
+        printf("%-17s%s\n", "Session", session != NULL && *session != '\0' ? session : "-");
+        if (options->keys)
+                return;
+        fputs("Value", stdout);
         if (json_string_length(json_object_get(pair, "Value")) > 0)
                 printf("%-12s", "");
         print_value(options, pair);
@@ -125,13 +130,18 @@ static void print_pairs(const struct options *options, const json_t *pairs)
         }
 }
 
+static bool wants_names_only(const struct options *options)
+{
+        return options->keys && !(options->recurse && options->detailed);
+}
+
 static char *make_path(const struct options *options, const char *key)
 {
         char *separator, *path;
 
-        if (!options->keys)
+        if (!wants_names_only(options))
                 return kv_path(key, "%s", options->recurse ? "recurse=" : "");
-        separator = client_escape(options->separator);
+        separator = client_escape(options->recurse ? "" : options->separator);
         if (separator == NULL)
                 return NULL;
         path = kv_path(key, "keys=&separator=%s", separator);
@@ -157,7 +167,7 @@ static int print_reply(const struct options *options, const char *key,
                 json_decref(value);
                 return 1;
         }
-        if (options->keys) {
+        if (wants_names_only(options)) {
                 const json_t *name;
                 size_t i;
 

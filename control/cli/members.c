@@ -11,7 +11,7 @@
 struct options {
         struct client_options client;
         bool detailed, wan;
-        const char *status, *segment;
+        const char *status, *segment, *filter;
 };
 
 static int set_option(void *context, const struct flag *flag, const char *value, const char **why)
@@ -24,6 +24,8 @@ static int set_option(void *context, const struct flag *flag, const char *value,
                 options->status = value;
         else if (strcmp(flag->target, "segment") == 0)
                 options->segment = value;
+        else if (strcmp(flag->target, "filter") == 0)
+                options->filter = value;
         else
                 *(flag->target[0] == 'd' ? &options->detailed : &options->wan) = on;
         return 0;
@@ -31,6 +33,8 @@ static int set_option(void *context, const struct flag *flag, const char *value,
 
 static const struct flag flags[] = {
     {"detailed", FLAG_BOOL, "", "Print all tags of each member.", set_option, "detailed"},
+    {"filter", FLAG_STRING, "<expression>",
+     "Print the members that match, e.g. 'Tags.role == consul'.", set_option, "filter"},
     {"segment", FLAG_STRING, "<name>",
      "Print members of this network segment only. Segments are Consul Enterprise's.", set_option,
      "segment"},
@@ -130,11 +134,12 @@ static char *make_row(const struct options *options, const json_t *member)
         else if (*segment == '\0')
                 segment = "<default>";
         if (asprintf(&row,
-                     v6 ? "%s\x1f[%s]:%d\x1f%s\x1f%s\x1f%.*s\x1f%s\x1f%s\x1f%s"
-                        : "%s\x1f%s:%d\x1f%s\x1f%s\x1f%.*s\x1f%s\x1f%s\x1f%s",
+                     v6 ? "%s\x1f[%s]:%d\x1f%s\x1f%s\x1f%.*s\x1f%s\x1f%s\x1f%s\x1f%s"
+                        : "%s\x1f%s:%d\x1f%s\x1f%s\x1f%.*s\x1f%s\x1f%s\x1f%s\x1f%s",
                      name, address, port, status_name(member),
                      is_server(member) ? "server" : "client", (int)strcspn(build, ":"), build,
-                     tag(member, "vsn"), tag(member, "dc"), segment) < 0)
+                     tag(member, "vsn"), tag(member, "dc"),
+                     *tag(member, "ap") != '\0' ? tag(member, "ap") : "default", segment) < 0)
                 row = NULL;
         return row;
 }
@@ -155,6 +160,7 @@ static int print_members(const struct options *options, const json_t **members, 
                                                      "Build\x1f"
                                                      "Protocol\x1f"
                                                      "DC\x1f"
+                                                     "Partition\x1f"
                                                      "Segment");
         for (size_t i = 0; rows != NULL && i < count; i++)
                 rows[i + 1] = make_row(options, members[i]);
@@ -189,13 +195,13 @@ out:
 
 int command_members(int argc, char *const argv[])
 {
-        struct options options = {.status = ".*", .segment = "_all"};
+        struct options options = {.status = ".*", .segment = "_all", .filter = ""};
         struct client_call call = {.method = "GET"};
         struct client_reply reply;
         pcre2_code *pattern;
         PCRE2_UCHAR reason[128];
         size_t offset;
-        char *segment, *path;
+        char *segment, *filter, *path;
         int rest = 0, status, code;
         json_t *list;
         enum flags_outcome outcome = flags_parse(&members_flag_set, argc, argv, &options, &rest);
@@ -210,8 +216,10 @@ int command_members(int argc, char *const argv[])
                 return 1;
         }
         segment = client_escape(options.segment);
-        if (segment == NULL || asprintf(&path, "/v1/agent/members?segment=%s%s", segment,
-                                        options.wan ? "&wan=1" : "") < 0)
+        filter = client_escape(options.filter);
+        if (segment == NULL || filter == NULL ||
+            asprintf(&path, "/v1/agent/members?segment=%s&filter=%s%s", segment, filter,
+                     options.wan ? "&wan=1" : "") < 0)
                 abort();
         call.path = path;
         status = client_ask(&options.client, &call, "Error retrieving members", false, &reply);
@@ -222,6 +230,7 @@ int command_members(int argc, char *const argv[])
                 free(reply.body);
         }
         free(segment);
+        free(filter);
         free(path);
         pcre2_code_free(pattern);
         return status;

@@ -1,6 +1,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "control/cli/client_flags.h"
@@ -12,9 +13,23 @@
 
 struct options {
         struct client_options client;
+        const char *name_parts;
 };
 
+static int set_parts(void *context, const struct flag *flag, const char *value, const char **why)
+{
+        (void)flag, (void)why;
+        ((struct options *)context)->name_parts = value;
+        return 0;
+}
+
 static const struct flag flags[] = {CLIENT_FLAGS};
+
+static const struct flag save_flags[] = {
+    {"append-filename", FLAG_STRING, "<version,dc>",
+     "Put the leader's version, the datacenter or both before FILE's extension.", set_parts, NULL},
+    CLIENT_FLAGS,
+};
 
 const struct flag_set snapshot_save_flag_set = {
     "Usage: lictor snapshot save [options] FILE",
@@ -23,8 +38,8 @@ const struct flag_set snapshot_save_flag_set = {
     "  aside and read back before it takes FILE's place. On a terminal its progress is shown.\n"
     "\n"
     "      $ lictor snapshot save backup.snap",
-    flags,
-    ARRAY_LEN(flags),
+    save_flags,
+    ARRAY_LEN(save_flags),
 };
 
 const struct flag_set snapshot_restore_flag_set = {
@@ -155,8 +170,9 @@ int snapshot_file_argument(int argc, char *const argv[], int rest, const char **
 
 int command_snapshot_save(int argc, char *const argv[])
 {
-        struct options options = {0};
+        struct options options = {.name_parts = ""};
         const char *path = NULL;
+        char *name;
         int rest = 0, status;
         enum flags_outcome outcome =
             flags_parse(&snapshot_save_flag_set, argc, argv, &options, &rest);
@@ -164,7 +180,14 @@ int command_snapshot_save(int argc, char *const argv[])
         if (outcome != FLAGS_OK)
                 return outcome == FLAGS_HELP ? 0 : 1;
         status = snapshot_file_argument(argc, argv, rest, &path);
-        return status != 0 ? status : save(&options, path);
+        if (status != 0)
+                return status;
+        // The state holds secrets.
+        umask(0077);
+        name = snapshot_file_name(&options.client, path, options.name_parts);
+        status = name != NULL ? save(&options, name) : 1;
+        free(name);
+        return status;
 }
 
 int snapshot_file_read(const char *path, struct input *out)

@@ -41,8 +41,9 @@ const struct flag_set version_flag_set = {
 static int print_json(void)
 {
         json_t *version =
-            json_pack("{s:s, s:s, s:s, s:{s:i, s:i, s:i}}", "Version", LICTOR_VERSION, "Revision",
-                      "", "ConsulVersion", LICTOR_CONSUL_API_VERSION, "RPC", "Default",
+            json_pack("{s:s, s:s, s:s, s:s, s:s, s:{s:i, s:i, s:i}}", "Version", LICTOR_VERSION,
+                      "Revision", "", "Prerelease", "", "BuildDate", LICTOR_BUILD_DATE,
+                      "ConsulVersion", LICTOR_CONSUL_API_VERSION, "RPC", "Default",
                       PROTOCOL_DEFAULT, "Min", PROTOCOL_MIN, "Max", PROTOCOL_MAX);
         int ret = version == NULL || json_dumpf(version, stdout, JSON_INDENT(4)) < 0;
 
@@ -62,6 +63,7 @@ int command_version(int argc, char *const argv[])
         if (json)
                 return print_json();
         printf("Lictor v%s\nConforms to Consul %s\n", LICTOR_VERSION, LICTOR_CONSUL_API_VERSION);
+        puts("Build Date " LICTOR_BUILD_DATE);
         printf("Protocol %d spoken by default, understands %d to %d (agent will automatically use "
                "protocol >2 when speaking to compatible agents)\n",
                PROTOCOL_DEFAULT, PROTOCOL_MIN, PROTOCOL_MAX);

@@ -56,6 +56,8 @@ static int set_shell(void *context, const struct flag *flag, const char *value, 
 }
 
 static const struct flag flags[] = {
+    {"filter", FLAG_STRING, "<expression>",
+     "What matches only, for -type=services, nodes, service and checks.", set_param, "filter"},
     {"key", FLAG_STRING, "<key>", "Key to watch, for -type=key.", set_param, "key"},
     {"name", FLAG_STRING, "<name>", "Events of this name only, for -type=event.", set_param,
      "name"},

@@ -14,17 +14,17 @@
 // The parameters of a type beside the common ones, and the error if a required one is missing.
 static const struct {
         const char *name;
-        const char *params[3];
+        const char *params[4];
         const char *missing; // the error without the first parameter; NULL if none is required
 } types[] = {
     [WATCH_KEY] = {"key", {"key"}, "Must specify a single key to watch"},
     [WATCH_KEYPREFIX] = {"keyprefix", {"prefix"}, "Must specify a single prefix to watch"},
-    [WATCH_SERVICES] = {"services", {NULL}, NULL},
-    [WATCH_NODES] = {"nodes", {NULL}, NULL},
+    [WATCH_SERVICES] = {"services", {"filter"}, NULL},
+    [WATCH_NODES] = {"nodes", {"filter"}, NULL},
     [WATCH_SERVICE] = {"service",
-                       {"service", "tag", "passingonly"},
+                       {"service", "tag", "passingonly", "filter"},
                        "Must specify a single service to watch"},
-    [WATCH_CHECKS] = {"checks", {"service", "state"}, NULL},
+    [WATCH_CHECKS] = {"checks", {"service", "state", "filter"}, NULL},
     [WATCH_EVENT] = {"event", {"name"}, NULL},
     [WATCH_AGENT_SERVICE] = {"agent_service",
                              {"service_id"},
@@ -85,8 +85,8 @@ static bool is_tag(const json_t *tag)
 
 static const char *check(const struct watch_plan *plan)
 {
-        static const char *const texts[] = {"key",  "prefix",     "service",    "state",
-                                            "name", "service_id", "datacenter", "token"};
+        static const char *const texts[] = {"key",        "prefix",     "service", "state", "name",
+                                            "service_id", "datacenter", "token",   "filter"};
         static const char *const flags[] = {"stale", "passingonly"};
         const char *missing = types[plan->kind].missing;
 

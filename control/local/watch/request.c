@@ -132,6 +132,7 @@ char *watch_plan_path(const struct watch_plan *plan)
 
         append_endpoint(&path, plan);
         append_given(&path, plan, "dc", "datacenter");
+        append_given(&path, plan, "filter", "filter");
         if (json_is_true(json_object_get(plan->params, "stale")))
                 append_query(&path, "stale", "");
         if (plan->index != 0 && plan->kind != WATCH_AGENT_SERVICE) {
