@@ -36,10 +36,15 @@ lictor_shell(ct_api
     near.c
     operator.c
     operator_keyring.c
+    peering.c
     query.c
     query_execute.c
     read.c
     relay.c
+    reports/endpoints.c
+    reports/pprof.c
+    reports/raft.c
+    reports/usage.c
     request_log.c
     rights/permission.c
     rights/rights.c

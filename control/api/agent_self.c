@@ -61,12 +61,6 @@ static void write_dns_addresses(const struct config_listen *listen, struct json_
         json_writer_end_array(w);
 }
 
-// returns  -1 for a port that is closed.
-static int64_t grpc_port(const struct api *api, bool tls)
-{
-        return setting_int(api->agent->config->merged, tls ? "ports.grpc_tls" : "ports.grpc", -1);
-}
-
 static void write_debug_config(const struct api *api, struct json_writer *w)
 {
         const struct config *config = api->agent->config;
@@ -91,8 +85,8 @@ static void write_debug_config(const struct api *api, struct json_writer *w)
                              setting_bool(config->merged, "connect.enabled", true));
         json_writer_put_bool(w, "PeeringEnabled",
                              setting_bool(config->merged, "peering.enabled", true));
-        json_writer_put_int(w, "GRPCPort", grpc_port(api, false));
-        json_writer_put_int(w, "GRPCTLSPort", grpc_port(api, true));
+        json_writer_put_int(w, "GRPCPort", config->ports.grpc);
+        json_writer_put_int(w, "GRPCTLSPort", config->ports.grpc_tls);
         json_writer_put_int(w, "HTTPPort", config->ports.http);
         json_writer_put_string(w, "NodeID", api->agent->node_id);
         json_writer_put_string(w, "NodeName", config->node_name);
@@ -121,7 +115,7 @@ static void begin_group(struct json_writer *w, const char *name)
 // Clients find the gRPC ports here. No version of Envoy is supported.
 static void put_xds(const struct api *api, struct json_writer *w)
 {
-        int64_t plain = grpc_port(api, false), tls = grpc_port(api, true);
+        int plain = api->agent->config->ports.grpc, tls = api->agent->config->ports.grpc_tls;
 
         if (plain <= 0 && tls <= 0)
                 return;

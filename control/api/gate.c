@@ -3,6 +3,7 @@
 #include "control/api/context.h"
 #include "control/api/read.h"
 #include "control/api/relay.h"
+#include "control/api/request_log.h"
 #include "control/api/routes.h"
 #include "control/api/write.h"
 #include "control/base/text/duration.h"
@@ -118,6 +119,7 @@ void api_dispatch(struct http_request *request, const struct http_route *route, 
         struct api *api = app;
         struct api_pending *pending;
 
+        api_warn_of_habits(api, request);
         unescape_name(api, request);
         if (!check_parts(request) || api_relay(api, request))
                 return;

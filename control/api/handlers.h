@@ -11,7 +11,7 @@ api_handler api_status_leader, api_status_peers;
 api_handler api_acl_disabled;
 
 api_handler api_agent_self, api_agent_host, api_agent_version, api_agent_reload;
-api_handler api_agent_members, api_agent_monitor, api_agent_metrics;
+api_handler api_agent_members, api_agent_monitor, api_agent_metrics, api_agent_metrics_stream;
 api_handler api_agent_join, api_agent_leave, api_agent_force_leave;
 api_handler api_agent_services, api_agent_service, api_agent_service_register,
     api_agent_service_deregister, api_agent_service_maintenance, api_agent_maintenance;
@@ -41,6 +41,9 @@ api_handler api_snapshot_save, api_snapshot_restore;
 api_handler api_operator_raft_configuration, api_operator_raft_peer, api_operator_raft_transfer;
 api_handler api_operator_autopilot_configuration, api_operator_autopilot_set,
     api_operator_autopilot_health, api_operator_autopilot_state;
+api_handler api_operator_usage, api_ui_catalog_overview, api_pprof;
+api_handler api_peering_list, api_peering, api_peering_token, api_peering_establish,
+    api_ui_exported_services;
 api_handler api_operator_keyring, api_operator_keyring_change;
 api_handler api_keyring_remote; // for a server of another datacenter
 

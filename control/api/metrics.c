@@ -108,23 +108,29 @@ static void put_empty(struct json_writer *w, const char *key)
         json_writer_end_array(w);
 }
 
-static void reply_json(struct http_request *request, const struct metric *metrics, size_t count)
+static void write_document(struct json_writer *w, const struct metric *metrics, size_t count)
 {
         time_t now = time(NULL);
         char timestamp[64] = "";
-        struct json_writer w;
         struct tm utc;
 
         gmtime_r(&now, &utc);
         strftime(timestamp, sizeof(timestamp), "%Y-%m-%d %H:%M:%S +0000 UTC", &utc);
+        json_writer_begin_object(w);
+        json_writer_put_string(w, "Timestamp", timestamp);
+        write_kind(w, "Gauges", metrics, count, METRIC_GAUGE);
+        put_empty(w, "Points");
+        write_kind(w, "Counters", metrics, count, METRIC_COUNTER);
+        write_kind(w, "Samples", metrics, count, METRIC_SAMPLE);
+        json_writer_end_object(w);
+}
+
+static void reply_json(struct http_request *request, const struct metric *metrics, size_t count)
+{
+        struct json_writer w;
+
         json_writer_init(&w, http_request_pretty(request));
-        json_writer_begin_object(&w);
-        json_writer_put_string(&w, "Timestamp", timestamp);
-        write_kind(&w, "Gauges", metrics, count, METRIC_GAUGE);
-        put_empty(&w, "Points");
-        write_kind(&w, "Counters", metrics, count, METRIC_COUNTER);
-        write_kind(&w, "Samples", metrics, count, METRIC_SAMPLE);
-        json_writer_end_object(&w);
+        write_document(&w, metrics, count);
         http_reply_json(request, 200, &w);
 }
 
@@ -265,4 +271,78 @@ void api_agent_metrics(struct http_request *request, void *app)
         else
                 reply_json(request, metrics, count);
         free(metrics);
+}
+
+// --- The stream: a document now and one for each interval.
+
+#define STREAM_INTERVAL_MS 10000u
+
+struct stream {
+        const struct agent *agent;
+        struct http_request *request;
+        uv_timer_t timer;
+        char *text; // the latest document
+        size_t len, sent;
+};
+
+static void on_interval(uv_timer_t *timer)
+{
+        struct stream *stream = timer->data;
+        struct metric *metrics;
+        struct json_writer w;
+        size_t count;
+
+        // A client that has not read the last document misses this one.
+        if (stream->sent < stream->len ||
+            stream->agent->control->gather_metrics(stream->agent, &metrics, &count) < 0)
+                return;
+        json_writer_init(&w, true);
+        write_document(&w, metrics, count);
+        free(metrics);
+        free(stream->text);
+        stream->text = json_writer_take(&w, &stream->len);
+        stream->sent = stream->text != NULL ? 0 : stream->len;
+        http_reply_stream_continue(stream->request);
+}
+
+static long read_stream(void *arg, char *out, size_t size)
+{
+        struct stream *stream = arg;
+        size_t left = stream->len - stream->sent, len = left < size ? left : size;
+
+        if (len == 0)
+                return HTTP_STREAM_WAIT;
+        memcpy(out, stream->text + stream->sent, len);
+        stream->sent += len;
+        return (long)len;
+}
+
+static void free_stream(uv_handle_t *timer)
+{
+        struct stream *stream = timer->data;
+
+        free(stream->text);
+        free(stream);
+}
+
+static void end_stream(void *arg)
+{
+        uv_close((uv_handle_t *)&((struct stream *)arg)->timer, free_stream);
+}
+
+void api_agent_metrics_stream(struct http_request *request, void *app)
+{
+        struct stream *stream = calloc(1, sizeof(*stream));
+        const struct api *api = app;
+
+        if (stream == NULL) {
+                http_reply_text(request, 500, "out of memory");
+                return;
+        }
+        stream->agent = api->agent;
+        stream->request = request;
+        uv_timer_init(&api->agent->loop, &stream->timer);
+        stream->timer.data = stream;
+        uv_timer_start(&stream->timer, on_interval, 0, STREAM_INTERVAL_MS);
+        http_reply_stream(request, 200, "application/json", read_stream, end_stream, stream);
 }

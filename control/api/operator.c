@@ -10,8 +10,6 @@
 #include "control/cluster/server/autopilot_json.h"
 #include "control/cluster/server/server.h"
 
-#define PROTOCOL_VERSION "3" // Raft's, in the numbering of Consul's servers
-
 static bool check_server(struct api *api, struct http_request *request)
 {
         if (!api_check_read(api, request))
@@ -20,41 +18,6 @@ static bool check_server(struct api *api, struct http_request *request)
                 return true;
         http_reply_text(request, 500, "No known Consul servers");
         return false;
-}
-
-void api_operator_raft_configuration(struct http_request *request, void *app)
-{
-        struct api *api = app;
-        const struct raft_configuration *configuration;
-        const struct server *server = api->agent->server;
-        const char *leader;
-        struct json_writer w;
-
-        if (!check_server(api, request))
-                return;
-        configuration = raft_node_configuration(server_raft_node(server));
-        leader = server_leader_address(server);
-        json_writer_init(&w, http_request_pretty(request));
-        json_writer_begin_object(&w);
-        json_writer_key(&w, "Servers");
-        json_writer_begin_array(&w);
-        for (unsigned i = 0; i < configuration->server_count; i++) {
-                const struct raft_server *peer = &configuration->servers[i];
-                const char *name = server_name_of(server, peer->node_id);
-
-                json_writer_begin_object(&w);
-                json_writer_put_string(&w, "ID", peer->node_id);
-                json_writer_put_string(&w, "Node", name != NULL ? name : "(unknown)");
-                json_writer_put_string(&w, "Address", peer->address);
-                json_writer_put_bool(&w, "Leader", strcmp(peer->address, leader) == 0);
-                json_writer_put_string(&w, "ProtocolVersion", PROTOCOL_VERSION);
-                json_writer_put_bool(&w, "Voter", peer->voter);
-                json_writer_end_object(&w);
-        }
-        json_writer_end_array(&w);
-        json_writer_put_uint(&w, "Index", server_configuration_index(server));
-        json_writer_end_object(&w);
-        http_reply_json(request, 200, &w);
 }
 
 // --- What the leader does.
@@ -88,7 +51,10 @@ static void operate(struct api *api, struct http_request *request, enum operator
         if (pending == NULL)
                 return;
         snprintf(wanted.argument, sizeof(wanted.argument), "%s", argument);
-        server_operate(api->agent->server, &wanted, on_operated, pending);
+        if (api_allows_stale(request) && action != OPERATOR_TRANSFER)
+                server_report_stale(api->agent->server, &wanted, on_operated, pending);
+        else
+                server_operate(api->agent->server, &wanted, on_operated, pending);
 }
 
 void api_operator_raft_peer(struct http_request *request, void *app)

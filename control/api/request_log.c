@@ -15,6 +15,8 @@
 #define URL_MAX  1024u
 #define NS_IN_MS 1e6
 
+#define WARN_INTERVAL_MS 60000u
+
 // --- Times.
 
 static const enum http_method methods[] = {HTTP_GET, HTTP_PUT, HTTP_POST, HTTP_DELETE};
@@ -27,6 +29,7 @@ struct times {
 
 struct api_request_times {
         size_t route_count;
+        uint64_t warn_token_ms, warn_body_ms; // when these warnings are due again
         struct times times[][METHOD_COUNT];
 };
 
@@ -154,6 +157,35 @@ static bool has_failed(const struct http_request *request, const struct http_out
                 return outcome->status != 404 ||
                        strncmp(http_request_target(request), api, sizeof(api) - 1) == 0;
         return !(api_route_of(request)->rules & HEALTH);
+}
+
+// Clients have such habits in every request, so each is logged once a minute at most.
+static void warn_of_habit(const struct api *api, const struct http_request *request,
+                          uint64_t *due_ms, const char *text)
+{
+        char url[URL_MAX];
+
+        if (uv_now(&api->agent->loop) < *due_ms)
+                return;
+        *due_ms = uv_now(&api->agent->loop) + WARN_INTERVAL_MS;
+        api_hide_secrets(http_request_target(request), url, sizeof(url));
+        log_warn(api->agent->log, MODULE, "%s: url=%s", text, url);
+}
+
+void api_warn_of_habits(const struct api *api, const struct http_request *request)
+{
+        size_t len = 0;
+
+        if (http_request_origin(request) != NULL)
+                return;
+        if (http_request_param(request, "token") != NULL)
+                warn_of_habit(api, request, &api->times->warn_token_ms,
+                              "This request used the token query parameter which is deprecated");
+        if (http_request_method(request) == HTTP_GET)
+                http_request_body(request, &len);
+        if (len > 0)
+                warn_of_habit(api, request, &api->times->warn_body_ms,
+                              "GET request has a non-empty body that will be ignored");
 }
 
 void api_answered(void *app, const struct http_request *request, const struct http_outcome *outcome)

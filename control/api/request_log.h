@@ -22,4 +22,9 @@ void api_answered(void *app, const struct http_request *request,
 // end in. @size  not 0; what does not fit is cut off.
 void api_hide_secrets(const char *target, char *out, size_t size);
 
+struct api;
+
+// Log a token in the URL, and a body in a GET.
+void api_warn_of_habits(const struct api *api, const struct http_request *request);
+
 #endif

@@ -35,7 +35,7 @@ const struct api_route api_routes[] = {
     {HTTP_ANY, "/", api_root, ANYONE, HERE},
     {HTTP_GET, "/ui/", api_ui, ANYONE, HERE},
 
-    {HTTP_ANY, "/debug/pprof/", api_acl_disabled, ANYONE},
+    {HTTP_ANY, "/debug/pprof/", api_pprof, OPERATOR_READ, HERE},
 
     {HTTP_GET, "/v1/status/leader", api_status_leader, ANYONE},
     {HTTP_GET, "/v1/status/peers", api_status_peers, ANYONE},
@@ -51,6 +51,7 @@ const struct api_route api_routes[] = {
     {HTTP_GET, "/v1/operator/autopilot/health", api_operator_autopilot_health, OPERATOR_READ,
      HEALTH},
     {HTTP_GET, "/v1/operator/autopilot/state", api_operator_autopilot_state, OPERATOR_READ},
+    {HTTP_GET, "/v1/operator/usage", api_operator_usage, OPERATOR_READ, FRESH | NS},
     {HTTP_GET, "/v1/operator/keyring", api_operator_keyring, OPERATOR_READ},
     {HTTP_POST | HTTP_PUT | HTTP_DELETE, "/v1/operator/keyring", api_operator_keyring_change,
      OPERATOR_WRITE},
@@ -60,6 +61,7 @@ const struct api_route api_routes[] = {
     {HTTP_GET, "/v1/agent/host", api_agent_host, AGENT_READ, AGENT},
     {HTTP_GET, "/v1/agent/version", api_agent_version, ANYONE, AGENT},
     {HTTP_GET, "/v1/agent/metrics", api_agent_metrics, AGENT_READ, AGENT},
+    {HTTP_GET, "/v1/agent/metrics/stream", api_agent_metrics_stream, AGENT_READ, AGENT},
     {HTTP_GET, "/v1/agent/monitor", api_agent_monitor, AGENT_READ, AGENT},
     {HTTP_PUT, "/v1/agent/join/", api_agent_join, AGENT_WRITE, AGENT},
     {HTTP_PUT, "/v1/agent/leave", api_agent_leave, AGENT_WRITE, AGENT},
@@ -156,6 +158,14 @@ const struct api_route api_routes[] = {
     {HTTP_DELETE, "/v1/config/", api_config_delete, OPERATOR_WRITE},
     {HTTP_PUT, "/v1/config", api_config_put, OPERATOR_WRITE},
 
+    {HTTP_GET, "/v1/peerings", api_peering_list, PEERING_READ, FRESH},
+    {HTTP_GET, "/v1/peering/", api_peering, PEERING_READ, FRESH},
+    {HTTP_DELETE, "/v1/peering/", api_peering, PEERING_WRITE},
+    {HTTP_POST, "/v1/peering/token", api_peering_token, PEERING_WRITE},
+    {HTTP_POST, "/v1/peering/establish", api_peering_establish, PEERING_WRITE},
+
+    {HTTP_GET, "/v1/internal/ui/catalog-overview", api_ui_catalog_overview, OPERATOR_READ, FRESH},
+    {HTTP_GET, "/v1/internal/ui/exported-services", api_ui_exported_services, ANY_TOKEN, FRESH},
     {HTTP_GET, "/v1/internal/ui/nodes", api_ui_nodes, NODE_READ, FRESH},
     {HTTP_GET, "/v1/internal/ui/node/", api_ui_node, NODE_READ, FRESH},
     {HTTP_GET, "/v1/internal/ui/services", api_ui_services, SERVICE_READ, FRESH},

@@ -131,6 +131,7 @@ static void fill_query(struct asking *asking)
                                                                  strlen(config->node_name))};
         query->source = (struct consul_source){
             query->datacenter, strcmp(near, "_agent") == 0 ? query->agent.node : near};
+        query->global = http_request_param(request, "global") != NULL;
         query->stale = api_allows_stale(request);
         query->consistent = http_request_param(request, "consistent") != NULL;
         (void)duration_parse(param_of(asking, "max_stale"), &asking->max_stale_ns);

@@ -66,6 +66,9 @@ static const struct upstream_read reads[] = {
          .ending = "/explain"),
     READ(api_query_get, "PreparedQuery.Get", AT(query_id), upstream_print_queries),
 
+    READ(api_operator_usage, "Operator.Usage", NO_NAME, upstream_print_value),
+    READ(api_ui_catalog_overview, "Internal.CatalogOverview", NO_NAME, upstream_print_value,
+         .plain = true),
     READ(api_operator_raft_configuration, "Operator.RaftGetConfiguration", NO_NAME,
          upstream_print_value, .plain = true),
     READ(api_operator_autopilot_configuration, "Operator.AutopilotGetConfiguration", NO_NAME,

@@ -25,7 +25,7 @@ PATHS = [
     ("GET", "/v1/kv/a?x;y", None, 500, None),
     ("GET", "/v1/kv/a%zz", None, 400, "400 Bad Request"),
     ("GET", "/v1/kv/a%C2%85b", None, 400, None),
-    ("GET", "/debug/pprof/heap", None, 401, "ACL support disabled"),
+    ("GET", "/debug/pprof/heap", None, 404, None),
     ("PUT", "/v1/query/x/execute", "", 405, "method PUT not allowed"),
     ("GET", "/v1/query/execute", None, 404, "Query not found"),
     ("GET", "/v1/coordinate/node/", None, 404, None),

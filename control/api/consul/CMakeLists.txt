@@ -11,6 +11,7 @@ lictor_shell(ct_consul
     query.c
     read.c
     relay.c
+    reports.c
     rights.c
     service.c
     sessions.c

@@ -142,6 +142,9 @@ struct consul_read_kind {
         void (*watch)(const struct consul_read *read);
         // The pairs beside those of the meta data; NULL: @pair alone, which is always @empty.
         void (*write)(const struct consul_read *read, struct byte_buffer *b);
+        // Instead of write, for an answer that is made later.
+        void (*answer)(struct consul_call *take_call, const struct consul_read *read,
+                       const struct consul_meta *meta);
         uint32_t pair_count;          // 0: 1
         const char *const *selectors; // fields a filter may name; NULL: no filter
         const char *pair; // with write: nil when nothing has changed, if the caller allows it
@@ -222,9 +225,14 @@ void consul_txn_read(struct consul_call *call);
 void consul_session_apply(struct consul_call *call);
 void consul_session_renew(struct consul_call *call);
 
+// --- reports.c
+
+extern const struct consul_read_kind consul_usage, consul_exported_to_peer;
+void consul_catalog_overview(struct consul_call *call);
+void consul_raft_configuration(struct consul_call *call);
+
 // --- operator.c
 
-void consul_raft_configuration(struct consul_call *call);
 void consul_remove_peer(struct consul_call *call);
 void consul_server_health(struct consul_call *call);
 void consul_autopilot_state(struct consul_call *call);

@@ -63,6 +63,8 @@ const struct consul_method consul_methods[] = {
     READ("Internal.GatewayIntentions", consul_gateway_intentions, SERVICE_READ),
     CALL("Internal.ServiceTopology", consul_service_topology, false, SERVICE_READ),
     REFUSE("Internal.IntentionUpstreams", no_connect),
+    CALL("Internal.CatalogOverview", consul_catalog_overview, false, OPERATOR_READ),
+    READ("Internal.ExportedServicesForPeer", consul_exported_to_peer, ANY_TOKEN),
     CALL("Internal.EventFire", consul_event_fire, false, EVENT_WRITE),
     CALL("Internal.KeyringOperation", consul_keyring, true, BY_HANDLER),
 
@@ -72,6 +74,7 @@ const struct consul_method consul_methods[] = {
     CALL("PreparedQuery.Execute", consul_query_execute, false, QUERY_READ),
     CALL("PreparedQuery.Explain", consul_query_explain, false, QUERY_READ),
 
+    READ("Operator.Usage", consul_usage, OPERATOR_READ),
     CALL("Operator.RaftGetConfiguration", consul_raft_configuration, false, OPERATOR_READ),
     CALL("Operator.AutopilotGetConfiguration", consul_autopilot_configuration, false,
          OPERATOR_READ),

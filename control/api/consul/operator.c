@@ -32,38 +32,6 @@ bool consul_leader_agreed(struct consul_call *call, const struct operator_answer
 
 // --- Raft.
 
-static void answer_raft_configuration(struct consul_call *call)
-{
-        const struct server *server = call->service->agent->server;
-        const struct raft_configuration *configuration =
-            raft_node_configuration(server_raft_node(server));
-        const char *leader = server_leader_address(server);
-        struct byte_buffer body = BYTE_BUFFER_INIT;
-
-        pack_put_map(&body, 2);
-        wire_put_name(&body, "Servers");
-        pack_put_array(&body, configuration->server_count);
-        for (unsigned i = 0; i < configuration->server_count; i++) {
-                const struct raft_server *peer = &configuration->servers[i];
-                const char *name = server_name_of(server, peer->node_id);
-
-                pack_put_map(&body, 6);
-                wire_pair_text(&body, "ID", peer->node_id);
-                wire_pair_text(&body, "Node", name != NULL ? name : "(unknown)");
-                wire_pair_text(&body, "Address", peer->address);
-                wire_pair_bool(&body, "Leader", strcmp(peer->address, leader) == 0);
-                wire_pair_text(&body, "ProtocolVersion", "3");
-                wire_pair_bool(&body, "Voter", peer->voter);
-        }
-        wire_pair_uint(&body, "Index", server_configuration_index(server));
-        consul_call_answer(call, &body);
-}
-
-void consul_raft_configuration(struct consul_call *call)
-{
-        consul_call_when_readable(call, SERVER_READ_DEFAULT, answer_raft_configuration);
-}
-
 static void on_removed(void *arg, const struct operator_answer *answer)
 {
         if (consul_leader_agreed(arg, answer))

@@ -104,6 +104,11 @@ static void answer(struct consul_call *take_call, const struct consul_read *read
         struct consul_meta meta;
 
         consul_meta_now(read->service->agent, read->query.stale, current_index(read), &meta);
+        if (kind->answer != NULL) {
+                consul_call_on_cancel(take_call, NULL, NULL);
+                kind->answer(take_call, read, &meta);
+                return;
+        }
         meta.not_modified = kind->pair != NULL && kind->write != NULL &&
                             read->query.allow_not_modified && read->query.min_index > 0 &&
                             read->query.min_index == meta.index;

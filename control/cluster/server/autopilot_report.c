@@ -117,7 +117,9 @@ static void write_state(const struct duties *duties, struct json_writer *w)
                 json_writer_end_object(w);
         }
         json_writer_end_object(w);
-        json_writer_put_string(w, "Leader", duties->server->own.node_id);
+        json_writer_put_string(
+            w, "Leader",
+            *server_leader_address(duties->server) != '\0' ? duties->server->own.node_id : "");
         json_writer_key(w, "Voters");
         json_writer_begin_array(w);
         for (unsigned i = 0; i < autopilot->server_count; i++) {
@@ -128,16 +130,50 @@ static void write_state(const struct duties *duties, struct json_writer *w)
         json_writer_end_object(w);
 }
 
-bool server_health(const struct server *server, bool *healthy, unsigned *failure_tolerance)
+// A follower does not see replication. It takes a server for healthy when gossip has it alive and
+// there is a leader.
+static void judge_by_gossip(const struct server *server, struct autopilot *out)
 {
-        const struct autopilot *autopilot = &server->duties->autopilot;
+        const struct raft_configuration *configuration =
+            raft_node_configuration(server_raft_node(server));
+        const struct autopilot_config lenient = {0};
+        struct autopilot_sight sights[RAFT_SERVER_MAX] = {0};
+        struct raft_node_status status;
+        size_t count;
+        const struct server_member *members = server_members(server, &count);
 
-        *healthy = autopilot->healthy;
-        *failure_tolerance = autopilot->failure_tolerance;
-        return server_leads(server) && autopilot->server_count > 0;
+        raft_node_status(server_raft_node(server), &status);
+        for (unsigned i = 0; i < configuration->server_count; i++) {
+                const struct raft_server *peer = &configuration->servers[i];
+
+                snprintf(sights[i].node_id, sizeof(sights[i].node_id), "%s", peer->node_id);
+                sights[i].voter = peer->voter;
+                sights[i].last_index = peer->id == status.id ? status.last_index : 0;
+                for (size_t k = 0; k < count; k++) {
+                        if (strcmp(members[k].info.node_id, peer->node_id) == 0) {
+                                sights[i].known = true;
+                                sights[i].life = members[k].life;
+                        }
+                }
+        }
+        autopilot_reset(out);
+        // Without a leader no log counts as up to date.
+        autopilot_judge(out, &lenient, sights, configuration->server_count,
+                        status.has_leader ? 0 : UINT64_MAX, 0, (int64_t)time(NULL) * 1000);
 }
 
-void duties_report(struct duties *duties, const struct operator_request *request,
+bool server_health(const struct server *server, bool *healthy, unsigned *failure_tolerance)
+{
+        struct autopilot autopilot = server->duties->autopilot;
+
+        if (!server_leads(server))
+                judge_by_gossip(server, &autopilot);
+        *healthy = autopilot.healthy;
+        *failure_tolerance = autopilot.failure_tolerance;
+        return autopilot.server_count > 0;
+}
+
+static void report(const struct duties *duties, const struct operator_request *request,
                    operator_done_fn done, void *arg)
 {
         struct operator_answer answer = {.status = 200, .is_json = true};
@@ -145,7 +181,6 @@ void duties_report(struct duties *duties, const struct operator_request *request
         char *text;
         size_t len = 0;
 
-        duties_judge(duties);
         json_writer_init(&w, request->pretty);
         if (request->action == OPERATOR_HEALTH) {
                 write_health(duties, &w);
@@ -163,4 +198,24 @@ void duties_report(struct duties *duties, const struct operator_request *request
         answer.body_len = len;
         done(arg, &answer);
         free(text);
+}
+
+void duties_report(struct duties *duties, const struct operator_request *request,
+                   operator_done_fn done, void *arg)
+{
+        duties_judge(duties);
+        report(duties, request, done, arg);
+}
+
+void server_report_stale(struct server *server, const struct operator_request *request,
+                         operator_done_fn done, void *arg)
+{
+        struct duties view = {.server = server};
+
+        if (*server_leader_address(server) != '\0') {
+                server_operate(server, request, done, arg);
+                return;
+        }
+        judge_by_gossip(server, &view.autopilot);
+        report(&view, request, done, arg);
 }

@@ -88,6 +88,10 @@ bool server_reads_at_once(const struct server *server);
 void server_operate(struct server *server, const struct operator_request *request,
                     operator_done_fn done, void *arg);
 
+/** Likewise for autopilot's health or state, but without a leader this server's view will do. */
+void server_report_stale(struct server *server, const struct operator_request *request,
+                         operator_done_fn done, void *arg);
+
 /** Have the leader take a server out of the Raft configuration. @name  its node id or address. */
 void server_remove_peer(struct server *server, bool by_address, const char *name,
                         operator_done_fn done, void *arg);
@@ -131,9 +135,9 @@ void server_apply_latency(const struct server *server, enum command_type type,
                           struct raft_latency *out);
 
 /**
- * Autopilot's judgement of the servers.
+ * Autopilot's judgement of the servers; a follower's is by gossip alone.
  * @failure_tolerance  how many may fail.
- * returns  false when this server does not lead, and so does not know.
+ * returns  false while no servers are known.
  */
 bool server_health(const struct server *server, bool *healthy, unsigned *failure_tolerance);
 

@@ -1,5 +1,6 @@
 lictor_core(ct_query
   SOURCES
+    census.c
     mesh_rules.c
     nearest.c
     query_find.c

@@ -45,6 +45,7 @@ static const struct wire_field query_fields[] = {
     QUERY(max_stale_ns, "MaxStaleDuration", WIRE_I64),
     QUERY(filter, "Filter", WIRE_TEXT),
     QUERY(token, "Token", WIRE_TEXT),
+    QUERY(global, "Global", WIRE_BOOL),
     QUERY(stale, "AllowStale", WIRE_BOOL),
     QUERY(consistent, "RequireConsistent", WIRE_BOOL),
     QUERY(allow_not_modified, "AllowNotModifiedResponse", WIRE_BOOL),

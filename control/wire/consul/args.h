@@ -29,6 +29,7 @@ struct consul_query {
         struct text_map node_meta;
         struct consul_source source, agent;
         int64_t limit;
+        bool global; /* usage of all datacenters */
         bool tag_filter, connect, ingress, use_service_kind;
 
         uint64_t min_index;

@@ -1,0 +1,16 @@
+#ifndef CONTROL_STATE_QUERY_CENSUS_H
+#define CONTROL_STATE_QUERY_CENSUS_H
+
+/** Counts over the whole catalog, in the form of Consul's answers. Each takes one pass. */
+
+#include <jansson.h>
+
+struct store;
+
+/** Nodes, services, and instances by kind. returns  the caller's; NULL without memory. */
+json_t *census_usage(const struct store *s);
+
+/** Nodes, and services and checks by name, counted by health. returns  likewise. */
+json_t *census_health(const struct store *s);
+
+#endif
