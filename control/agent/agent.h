@@ -145,6 +145,7 @@ struct agent {
         struct drop_report *drop_report;
         struct descriptor_report *descriptor_report;
         struct reloading *reloading; /* the reload under way, and those that wait for it */
+        struct chore *chores;        /* a list */
         struct loop_meter *loop_meter;
         struct notifier *notifier; /* NULL without a service manager */
 };

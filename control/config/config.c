@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "control/config/internal.h"
 
@@ -169,6 +170,27 @@ static int warn_later(struct lines *warnings, const struct lines *later)
         return 0;
 }
 
+// A file that was named but has an unknown extension is skipped with a warning, as earlier releases
+// did. When the rest is not a valid configuration, that file is the first thing to report.
+static void blame_skipped(const struct config_input *input, struct lines *errors)
+{
+        for (size_t i = 0; i < input->source_count; i++) {
+                const char *path = input->sources[i].path;
+                struct stat info;
+
+                if (source_format(path, input->format) != CONFIG_FORMAT_BY_NAME ||
+                    stat(path, &info) < 0 || S_ISDIR(info.st_mode))
+                        continue;
+                lines_fini(errors);
+                *errors = (struct lines){0};
+                (void)lines_add(errors,
+                                "file %s has unknown extension; must be .hcl or .json, or config "
+                                "format must be set",
+                                path);
+                return;
+        }
+}
+
 int config_build(const struct config_input *input, struct config **out,
                  struct config_report *report)
 {
@@ -194,6 +216,7 @@ int config_build(const struct config_input *input, struct config **out,
                 *out = build.config;
                 build.config = NULL;
         } else if (report->error == NULL) {
+                blame_skipped(input, &build.errors);
                 report->error = build.errors.count > 0
                                     ? lines_join(&build.errors, build.listed || build.gathered)
                                     : strdup("out of memory");
@@ -284,7 +307,7 @@ void config_report_fini(struct config_report *report)
 static void swap_merged(struct config *running, struct config *fresh)
 {
         static const char *const keys[] = {"discard_check_output", "check_output_max_size",
-                                           "watches"};
+                                           "enable_debug", "watches"};
 
         for (size_t i = 0; i < sizeof(keys) / sizeof(keys[0]); i++) {
                 json_t *old = json_incref(json_object_get(running->merged, keys[i]));

@@ -105,7 +105,7 @@ struct config_cluster {
 /* One gossip pool; ports and advertised addresses are in struct config. */
 struct config_pool {
         char *bind;        /* numeric; may be "0.0.0.0" */
-        char **start_join; /* -join: tried once; the agent does not start when all fail */
+        char **start_join; /* -join: tried together with retry_join */
         size_t start_join_count;
         char **retry_join; /* -retry-join */
         size_t retry_join_count;

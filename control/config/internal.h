@@ -151,9 +151,10 @@ int build_templates(struct build *build); /* expands address templates in `merge
 int build_general(struct build *build);
 int build_dns(struct build *build);
 int build_definitions(struct build *build);
-int build_limits(struct build *build);   /* bounds of single settings */
-int build_features(struct build *build); /* settings that have no effect */
-int build_process(struct build *build);  /* logging, sockets in the file system, the interface */
+int build_limits(struct build *build);     /* bounds of single settings */
+int build_features(struct build *build);   /* settings that have no effect */
+int build_process(struct build *build);    /* logging, sockets in the file system, the interface */
+int build_deprecated(struct build *build); /* warns of old keys and flags */
 int build_addresses(struct build *build);
 int build_cluster(struct build *build);
 int build_gossip(struct build *build); /* after build_addresses */

@@ -176,25 +176,6 @@ static int warn_ports(struct build *build)
         return 0;
 }
 
-static int warn_deprecated(struct build *build)
-{
-        static const struct {
-                const char *old, *new;
-        } renamed[] = {{"acl_datacenter", "primary_datacenter"},
-                       {"ui", "ui_config.enabled"},
-                       {"ui_content_path", "ui_config.content_path"},
-                       {"ui_dir", "ui_config.dir"}};
-
-        for (size_t i = 0; i < ARRAY_LEN(renamed); i++) {
-                if (setting_get(build->merged, renamed[i].old) != NULL &&
-                    lines_add(&build->warnings,
-                              "The '%s' field is deprecated. Use the '%s' field instead.",
-                              renamed[i].old, renamed[i].new) < 0)
-                        return -ENOMEM;
-        }
-        return 0;
-}
-
 // Settings of Consul Enterprise have no effect, as in Consul's free edition.
 static int warn_enterprise(struct build *build)
 {
@@ -248,9 +229,9 @@ static int set_panic_share(struct build *build)
 int build_limits(struct build *build)
 {
         static int (*const steps[])(struct build *) = {
-            check_cidrs,    check_counts,    check_cache,     check_ui,
-            check_features, check_ranges,    set_panic_share, warn_risks,
-            warn_ports,     warn_deprecated, warn_enterprise};
+            check_cidrs,    check_counts,     check_cache,     check_ui,
+            check_features, check_ranges,     set_panic_share, warn_risks,
+            warn_ports,     build_deprecated, warn_enterprise};
 
         for (size_t i = 0; i < ARRAY_LEN(steps); i++) {
                 int ret = steps[i](build);

@@ -2,6 +2,10 @@ lictor_shell(ct_start
   SOURCES
     blocked_signals.c
     check.c
+    chores/auto_reload.c
+    chores/chores.c
+    chores/host_metrics.c
+    chores/last_seen.c
     cluster.c
     data_dir.c
     descriptor_report.c

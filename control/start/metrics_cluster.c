@@ -84,6 +84,18 @@ static void add_pool(struct metric_list *list, const struct members *members, en
              sockets.refused_damaged},
             {METRIC_COUNTER, "lictor.gossip.refused_streams", "Streams refused for their number.",
              sockets.refused_streams},
+            {METRIC_GAUGE, "consul.memberlist.health.score", "As lictor.gossip.health_score.",
+             serf_now.health_score},
+            {METRIC_COUNTER, "consul.memberlist.tcp.accept", "Streams accepted.",
+             sockets.streams_in},
+            {METRIC_COUNTER, "consul.memberlist.tcp.connect", "Streams begun.",
+             sockets.streams_out},
+            {METRIC_GAUGE, "consul.serf.queue.Intent", "Joins and leaves to be gossiped.",
+             serf_now.intent_queue},
+            {METRIC_GAUGE, "consul.serf.queue.Event", "Events to be gossiped.",
+             serf_now.event_queue},
+            {METRIC_GAUGE, "consul.serf.queue.Query", "Queries to be gossiped.",
+             serf_now.query_queue},
         };
 
         add_figures(list, figures, ARRAY_LEN(figures), network);
@@ -135,6 +147,9 @@ static void add_subscriptions(struct metric_list *list, const struct agent *agen
         };
 
         add_figures(list, figures, ARRAY_LEN(figures), NULL);
+        metric_label(metric_add(list, METRIC_GAUGE, "consul.grpc.server.connections",
+                                "Connections with gRPC open.", stats.grpc.connections_open),
+                     "server_type", "internal");
 }
 
 static void add_server_port(struct metric_list *list, const struct agent *agent)

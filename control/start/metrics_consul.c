@@ -1,36 +1,67 @@
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "control/agent/agent.h"
 #include "control/api/api.h"
+#include "control/api/consul/service.h"
 #include "control/cluster/server/server.h"
 #include "control/gossip/member/members.h"
 #include "control/start/metrics_internal.h"
+#include "control/state/query/census.h"
 #include "lictor/bytes.h"
 #include "lictor/version.h"
 
 // Figures under the names that dashboards made for Consul ask for. Those with a name of Lictor's
 // have both.
 
+// Consul 1.16 sends these gauges twice, also with "consul." doubled.
+#define TWICE(name) "consul.consul." name
+
+static void add_twice(struct metric_list *list, const struct agent *agent, const char *doubled,
+                      const char *help, uint64_t value, const char *kind)
+{
+        const char *const names[] = {doubled, doubled + strlen("consul.")};
+
+        for (size_t i = 0; i < ARRAY_LEN(names); i++) {
+                struct metric *metric = metric_add(list, METRIC_GAUGE, names[i], help, value);
+
+                metric_label(metric, "datacenter", agent->config->datacenter);
+                if (kind != NULL)
+                        metric_label(metric, "kind", kind);
+        }
+}
+
 static void add_state(struct metric_list *list, const struct agent *agent)
 {
+        const struct store *store = agent->store;
+        json_t *usage = census_usage(store), *count;
         const struct {
                 const char *name, *help;
                 uint64_t value;
         } figures[] = {
-            {"consul.state.nodes", "Nodes registered.", store_count(agent->store, STORE_NODES)},
-            {"consul.state.services", "Names of services registered.",
-             store_service_name_count(agent->store)},
-            {"consul.state.service_instances", "Service instances registered.",
-             store_count(agent->store, STORE_SERVICES)},
-            {"consul.state.kv_entries", "Keys.", store_count(agent->store, STORE_KV)},
+            {TWICE("state.nodes"), "Nodes registered.", store_count(store, STORE_NODES)},
+            {TWICE("state.services"), "Names of services registered.",
+             store_service_name_count(store)},
+            {TWICE("state.service_instances"), "Service instances registered.",
+             store_count(store, STORE_SERVICES)},
+            {TWICE("state.billable_service_instances"), "Instances of ordinary services.",
+             (uint64_t)json_integer_value(json_object_get(usage, "BillableServiceInstances"))},
+            {TWICE("state.kv_entries"), "Keys.", store_count(store, STORE_KV)},
+            {TWICE("state.peerings"), "Peerings, of which there are none.", 0},
         };
+        const char *kind;
 
         for (size_t i = 0; i < ARRAY_LEN(figures); i++)
-                metric_label(metric_add(list, METRIC_GAUGE, figures[i].name, figures[i].help,
-                                        figures[i].value),
-                             "datacenter", agent->config->datacenter);
+                add_twice(list, agent, figures[i].name, figures[i].help, figures[i].value, NULL);
+        json_object_foreach(json_object_get(usage, "ConnectServiceInstances"), kind, count)
+        {
+                add_twice(list, agent, TWICE("state.connect_instances"),
+                          "Instances of the service mesh.", (uint64_t)json_integer_value(count),
+                          kind);
+        }
+        json_decref(usage);
 }
 
 static void add_members(struct metric_list *list, const struct agent *agent)
@@ -48,15 +79,12 @@ static void add_members(struct metric_list *list, const struct agent *agent)
                 servers += info.role == MEMBER_SERVER;
                 clients += info.role == MEMBER_CLIENT;
         }
-        metric_label(metric_add(list, METRIC_GAUGE, "consul.members.servers",
-                                "Servers alive in this datacenter.", servers),
-                     "datacenter", agent->config->datacenter);
-        metric_label(metric_add(list, METRIC_GAUGE, "consul.members.clients",
-                                "Clients alive in this datacenter.", clients),
-                     "datacenter", agent->config->datacenter);
+        add_twice(list, agent, TWICE("members.servers"), "Servers alive in this datacenter.",
+                  servers, NULL);
+        add_twice(list, agent, TWICE("members.clients"), "Clients alive in this datacenter.",
+                  clients, NULL);
 }
 
-// Only the leader judges the servers.
 static void add_autopilot(struct metric_list *list, const struct server *server)
 {
         unsigned failure_tolerance;
@@ -159,6 +187,21 @@ static void add_requests(struct metric_list *list, const struct api *api)
         }
 }
 
+static void add_calls(struct metric_list *list, const struct consul_service *service)
+{
+        struct consul_call_time time;
+        size_t cursor = 0;
+
+        while (consul_service_next_time(service, &cursor, &time)) {
+                struct metric *metric = add_times(list, "consul.rpc.server.call",
+                                                  "Milliseconds to answer a call of Consul's RPC.",
+                                                  time.count, time.sum_ms, time.max_ms);
+
+                metric_label(metric, "method", time.method);
+                metric_label(metric, "errored", time.errored ? "true" : "false");
+        }
+}
+
 static void add_version(struct metric_list *list)
 {
         struct metric *version =
@@ -182,5 +225,8 @@ void metrics_add_consul(struct metric_list *list, const struct agent *agent)
                 add_dns(list, agent);
         if (agent->api != NULL)
                 add_requests(list, agent->api);
+        if (agent->consul != NULL)
+                add_calls(list, agent->consul);
         add_version(list);
+        metrics_add_host(list, agent);
 }

@@ -39,4 +39,7 @@ void metrics_add_cluster(struct metric_list *list, const struct agent *agent);
 /** Add the figures that Consul's dashboards ask for and that have no place above. */
 void metrics_add_consul(struct metric_list *list, const struct agent *agent);
 
+/** Add the figures of the host, with telemetry.enable_host_metrics. */
+void metrics_add_host(struct metric_list *list, const struct agent *agent);
+
 #endif

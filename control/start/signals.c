@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "control/start/chores/chores.h"
 #include "control/start/descriptor_report.h"
 #include "control/start/drop_report.h"
 #include "control/start/metrics.h"
@@ -36,6 +37,11 @@ static void on_reloaded(void *arg, const char *error)
                 log_error(agent->log, "agent", "Failed to reload: error=\"%s\"", error);
 }
 
+void agent_reload_and_log(struct agent *agent)
+{
+        agent_reload(agent, on_reloaded, agent);
+}
+
 static void on_signal(uv_signal_t *handle, int number)
 {
         struct agent *agent = handle->data;
@@ -52,7 +58,7 @@ static void on_signal(uv_signal_t *handle, int number)
                  : number == SIGTERM ? "terminated"
                                      : "interrupt");
         if (number == SIGHUP) {
-                agent_reload(agent, on_reloaded, agent);
+                agent_reload_and_log(agent);
                 return;
         }
         if (leave) {
@@ -96,8 +102,8 @@ int agent_start_handles(struct agent *agent, char *error, size_t error_size)
                 if (uv_signal_start(&agent->signals[i], on_signal, numbers[i]) < 0)
                         return -EIO;
         }
-        return uv_timer_start(&agent->report_timer, on_report, REPORT_INTERVAL_MS,
-                              REPORT_INTERVAL_MS);
+        uv_timer_start(&agent->report_timer, on_report, REPORT_INTERVAL_MS, REPORT_INTERVAL_MS);
+        return chores_start(agent, error, error_size);
 }
 
 // An agent that is to join others serves when it has joined.
@@ -118,6 +124,7 @@ void agent_stop_handles(struct agent *agent)
         uv_close((uv_handle_t *)&agent->report_timer, NULL);
         uv_close((uv_handle_t *)&agent->end_timer, NULL);
         uv_close((uv_handle_t *)&agent->catch_up_timer, NULL);
+        chores_stop(agent);
         notifier_destroy(agent->notifier);
         agent->notifier = NULL;
 }

@@ -67,11 +67,29 @@ static void end_call(struct rpc_call *rpc, struct relay_incoming *incoming, cons
         byte_buffer_fini(take_body);
 }
 
+static void note_time(const struct consul_call *call, bool errored)
+{
+        size_t method =
+            ((uintptr_t)call->method - (uintptr_t)consul_methods) / sizeof(consul_methods[0]);
+        double took_ms = (double)(uv_hrtime() - call->began_ns) / 1e6;
+        struct consul_call_time *time;
+
+        if (method >= consul_method_count)
+                return;
+        time = &call->service->times[2 * method + errored];
+        time->method = call->method->rpc.name;
+        time->errored = errored;
+        time->count++;
+        time->sum_ms += took_ms;
+        time->max_ms = took_ms > time->max_ms ? took_ms : time->max_ms;
+}
+
 void consul_call_answer(struct consul_call *take_call, struct byte_buffer *take_body)
 {
         struct rpc_call *rpc = take_call->rpc;
         struct relay_incoming *incoming = take_call->incoming;
 
+        note_time(take_call, false);
         release(take_call);
         end_call(rpc, incoming, NULL, take_body);
 }
@@ -100,6 +118,7 @@ void consul_call_refuse(struct consul_call *take_call, const char *format, ...)
         va_start(args, format);
         vsnprintf(text, sizeof(text), format, args);
         va_end(args);
+        note_time(take_call, true);
         release(take_call);
         // An empty error text means success on the wire.
         end_call(rpc, incoming, text[0] != '\0' ? text : "refused", &nothing);
@@ -234,6 +253,7 @@ void consul_call_serve(struct consul_service *service, const struct consul_metho
         }
         *call = (struct consul_call){.service = service,
                                      .method = method,
+                                     .began_ns = uv_hrtime(),
                                      .args = args,
                                      .rpc = take_rpc,
                                      .incoming = take_incoming};

@@ -34,6 +34,7 @@ struct consul_service {
         struct consul_followings followings; // calls of it, not ended yet
         struct consul_snapshots snapshots;   // connections
         unsigned snapshot_count;
+        struct consul_call_time times[]; // two for each method: answers, refusals
 };
 
 // --- call.c: a call, from a client's connection or from another datacenter. It ends when it is
@@ -62,6 +63,7 @@ struct consul_call {
         struct relay_incoming *incoming;
         void (*cancelled)(void *arg);
         void *arg;
+        uint64_t began_ns;
         bool is_held;
         void (*go_on)(struct consul_call *call); // see consul_call_when_readable()
         consul_put_fn *put;                      // see consul_propose()

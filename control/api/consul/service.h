@@ -46,4 +46,16 @@ struct consul_service_stats {
 /** Figures of the gRPC server and its subscriptions since the start. */
 void consul_service_stats(const struct consul_service *service, struct consul_service_stats *out);
 
+/** How long the answers or the refusals of a method took. */
+struct consul_call_time {
+        const char *method; /* static */
+        bool errored;
+        uint64_t count;
+        double sum_ms, max_ms;
+};
+
+/** The next method that was called. @cursor  begins at 0. returns  false after the last. */
+bool consul_service_next_time(const struct consul_service *service, size_t *cursor,
+                              struct consul_call_time *out);
+
 #endif

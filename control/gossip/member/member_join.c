@@ -252,22 +252,6 @@ static const char *pool_label(const struct member_group *group)
         return group->which == MEMBER_LAN ? "LAN" : "WAN";
 }
 
-static void on_start_joined(void *arg, unsigned joined, const char *error)
-{
-        struct member_group *group = arg;
-        const struct members_options *options = &group->members->options;
-
-        if (joined > 0) {
-                log_info(options->log, "agent", "(%s) joined: number_of_nodes=%u",
-                         pool_label(group), joined);
-                return;
-        }
-        log_warn(options->log, "agent", "(%s) couldn't join: number_of_nodes=0 error=\"%s\"",
-                 pool_label(group), error);
-        if (!group->members->closing)
-                options->failed(options->arg, error);
-}
-
 static void try_again(struct member_group *group);
 
 static void on_retry(uv_timer_t *timer)
@@ -309,11 +293,14 @@ static void on_retry_joined(void *arg, unsigned joined, const char *error)
 static void try_again(struct member_group *group)
 {
         const struct config_pool *config = group->config;
-        const char **addresses = calloc(config->retry_join_count + 1, sizeof(*addresses));
+        const char **addresses =
+            calloc(config->start_join_count + config->retry_join_count + 1, sizeof(*addresses));
         size_t count = 0;
 
         if (addresses == NULL)
                 return;
+        for (size_t i = 0; i < config->start_join_count; i++)
+                addresses[count++] = config->start_join[i];
         for (size_t i = 0; i < config->retry_join_count; i++) {
                 const char *address = config->retry_join[i];
 
@@ -335,11 +322,9 @@ void member_group_join_configured(struct member_group *group)
 {
         const struct config_pool *config = group->config;
 
-        if (config->start_join_count > 0)
-                (void)members_join(group->members, group->which,
-                                   (const char *const *)config->start_join,
-                                   config->start_join_count, on_start_joined, group);
-        if (config->retry_join_count > 0) {
+        if (config->start_join_count > 0 && group->pool != NULL)
+                serf_ignore_old_events(pool_serf(group->pool));
+        if (config->start_join_count + config->retry_join_count > 0) {
                 log_info(group->members->options.log, "agent", "Joining cluster...: cluster=%s",
                          pool_label(group));
                 try_again(group);
