@@ -2,7 +2,7 @@
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 pkg_check_modules(CRITERION REQUIRED IMPORTED_TARGET criterion)
 
-foreach(module table dns packet plane virtio memif port worker runtime beat probe reflect)
+foreach(module table dns guard packet plane virtio memif port worker runtime beat probe reflect)
   add_subdirectory(dataplane/${module})
 endforeach()
 add_subdirectory(raft)

@@ -66,6 +66,19 @@ bool cidr_is_valid(const char *text)
                prefix <= (parsed.ss_family == AF_INET ? 32u : 128u);
 }
 
+bool cidr_read(const char *text, struct net_address *out)
+{
+        const size_t length = strcspn(text, "/");
+        char address[INET6_ADDRSTRLEN + 1];
+
+        if (!cidr_is_valid(text))
+                return false;
+        snprintf(address, sizeof(address), "%.*s", (int)length, text);
+        out->family = strchr(address, ':') != NULL ? 6 : 4;
+        out->prefix_length = (uint8_t)strtoul(text + length + 1, NULL, 10);
+        return inet_pton(out->family == 6 ? AF_INET6 : AF_INET, address, out->bytes) == 1;
+}
+
 bool socket_address_is_unspecified(const char *text)
 {
         return strcmp(text, "0.0.0.0") == 0 || strcmp(text, "::") == 0 || strcmp(text, "[::]") == 0;

@@ -141,7 +141,7 @@ static int build_all(struct build *build)
                      {build_process, false},  {build_dns, false},       {build_addresses, false},
                      {build_check, false},    {build_limits, false},    {build_cluster, false},
                      {build_gossip, false},   {build_dataplane, false}, {build_features, false},
-                     {build_reflect, false},  {build_probes, false}};
+                     {build_reflect, false},  {build_probes, false},    {build_guard, false}};
         int ret = schema_check_durations(config_schema, build->merged, &build->errors);
 
         build->listed = true;
@@ -274,6 +274,7 @@ void config_destroy(struct config *config)
                 free(config->dns.service_ttls[i].name);
         free(config->dns.service_ttls);
         free(config->recursors);
+        free(config->dataplane.guard.prefixes);
         free(config->recursor_hosts);
         json_decref(config->http_response_headers);
         json_decref(config->http_block_endpoints);
@@ -328,6 +329,7 @@ void config_swap_reloadable(struct config *running, struct config *fresh)
         SWAP(running->node_meta_count, fresh->node_meta_count);
         SWAP(running->dns, fresh->dns);
         SWAP(running->reflect, fresh->reflect);
+        SWAP(running->dataplane.guard, fresh->dataplane.guard);
         SWAP(running->panic_share, fresh->panic_share);
         SWAP(running->recursors, fresh->recursors);
         SWAP(running->recursor_hosts, fresh->recursor_hosts);

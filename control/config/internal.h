@@ -161,6 +161,7 @@ int build_gossip(struct build *build); /* after build_addresses */
 int build_dataplane(struct build *build);
 int build_reflect(struct build *build); /* after build_dataplane */
 int build_probes(struct build *build);
+int build_guard(struct build *build);
 
 /** Checks of several settings together, the most important first. */
 int build_check(struct build *build);
@@ -179,5 +180,6 @@ char *address_copy(const char *text);
 
 /** Whether a text is an address with a prefix length, as in "10.0.0.0/8". */
 bool cidr_is_valid(const char *text);
+bool cidr_read(const char *text, struct net_address *out);
 
 #endif

@@ -1,8 +1,3 @@
-#include <arpa/inet.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include "control/config/internal.h"
 
 #define RATE_MAX           10000000
@@ -20,19 +15,6 @@ static int set_rate(struct build *build, const char *key, int64_t fallback, uint
         return 0;
 }
 
-static bool read_prefix(const char *text, struct net_address *out)
-{
-        const size_t length = strcspn(text, "/");
-        char address[INET6_ADDRSTRLEN + 1];
-
-        if (!cidr_is_valid(text))
-                return false;
-        snprintf(address, sizeof(address), "%.*s", (int)length, text);
-        out->family = strchr(address, ':') != NULL ? 6 : 4;
-        out->prefix_length = (uint8_t)strtoul(text + length + 1, NULL, 10);
-        return inet_pton(out->family == 6 ? AF_INET6 : AF_INET, address, out->bytes) == 1;
-}
-
 static int set_allowed(struct build *build, struct config_probes *probes)
 {
         static const char key[] = "dataplane.probes.allowed_prefixes";
@@ -46,7 +28,7 @@ static int set_allowed(struct build *build, struct config_probes *probes)
         for (size_t i = 0; i < probes->allowed_count; i++) {
                 const char *text = json_string_value(json_array_get(list, i));
 
-                if (!read_prefix(text, &probes->allowed[i]))
+                if (!cidr_read(text, &probes->allowed[i]))
                         return lines_add(
                             &build->errors,
                             "%s[%zu]: invalid prefix: \"%s\"; write it as \"10.0.0.0/8\"", key, i,

@@ -196,9 +196,18 @@ static const struct schema_field dataplane_port_fields[] = {
     STRING("exception"), END,
 };
 
+static const struct schema_field guard_fields[] = {
+    INT("client_rate"),   INT("response_rate"),      INT("slip"),
+    INT("amplification"), INT("ipv4_prefix"),        INT("ipv6_prefix"),
+    BOOL("cookies"),      STRINGS("cookie_secrets"), END,
+};
+
 static const struct schema_field dataplane_fields[] = {
     STRING("driver"),
     STRINGS("eal"),
+    STRINGS("allow"),
+    STRINGS("deny"),
+    OBJECT("limits", guard_fields),
     OBJECTS("reflect", dataplane_reflect_fields),
     OBJECT("probes", probe_fields),
     {"lcores", SCHEMA_INTS, 0, NULL},

@@ -116,6 +116,11 @@ int dns_tcp_start(uv_loop_t *loop, const struct dns_tcp_config *config, struct d
         return 0;
 }
 
+void dns_tcp_guard(struct dns_tcp *tcp, struct runtime *runtime)
+{
+        tcp->runtime = runtime;
+}
+
 void dns_tcp_stop(struct dns_tcp *tcp)
 {
         if (tcp == NULL)

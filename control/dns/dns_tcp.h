@@ -18,6 +18,7 @@
 
 struct dns_resolver;
 struct dns_tcp;
+struct runtime;
 
 struct dns_tcp_config {
         const struct sockaddr_storage *addresses; /* port 0 takes a free one */
@@ -46,6 +47,9 @@ struct dns_tcp_stats {
  */
 int dns_tcp_start(uv_loop_t *loop, const struct dns_tcp_config *config, struct dns_tcp **out,
                   char *error, size_t error_size);
+
+/** Put a runtime's guard in front of all queries. @runtime  borrowed until dns_tcp_stop. */
+void dns_tcp_guard(struct dns_tcp *tcp, struct runtime *runtime);
 
 /** Close everything; the loop's next turns free it. NULL is allowed. */
 void dns_tcp_stop(struct dns_tcp *take_tcp);

@@ -181,6 +181,34 @@ static unsigned take_queries(struct tcp_connection *c, struct dns_message messag
         return count;
 }
 
+static struct guard *guard_of(const struct dns_tcp *tcp)
+{
+        return tcp->runtime != NULL ? runtime_guard(tcp->runtime) : NULL;
+}
+
+static uv_buf_t frame_answer(const struct dns_tcp *tcp, struct dns_message *answer,
+                             const struct guard_ticket *ticket)
+{
+        struct guard *guard = guard_of(tcp);
+
+        if (guard != NULL)
+                guard_release(guard, answer, ticket);
+        store_be16(answer->data - TCP_PREFIX, answer->length);
+        return uv_buf_init((char *)answer->data - TCP_PREFIX, TCP_PREFIX + answer->length);
+}
+
+// returns  false when the resolver has to go on with the job.
+static bool answer_at_once(struct tcp_connection *c, struct dns_job *job,
+                           struct guard_ticket *ticket)
+{
+        struct guard *guard = guard_of(c->tcp);
+
+        if (guard != NULL && !guard_admit(guard, &job->message, c->client, DNS_TCP, ticket))
+                return true;
+        dns_resolver_parse(c->tcp->resolver, job);
+        return dns_resolver_answer(job);
+}
+
 static int answer_burst(struct tcp_connection *c, struct dns_message messages[], unsigned count)
 {
         struct dns_tcp *tcp = c->tcp;
@@ -191,25 +219,22 @@ static int answer_burst(struct tcp_connection *c, struct dns_message messages[],
         tcp->stats.received += count;
         for (unsigned i = 0; i < count; i++) {
                 struct dns_job job = {.message = messages[i], .transport = DNS_TCP};
-                const struct dns_message *answer = &job.message;
+                struct guard_ticket ticket = {0};
 
-                dns_resolver_parse(tcp->resolver, &job);
-                if (!dns_resolver_answer(&job)) {
-                        if (tcp_connection_resolve(c, &job) < 0)
+                if (!answer_at_once(c, &job, &ticket)) {
+                        if (tcp_connection_resolve(c, &job, &ticket) < 0)
                                 break;
                         resolving++;
                         continue;
                 }
-                if (answer->verdict != DNS_ANSWERED)
+                if (job.message.verdict != DNS_ANSWERED)
                         break;
-                store_be16(answer->data - TCP_PREFIX, answer->length);
-                buffers[answered++] =
-                    uv_buf_init((char *)answer->data - TCP_PREFIX, TCP_PREFIX + answer->length);
+                buffers[answered++] = frame_answer(tcp, &job.message, &ticket);
         }
         tcp->stats.answered += answered;
         tcp->stats.dropped += count - answered - resolving;
         ret = send_answers(c, buffers, answered);
-        // Only what is no DNS query has no answer: close the connection.
+        // What has no answer is no query, or was turned away: close the connection.
         return answered + resolving < count ? UV_EPROTO : ret;
 }
 
@@ -266,12 +291,11 @@ static void answer_input(struct tcp_connection *c)
                 tcp_connection_close(c);
 }
 
-int tcp_connection_send(struct tcp_connection *c, struct dns_message *answer)
+int tcp_connection_send(struct tcp_connection *c, struct dns_message *answer,
+                        const struct guard_ticket *ticket)
 {
-        uv_buf_t buffer;
+        const uv_buf_t buffer = frame_answer(c->tcp, answer, ticket);
 
-        store_be16(answer->data - TCP_PREFIX, answer->length);
-        buffer = uv_buf_init((char *)answer->data - TCP_PREFIX, TCP_PREFIX + answer->length);
         c->tcp->stats.answered++;
         return send_answers(c, &buffer, 1);
 }
@@ -322,21 +346,34 @@ static struct tcp_connection *new_connection(struct dns_tcp *tcp)
         return c;
 }
 
+static bool identify(struct tcp_connection *c)
+{
+        const struct guard *guard = guard_of(c->tcp);
+        struct sockaddr_storage peer = {0};
+        int length = sizeof(peer);
+
+        if (uv_tcp_getpeername(&c->handle, (struct sockaddr *)&peer, &length) < 0)
+                return false;
+        c->client = port_socket_source((struct sockaddr *)&peer);
+        return guard == NULL || guard_rules_allow(guard->rules, c->client);
+}
+
 void tcp_connection_accept(struct tcp_listener *listener)
 {
         struct dns_tcp *tcp = listener->tcp;
-        struct tcp_connection *c;
+        struct tcp_connection *c = new_connection(tcp);
 
-        if (tcp->connection_count >= tcp->connection_limit) {
-                tcp->stats.evicted++;
-                tcp_connection_close(tcp->oldest);
-        }
-        c = new_connection(tcp);
         if (c == NULL)
                 return;
-        if (uv_accept((uv_stream_t *)&listener->handle, (uv_stream_t *)&c->handle) < 0) {
+        // Before room is made: a denied client is not to push others out.
+        if (uv_accept((uv_stream_t *)&listener->handle, (uv_stream_t *)&c->handle) < 0 ||
+            !identify(c)) {
                 tcp_connection_close(c);
                 return;
+        }
+        if (tcp->connection_count > tcp->connection_limit) {
+                tcp->stats.evicted++;
+                tcp_connection_close(tcp->oldest);
         }
         tcp->stats.accepted++;
         uv_tcp_nodelay(&c->handle, 1);

@@ -5,6 +5,7 @@
 
 #include "control/dns/dns_tcp.h"
 #include "control/dns/resolver.h"
+#include "dataplane/runtime/runtime.h"
 
 #define TCP_LISTEN_MAX  8u
 #define TCP_PREFIX      2u /* RFC 1035, 4.2.2: the length before each message */
@@ -20,6 +21,7 @@ struct tcp_connection {
         struct dns_tcp *tcp;
         struct tcp_connection *older, *newer;
         uint64_t deadline_ms;
+        struct guard_address client;
         uint8_t *input; /* points to small, or is allocated */
         uint32_t input_capacity;
         uint32_t input_length;
@@ -40,6 +42,7 @@ struct tcp_listener {
 struct dns_tcp {
         uv_loop_t *loop;
         struct dns_resolver *resolver;
+        struct runtime *runtime; /* whose guard applies; may be NULL */
         struct tcp_listener listeners[TCP_LISTEN_MAX];
         size_t listener_count;
         uv_timer_t timer;
@@ -66,13 +69,15 @@ void tcp_connection_close(struct tcp_connection *connection);
  * Hand a copy of a job to the resolver. Its answer is sent when it comes, whatever the order.
  * returns  0, or a negative error that ends the connection.
  */
-int tcp_connection_resolve(struct tcp_connection *connection, const struct dns_job *begun);
+int tcp_connection_resolve(struct tcp_connection *connection, const struct dns_job *begun,
+                           const struct guard_ticket *ticket);
 
 /** Drop the answers of outstanding jobs. */
 void tcp_connection_forget_jobs(struct tcp_connection *connection);
 
 /** Send an answer. @answer  with TCP_PREFIX writable bytes before it. returns  as uv_write. */
-int tcp_connection_send(struct tcp_connection *connection, struct dns_message *answer);
+int tcp_connection_send(struct tcp_connection *connection, struct dns_message *answer,
+                        const struct guard_ticket *ticket);
 
 /** Go on reading, or close, after a job has ended. */
 void tcp_connection_continue(struct tcp_connection *connection);

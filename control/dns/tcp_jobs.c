@@ -6,6 +6,7 @@
 // A query with the resolver. It may outlive its connection.
 struct tcp_job {
         struct dns_job job;
+        struct guard_ticket ticket;
         struct tcp_connection *connection; // NULL after its end
         struct tcp_job *next, **link;
         bool is_starting; // in dns_resolver_take
@@ -29,7 +30,7 @@ static int deliver(struct tcp_job *job)
         int ret = UV_EPROTO;
 
         if (job->job.message.verdict == DNS_ANSWERED)
-                ret = tcp_connection_send(c, &job->job.message);
+                ret = tcp_connection_send(c, &job->job.message, &job->ticket);
         unlink_job(job);
         return ret;
 }
@@ -49,7 +50,8 @@ static void on_resolved(struct dns_job *done)
         free(job);
 }
 
-int tcp_connection_resolve(struct tcp_connection *c, const struct dns_job *begun)
+int tcp_connection_resolve(struct tcp_connection *c, const struct dns_job *begun,
+                           const struct guard_ticket *ticket)
 {
         struct tcp_job *job = malloc(sizeof(*job));
         int ret = 0;
@@ -57,6 +59,7 @@ int tcp_connection_resolve(struct tcp_connection *c, const struct dns_job *begun
         if (job == NULL)
                 return UV_ENOMEM;
         job->job = *begun;
+        job->ticket = *ticket;
         job->job.done = on_resolved;
         job->job.message.data = job->bytes + TCP_PREFIX;
         memcpy(job->job.message.data, begun->message.data, begun->message.length);

@@ -51,6 +51,8 @@ static void add_worker(struct metric_list *list, const struct runtime_worker_inf
         } counters[] = {
             {"lictor.dataplane.received", "Packets received.", c->received},
             {"lictor.dataplane.answered", "DNS queries answered.", c->answered},
+            {"lictor.dataplane.guard_truncated", "Answers truncated by a limit.",
+             c->guard_truncated},
             {"lictor.dataplane.punted", "Queries handed to the control thread.", c->punted},
             {"lictor.dataplane.punt_dropped_full", "Queries dropped: the slow path was full.",
              c->punt_dropped_full},
@@ -110,6 +112,9 @@ static void add_worker_reasons(struct metric_list *list, const struct runtime_wo
             [DNS_DROP_SHORT] = "short",
             [DNS_DROP_NOT_QUERY] = "not_a_query",
             [DNS_DROP_NO_ROOM] = "no_room",
+            [DNS_DROP_DENIED] = "denied",
+            [DNS_DROP_CLIENT_RATE] = "client_rate",
+            [DNS_DROP_RESPONSE_RATE] = "response_rate",
         };
         const struct runtime_counters *c = &worker->counters;
 

@@ -64,6 +64,8 @@ static int apply_again(struct agent *agent, char *error, size_t error_size)
                 shared_failover_set_age(agent->shared_failover, agent->config->dns.cache_age_ms);
                 ret = dns_resolver_configure(agent->dns_resolver, &recursors);
         }
+        if (ret == 0 && agent->runtime != NULL)
+                ret = runtime_set_guard(agent->runtime, &agent->config->dataplane.guard);
         if (ret == 0 && agent->relay != NULL && !agent->config->server)
                 remote_set_limit(agent);
         if (ret == 0 && agent->started)

@@ -269,6 +269,7 @@ static int start_dns(struct agent *agent, char *error, size_t error_size)
                 snprintf(error, error_size, "Failed to start the data plane: %s", reason);
                 return ret;
         }
+        dns_tcp_guard(agent->dns_tcp, agent->runtime);
         probes_attach(agent->probes, agent->runtime);
         ret = dns_slow_start(&agent->loop, agent->runtime, agent->dns_resolver, &agent->dns_slow);
         if (ret < 0)

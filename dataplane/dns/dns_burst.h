@@ -24,6 +24,9 @@ enum dns_verdict {
         DNS_DROP_SHORT,     /* less than a header */
         DNS_DROP_NOT_QUERY, /* QR set: answering answers makes loops */
         DNS_DROP_NO_ROOM,   /* the buffer cannot hold even a header-only answer */
+        DNS_DROP_DENIED,    /* by the guard, as those that follow */
+        DNS_DROP_CLIENT_RATE,
+        DNS_DROP_RESPONSE_RATE,
         DNS_VERDICT_COUNT
 };
 

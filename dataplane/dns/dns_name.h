@@ -87,4 +87,23 @@ static inline bool dns_equals_lower(const uint8_t *any, const uint8_t *lower, si
         return true;
 }
 
+/** Step over a name in a message. returns  the offset behind it, or 0 when it is broken. */
+static inline unsigned dns_name_skip(const uint8_t *data, unsigned length, unsigned at)
+{
+        unsigned start = at;
+
+        while (at < length && at - start < DNS_NAME_MAX) {
+                unsigned label = data[at];
+
+                if (label == 0)
+                        return at + 1;
+                if (label >= 0xC0)
+                        return at + 2 <= length ? at + 2 : 0;
+                if (label > DNS_LABEL_MAX)
+                        return 0;
+                at += label + 1;
+        }
+        return 0;
+}
+
 #endif

@@ -2,25 +2,6 @@
 
 #include <string.h>
 
-// Step over a record's owner name. Returns the offset behind it, or 0 when it is broken.
-static unsigned skip_name(const uint8_t *data, unsigned length, unsigned at)
-{
-        unsigned start = at;
-
-        while (at < length && at - start < DNS_NAME_MAX) {
-                unsigned label = data[at];
-
-                if (label == 0)
-                        return at + 1;
-                if (label >= 0xC0)
-                        return at + 2 <= length ? at + 2 : 0;
-                if (label > DNS_LABEL_MAX)
-                        return 0;
-                at += label + 1;
-        }
-        return 0;
-}
-
 static bool parse_ecs(const uint8_t *option, unsigned length, struct dns_ecs *ecs)
 {
         unsigned family, prefix, prefix_bytes;
@@ -81,7 +62,7 @@ bool dns_parse_edns(const struct dns_message *message, struct dns_query *query)
                 // As in Consul, a message may end before all the records that it counts.
                 if (at == message->length)
                         return true;
-                at = skip_name(data, message->length, at);
+                at = dns_name_skip(data, message->length, at);
                 if (at == 0 || message->length - at < 10)
                         return false;
                 type = load_be16(data + at);

@@ -9,11 +9,13 @@
  * the holder of a descriptor owns its buffer until it is sent or dropped.
  */
 
+#include <netinet/in.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/socket.h>
 
+#include "dataplane/guard/rules.h"
 #include "dataplane/packet/frame.h"
 #include "lictor/bytes.h"
 
@@ -79,6 +81,9 @@ struct port_operations {
         bool (*send_retained)(struct port_queue *q, const struct port_retained *slot);
         void (*drop_retained)(struct port_queue *q, const struct port_retained *slot);
 
+        /** Who sent a packet. NULL on ports that carry frames. */
+        struct guard_address (*source)(const struct port_packet *packet);
+
         /** Make a receive that blocks return now and from here on. context  any thread. */
         void (*wake)(struct port_queue *q);
 };
@@ -92,6 +97,22 @@ struct port_queue {
         bool blocks;                     /* receive sleeps: the worker goes RCU-offline around it */
         bool replies_from_anyone;        /* send_retained may be called by any thread */
 };
+
+static inline struct guard_address port_frame_source(const uint8_t *frame,
+                                                     const struct frame_info *info)
+{
+        const uint8_t *ip = frame + info->l2_length;
+
+        return info->ip_version == 4 ? guard_address_of(ip + 12, true)
+                                     : guard_address_of(ip + 8, false);
+}
+
+static inline struct guard_address port_socket_source(const struct sockaddr *peer)
+{
+        if (peer->sa_family == AF_INET)
+                return guard_address_of(&((const struct sockaddr_in *)peer)->sin_addr, true);
+        return guard_address_of(&((const struct sockaddr_in6 *)peer)->sin6_addr, false);
+}
 
 /* A port whose device goes away exchanges them while its workers run. */
 static inline const struct port_operations *port_operations(const struct port_queue *q)

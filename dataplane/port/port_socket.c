@@ -139,6 +139,13 @@ static unsigned socket_send(struct port_queue *q, const struct port_packet take_
         return n - refused;
 }
 
+static struct guard_address socket_source(const struct port_packet *packet)
+{
+        const struct msghdr *header = packet->handle;
+
+        return port_socket_source(header->msg_name);
+}
+
 static bool socket_retain(struct port_queue *q, const struct port_packet *packet,
                           struct port_retained *slot)
 {
@@ -181,6 +188,7 @@ static const struct port_operations socket_operations = {
     .send = socket_send,
     .drop = datagram_drop,
     .retain = socket_retain,
+    .source = socket_source,
     .send_retained = socket_send_retained,
     .drop_retained = datagram_drop_retained,
     .wake = socket_wake,

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/eventfd.h>
+#include <sys/random.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -99,6 +100,7 @@ static void destroy_workers(struct runtime *rt)
                 slow_path_destroy(rw->worker->slow);
                 socket_queue_destroy(rw->socket);
                 sem_destroy(&rw->ready);
+                free(rw->worker->guard);
                 free(rw->worker);
         }
 }
@@ -120,6 +122,8 @@ void runtime_stop(struct runtime *take_rt)
         runtime_dpdk_close(rt);
         runtime_restore_cpus(rt);
         close(rt->slow_fd);
+        free(rt->guard_rules);
+        free(rt->guard);
         free(rt);
 }
 
@@ -141,6 +145,10 @@ static int open_everything(struct runtime *rt, const struct runtime_config *conf
                 ret = runtime_xdp_open(rt, config, error);
         if (ret < 0)
                 return ret;
+        if (getrandom(&rt->guard_seed, sizeof(rt->guard_seed), 0) < 0)
+                return port_fail(error, -errno, "dataplane: no random numbers");
+        if (runtime_set_guard(rt, &config->guard) < 0)
+                return port_fail(error, -ENOMEM, "dataplane: no memory for limits");
         ret = runtime_threads_start(rt, error);
         return ret == 0 && rt->port_count > 0 ? runtime_keeper_start(rt, error) : ret;
 }
@@ -233,10 +241,14 @@ unsigned runtime_slow_take(struct runtime *rt, struct runtime_slow_query *out[],
 void runtime_slow_reply(struct runtime *rt, struct runtime_slow_query *take_query)
 {
         struct slow_item *item = (struct slow_item *)take_query; // its first member
+        struct guard *guard = runtime_guard(rt);
+        const bool truncated = guard != NULL && take_query->message.verdict == DNS_ANSWERED &&
+                               guard_release(guard, &take_query->message, &item->ticket);
 
         for (unsigned i = 0; i < rt->worker_count; i++) {
                 if (rt->workers[i].worker->slow != item->path)
                         continue;
+                counter_add(&rt->workers[i].worker->replied.guard_truncated, truncated);
                 worker_reply(rt->workers[i].worker, item);
                 return;
         }

@@ -54,6 +54,7 @@ struct runtime_config {
         const struct sockaddr_storage *listen; /* kernel UDP sockets, with every driver */
         size_t listen_count;
         unsigned socket_worker_count; /* threads per listen address; SO_REUSEPORT spreads */
+        struct guard_settings guard;
 };
 
 struct runtime;
@@ -68,6 +69,12 @@ int runtime_start(const struct runtime_config *config, struct lictor_dataplane *
 
 /** Stop the workers, close the ports, free everything. */
 void runtime_stop(struct runtime *take_rt);
+
+/** Replace the guard's settings. returns  0, or -ENOMEM with the old ones in force. */
+int runtime_set_guard(struct runtime *rt, const struct guard_settings *settings);
+
+/** The control thread's guard, ready for use until the next call here; NULL when it is off. */
+struct guard *runtime_guard(struct runtime *rt);
 
 /*
  * Slow path. A punted query is borrowed by the control thread between take and reply; the newest

@@ -62,7 +62,10 @@ struct runtime {
         unsigned port_count;
         struct dpdk_port *ports[RUNTIME_PORT_MAX];
         struct runtime_keeper keeper;
-        bool has_moved; /* threads were taken off the polling CPUs */
+        struct guard_seed guard_seed;
+        struct guard_rules *guard_rules; /* NULL: no guard */
+        struct guard *guard;             /* the control thread's */
+        bool has_moved;                  /* threads were taken off the polling CPUs */
         cpu_set_t cpus_before;
 };
 

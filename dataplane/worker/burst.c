@@ -145,6 +145,49 @@ static void respond(const struct dns_env *env, struct dns_message messages[], un
                                   n - next < SVC_BURST_MAX ? n - next : SVC_BURST_MAX);
 }
 
+// Those that the guard turns away go to the end. @datagrams  their port; NULL for frames.
+// returns  how many are admitted.
+STAGE unsigned admit(struct burst *restrict b, const struct port_queue *datagrams,
+                     struct guard *restrict guard, struct dns_message *restrict messages,
+                     uint8_t owners[], unsigned n)
+{
+        for (unsigned m = 0; m < n;) {
+                const uint8_t i = owners[m];
+                const struct guard_address client =
+                    datagrams != NULL ? port_operations(datagrams)->source(&b->packets[i])
+                                      : port_frame_source(b->packets[i].data, &b->infos[i]);
+                struct dns_message refused;
+
+                if (guard_admit(guard, &messages[m], client, DNS_UDP, &b->tickets[i])) {
+                        m++;
+                        continue;
+                }
+                refused = messages[m];
+                messages[m] = messages[--n];
+                messages[n] = refused;
+                owners[m] = owners[n];
+                owners[n] = i;
+        }
+        return n;
+}
+
+STAGE void release(struct burst *restrict b, struct guard *restrict guard,
+                   struct dns_message *restrict messages, const uint8_t owners[], unsigned n,
+                   struct runtime_counters *counters)
+{
+        for (unsigned m = 0; m < n; m++) {
+                const uint8_t i = owners[m];
+
+                if (messages[m].verdict != DNS_ANSWERED) {
+                        // The slow path gets the query as the guard has left it.
+                        b->infos[i].message_length = messages[m].length;
+                        b->infos[i].message_max = messages[m].capacity;
+                } else if (guard_release(guard, &messages[m], &b->tickets[i])) {
+                        counter_add(&counters->guard_truncated, 1);
+                }
+        }
+}
+
 static enum burst_fate fate_of(const struct dns_message *message)
 {
         if (message->verdict == DNS_ANSWERED)
@@ -189,11 +232,11 @@ STAGE void finish(struct burst *b, const struct frame_host *host,
 void burst_answer_frames(struct burst *b, const struct frame_host *host, const struct dns_env *env,
                          bool fills_checksums, struct runtime_counters *counters)
 {
-        burst_serve_frames(b, host, env, fills_checksums, NULL, counters);
+        burst_serve_frames(b, host, env, fills_checksums, NULL, NULL, counters);
 }
 
 void burst_serve_frames(struct burst *b, const struct frame_host *host, const struct dns_env *env,
-                        bool fills_checksums, struct handler *handlers,
+                        bool fills_checksums, struct handler *handlers, struct guard *guard,
                         struct runtime_counters *counters)
 {
         struct dns_message messages[PORT_BURST_MAX];
@@ -206,29 +249,38 @@ void burst_serve_frames(struct burst *b, const struct frame_host *host, const st
         settle_leftovers(b, host, &leftovers, counters);
         if (n == 0)
                 return;
-        respond(env, messages, n);
+        respond(env, messages, guard != NULL ? admit(b, NULL, guard, messages, owners, n) : n);
+        if (guard != NULL)
+                release(b, guard, messages, owners, n, counters);
         count_messages(messages, n, counters);
         finish(b, host, messages, owners, n, fills_checksums);
 }
 
-void burst_answer_datagrams(struct burst *b, const struct dns_env *env,
+void burst_answer_datagrams(struct burst *b, const struct port_queue *queue,
+                            const struct dns_env *env, struct guard *guard,
                             struct runtime_counters *counters)
 {
         struct dns_message messages[PORT_BURST_MAX];
+        uint8_t owners[PORT_BURST_MAX];
+        const unsigned n = b->count;
 
         b->send_count = 0;
-        for (unsigned i = 0; i < b->count; i++)
+        for (unsigned i = 0; i < n; i++) {
                 messages[i] = (struct dns_message){
                     .data = b->packets[i].data,
                     .length = b->packets[i].length,
                     .capacity = b->packets[i].capacity,
                 };
-        respond(env, messages, b->count);
-        count_messages(messages, b->count, counters);
-        for (unsigned i = 0; i < b->count; i++) {
-                b->fates[i] = (uint8_t)fate_of(&messages[i]);
-                b->packets[i].length = messages[i].length;
-                if (b->fates[i] == BURST_SEND)
-                        b->send_count++;
+                b->infos[i].message_max = b->packets[i].capacity;
+                owners[i] = (uint8_t)i;
+        }
+        respond(env, messages, guard != NULL ? admit(b, queue, guard, messages, owners, n) : n);
+        if (guard != NULL)
+                release(b, guard, messages, owners, n, counters);
+        count_messages(messages, n, counters);
+        for (unsigned m = 0; m < n; m++) {
+                b->fates[owners[m]] = (uint8_t)fate_of(&messages[m]);
+                b->packets[owners[m]].length = messages[m].length;
+                b->send_count += messages[m].verdict == DNS_ANSWERED;
         }
 }

@@ -10,6 +10,7 @@
 #include <stdint.h>
 
 #include "dataplane/dns/dns_burst.h"
+#include "dataplane/guard/guard.h"
 #include "dataplane/packet/frame.h"
 #include "dataplane/port/port.h"
 #include "dataplane/worker/handler.h"
@@ -21,8 +22,10 @@ struct burst {
         unsigned count;
         unsigned send_count; /* packets whose fate is BURST_SEND */
         struct port_packet packets[PORT_BURST_MAX];
-        struct frame_info infos[PORT_BURST_MAX]; /* of frames */
-        uint8_t fates[PORT_BURST_MAX];           /* enum burst_fate, set by burst_answer_* */
+        struct frame_info infos[PORT_BURST_MAX];     /* of frames; of datagrams only message_max */
+        uint8_t fates[PORT_BURST_MAX];               /* enum burst_fate, set by burst_answer_* */
+        struct guard_ticket tickets[PORT_BURST_MAX]; /* with a guard */
+        bool has_tickets;                            /* set by the caller */
 };
 
 /**
@@ -33,13 +36,14 @@ struct burst {
 void burst_answer_frames(struct burst *b, const struct frame_host *host, const struct dns_env *env,
                          bool fills_checksums, struct runtime_counters *counters);
 
-/** The same with a list of handlers for the frames that it leaves. */
+/** The same with a list of handlers for the frames that it leaves, and a guard or NULL. */
 void burst_serve_frames(struct burst *b, const struct frame_host *host, const struct dns_env *env,
-                        bool fills_checksums, struct handler *handlers,
+                        bool fills_checksums, struct handler *handlers, struct guard *guard,
                         struct runtime_counters *counters);
 
 /** The same for bare UDP payloads. */
-void burst_answer_datagrams(struct burst *b, const struct dns_env *env,
+void burst_answer_datagrams(struct burst *b, const struct port_queue *queue,
+                            const struct dns_env *env, struct guard *guard,
                             struct runtime_counters *counters);
 
 /** Turn an answered message of length bytes inside its query's frame into a frame to send. */

@@ -15,6 +15,7 @@
 #include <sys/socket.h>
 
 #include "dataplane/dns/dns_burst.h"
+#include "dataplane/guard/guard.h"
 #include "dataplane/port/port.h"
 
 #define RUNTIME_SLOW_DEADLINE_MS 2000u
@@ -38,6 +39,7 @@ struct slow_item {
         _Alignas(LICTOR_CACHE_LINE) struct runtime_slow_query query; /* first: lent by address */
         struct port_retained retained;
         struct frame_info info; /* of a frame */
+        struct guard_ticket ticket;
         struct port_queue *queue;
         const struct frame_host *host;
         struct slow_path *path;

@@ -96,14 +96,17 @@ static bool punt(struct worker *w, const struct worker_unit *u, const struct bur
         if (u->host != NULL) {
                 offset = b->infos[i].message_offset;
                 room = (uint16_t)(room - offset);
-                if (room > b->infos[i].message_max)
-                        room = b->infos[i].message_max;
                 item->info = b->infos[i];
                 item->query.message.length = b->infos[i].message_length;
                 set_client(&item->query.client, packet, &b->infos[i]);
         } else {
                 item->query.client = item->retained.client;
         }
+        if (room > b->infos[i].message_max)
+                room = b->infos[i].message_max;
+        item->ticket = b->has_tickets ? b->tickets[i] : (struct guard_ticket){0};
+        if (item->ticket.cookie_limit > item->retained.packet.capacity - offset)
+                item->ticket.cookie_limit = (uint16_t)(item->retained.packet.capacity - offset);
         item->query.message.data = item->retained.packet.data + offset;
         item->query.message.capacity = room;
         item->query.message.verdict = DNS_PUNT;
@@ -206,8 +209,29 @@ void worker_add_handler(struct worker *w, struct handler *handler)
         atomic_store_explicit(&w->handlers, handler, memory_order_release);
 }
 
+struct guard *worker_ready_guard(struct guard *guard, const struct guard_rules *rules)
+{
+        struct timespec now;
+
+        // A bucket holds a second's worth, so that a clock in steps of milliseconds will do.
+        clock_gettime(CLOCK_MONOTONIC_COARSE, &now);
+        guard->rules = rules;
+        guard->now_ns = (uint64_t)now.tv_sec * NS_PER_S + (uint64_t)now.tv_nsec;
+        guard->now_s = unix_time_s();
+        return guard;
+}
+
+static struct guard *guard_of(const struct worker *w)
+{
+        const struct guard_rules *rules =
+            atomic_load_explicit(&w->guard_rules, memory_order_acquire);
+
+        return rules != NULL ? worker_ready_guard(w->guard, rules) : NULL;
+}
+
 static unsigned serve_queue(struct worker *w, const struct worker_unit *u)
 {
+        struct guard *guard;
         struct dns_env env;
         struct burst b;
         uint64_t start = u->queue->blocks ? 0 : worker_cycles();
@@ -225,11 +249,13 @@ static unsigned serve_queue(struct worker *w, const struct worker_unit *u)
             .mesh_names = true,
         };
         plane_env_peers(w->dp, &env);
+        guard = guard_of(w);
+        b.has_tickets = guard != NULL;
         if (u->host != NULL)
                 burst_serve_frames(&b, u->host, &env, u->queue->fills_checksums, handlers_of(w),
-                                   &w->counters);
+                                   guard, &w->counters);
         else
-                burst_answer_datagrams(&b, &env, &w->counters);
+                burst_answer_datagrams(&b, u->queue, &env, guard, &w->counters);
         if (b.send_count == b.count)
                 send_all(w, u->queue, b.packets, b.count);
         else

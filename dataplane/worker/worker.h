@@ -66,6 +66,8 @@ struct worker {
         struct worker_claim claim;                      /* the worker's while has_claim is false */
         _Alignas(LICTOR_CACHE_LINE) atomic_uint orders; /* WORKER_*; other threads set them */
         struct handler *_Atomic handlers;               /* a list that only grows */
+        const struct guard_rules *_Atomic guard_rules;  /* under RCU; NULL: no guard */
+        struct guard *guard;                            /* published by the first rules */
         _Alignas(LICTOR_CACHE_LINE) atomic_bool has_claim;
         struct worker_errand errand; /* the worker's while WORKER_ANNOUNCE is set */
 };
@@ -81,6 +83,9 @@ unsigned worker_turn(struct worker *w);
 
 /** Give a polling worker a handler, borrowed until it has stopped. context  control thread. */
 void worker_add_handler(struct worker *w, struct handler *handler);
+
+/** Give a guard its rules and the time. returns  the guard. */
+struct guard *worker_ready_guard(struct guard *guard, const struct guard_rules *rules);
 
 /** Ask worker_run to return soon. context  control thread. */
 void worker_stop(struct worker *w);

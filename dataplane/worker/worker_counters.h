@@ -15,6 +15,7 @@ struct runtime_counters {
         uint64_t answered_by_rcode[16];
         uint64_t dns_dropped[DNS_VERDICT_COUNT];
         uint64_t frames[FRAME_VERDICT_COUNT];
+        uint64_t guard_truncated;
         uint64_t punted;
         uint64_t punt_dropped_full;
         uint64_t punt_dropped_late;

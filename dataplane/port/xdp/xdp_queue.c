@@ -143,6 +143,13 @@ static bool address_for_kernel(const struct xdp_queue *x, const struct xdp_datag
         return true;
 }
 
+static struct guard_address queue_source(const struct port_packet *packet)
+{
+        const struct xdp_datagram *d = packet->handle;
+
+        return port_frame_source(d->frame, &d->info);
+}
+
 static bool queue_retain(struct port_queue *q, const struct port_packet *packet,
                          struct port_retained *slot)
 {
@@ -197,6 +204,7 @@ static const struct port_operations queue_operations = {
     .send = queue_send,
     .drop = datagram_drop,
     .retain = queue_retain,
+    .source = queue_source,
     .send_retained = queue_send_retained,
     .drop_retained = datagram_drop_retained,
     .wake = queue_wake,

@@ -1,0 +1,1 @@
+lictor_core(dp_guard SOURCES cookie.c envelope.c guard.c rules.c DEPENDS PkgConfig::XXHASH)

@@ -1,0 +1,63 @@
+#include <criterion/criterion.h>
+#include <stdlib.h>
+
+#include "dataplane/guard/rules.h"
+
+// Four bits that matter: at both ends of an address, and on both sides of its middle.
+static struct guard_address spread(unsigned bits)
+{
+        return (struct guard_address){(bits & 8 ? UINT64_MAX << 1 : 0) | (bits >> 2 & 1),
+                                      (bits & 2 ? UINT64_MAX << 1 : 0) | (bits & 1)};
+}
+
+static bool covers(const struct guard_prefix *prefix, struct guard_address address)
+{
+        const uint64_t differing[] = {prefix->address.high ^ address.high,
+                                      prefix->address.low ^ address.low};
+
+        for (unsigned bit = 0; bit < prefix->length; bit++)
+                if (differing[bit / 64] >> (63 - bit % 64) & 1)
+                        return false;
+        return true;
+}
+
+static bool model_allows(const struct guard_settings *settings, struct guard_address address)
+{
+        bool has_allow = false;
+        int best = -1;
+
+        for (size_t i = 0; i < settings->prefix_count; i++) {
+                const struct guard_prefix *prefix = &settings->prefixes[i];
+                const int rank = 2 * prefix->length + !prefix->allows;
+
+                has_allow |= prefix->allows;
+                if (covers(prefix, address) && rank > best)
+                        best = rank;
+        }
+        return best < 0 ? !has_allow : best % 2 == 0;
+}
+
+Test(prefixes, the_longest_decides_as_in_a_naive_model)
+{
+        static const uint8_t lengths[] = {0, 1, 63, 64, 65, 127, 128};
+
+        for (unsigned seed = 1; seed <= 5000; seed++) {
+                struct guard_prefix prefixes[12];
+                struct guard_settings settings = {.prefixes = prefixes, .prefix_count = seed % 13};
+                struct guard_rules *rules;
+                unsigned state = seed;
+
+                for (size_t i = 0; i < settings.prefix_count; i++) {
+                        const unsigned r = (unsigned)rand_r(&state);
+
+                        prefixes[i] = (struct guard_prefix){
+                            spread(r), lengths[(r >> 8) % sizeof(lengths)], r & 16};
+                }
+                rules = guard_rules_compile(&settings, &(struct guard_seed){0});
+                for (unsigned bits = 0; bits < 16; bits++)
+                        if (guard_rules_allow(rules, spread(bits)) !=
+                            model_allows(&settings, spread(bits)))
+                                cr_assert_fail("seed %u, address %u", seed, bits);
+                free(rules);
+        }
+}

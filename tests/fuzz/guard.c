@@ -1,0 +1,41 @@
+// Any query and any answer through the guard: it stays inside the buffer, and takes no cookie for
+// valid that it has not signed. The first byte is the query's length.
+
+#include <stdlib.h>
+
+#include "dataplane/guard/guard.h"
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+        static const struct guard_settings settings = {
+            .response_rate = 1, .slip = 1, .amplification = 2, .cookies = true};
+        static struct guard g;
+        struct dns_message message = {0};
+        struct guard_ticket ticket;
+        size_t answer_length;
+
+        if (size < 2 || size > 4096 || data[0] == 0 || data[0] >= size)
+                return 0;
+        if (g.rules == NULL)
+                g.rules =
+                    guard_rules_compile(&settings, &(struct guard_seed){.secret = "a secret"});
+        // The fuzzer learns what is compared: each run has a source of its own.
+        g.now_ns += size % 2 * BUCKET_DEPTH_NS + 1;
+        answer_length = size - 1 - data[0];
+        message.length = data[0];
+        message.capacity = (uint16_t)(size - 1);
+        message.data = memcpy(malloc(size - 1), data + 1, size - 1);
+        if (guard_admit(&g, &message, (struct guard_address){1, g.now_ns}, DNS_UDP, &ticket) &&
+            answer_length >= DNS_HEADER_LENGTH && answer_length <= message.capacity) {
+                memcpy(message.data, data + 1 + data[0], answer_length);
+                message.length = (uint16_t)answer_length;
+        }
+        if (message.length >= DNS_HEADER_LENGTH)
+                guard_release(&g, &message, &ticket);
+        if (ticket.forgeable_length != data[0] || message.length >= size)
+                abort();
+        free(message.data);
+        return 0;
+}
