@@ -54,7 +54,7 @@ class Limits(TestCase):
     def test_sources_and_rates_change_with_a_reload(self):
         with Agent() as agent:
             def reload(**dataplane):
-                agent.write("limits.json", {"dataplane": dataplane})
+                agent.write("agent.json", {**agent.config, "dataplane": dataplane})
                 return agent.request("PUT", "/v1/agent/reload")
 
             reload(allow=["127.0.0.0/16"], deny=["127.0.0.2/32"])
