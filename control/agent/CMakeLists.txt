@@ -1,3 +1,4 @@
+add_subdirectory(connect)
 add_subdirectory(health)
 
 lictor_shell(ct_agent

@@ -111,6 +111,7 @@ struct agent {
         struct local_state *local;
         struct beats *beats;
         struct events *events;
+        struct connect *connect; /* certificates of the service mesh */
         struct api *api;
         struct grpc_ports *grpc_ports; /* NULL while none is open */
         struct dns_tcp *dns_tcp;

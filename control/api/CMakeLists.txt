@@ -69,5 +69,6 @@ lictor_shell(ct_api
     write.c
   DEPENDS PkgConfig::JANSSON PkgConfig::UV PkgConfig::URCU PkgConfig::DPDK PkgConfig::XXHASH)
 
+add_subdirectory(connect)
 add_subdirectory(consul)
 add_subdirectory(grpc)

@@ -48,7 +48,7 @@ api_handler api_operator_keyring, api_operator_keyring_change;
 api_handler api_keyring_remote; // for a server of another datacenter
 
 // The service mesh, which is disabled: mesh.c.
-api_handler api_connect_disabled, api_connect_match, api_connect_pair, api_connect_authorize;
+api_handler api_connect_disabled, api_connect_match, api_connect_pair;
 api_handler api_discovery_chain, api_gateway_list, api_catalog_gateway_services, api_health_ingress,
     api_service_topology, api_metrics_proxy;
 api_handler api_config_get, api_config_put, api_config_delete;

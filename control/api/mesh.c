@@ -48,30 +48,6 @@ void api_discovery_chain(struct http_request *request, void *app)
                 api_connect_disabled(request, app);
 }
 
-static bool is_identity(const char *uri)
-{
-        return strncmp(uri, "spiffe://", 9) == 0 && strchr(uri + 9, '/') != NULL;
-}
-
-void api_connect_authorize(struct http_request *request, void *app)
-{
-        static const struct json_field fields[] = {{"Target", JSON_KIND_STRING, NULL},
-                                                   {"ClientCertURI", JSON_KIND_STRING, NULL},
-                                                   {"ClientCertSerial", JSON_KIND_STRING, NULL}};
-        static const struct json_schema schema = JSON_SCHEMA(fields);
-        json_t *body;
-
-        if (!api_parse_body(request, &schema, 0, false, &body))
-                return;
-        if (*json_schema_string(body, "Target") == '\0')
-                http_reply_text(request, 400, "Target service must be specified");
-        else if (!is_identity(json_schema_string(body, "ClientCertURI")))
-                http_reply_text(request, 400, "ClientCertURI not a valid Connect identifier");
-        else
-                api_connect_disabled(request, app);
-        json_decref(body);
-}
-
 // --- Empty lists.
 
 static uint64_t index_of_nothing(const struct store *store, const char *name)

@@ -1,6 +1,7 @@
 #include "control/api/routes.h"
 
 #include "control/agent/remote_query.h"
+#include "control/api/connect/handlers.h"
 #include "control/api/handlers.h"
 
 // A line of the table ends with the last member it needs.
@@ -142,17 +143,18 @@ const struct api_route api_routes[] = {
     {HTTP_PUT, "/v1/event/fire/", api_event_fire, EVENT_WRITE, HERE_IN_DC},
     {HTTP_GET, "/v1/event/list", api_event_list, EVENT_READ, HERE},
 
-    {HTTP_GET, "/v1/connect/ca/roots", api_connect_disabled, ANYONE},
-    {HTTP_GET | HTTP_PUT, "/v1/connect/ca/configuration", api_connect_disabled, OPERATOR_READ},
+    {HTTP_GET, "/v1/connect/ca/roots", api_ca_roots, ANYONE, HERE},
+    {HTTP_GET, "/v1/connect/ca/configuration", api_ca_configuration, BY_HANDLER, HERE},
+    {HTTP_PUT, "/v1/connect/ca/configuration", api_ca_configure, BY_HANDLER, HERE},
     {HTTP_GET | HTTP_POST, "/v1/connect/intentions", api_connect_disabled, ANYONE},
     {HTTP_GET, "/v1/connect/intentions/match", api_connect_match, ANYONE},
     {HTTP_GET, "/v1/connect/intentions/check", api_connect_pair, ANYONE},
     {HTTP_GET | HTTP_PUT | HTTP_DELETE, "/v1/connect/intentions/exact", api_connect_pair, ANYONE},
     {HTTP_GET | HTTP_PUT | HTTP_DELETE, "/v1/connect/intentions/", api_connect_disabled, ANYONE},
     {HTTP_GET | HTTP_POST, "/v1/discovery-chain/", api_discovery_chain, ANYONE},
-    {HTTP_POST, "/v1/agent/connect/authorize", api_connect_authorize, SERVICE_WRITE, AGENT},
-    {HTTP_GET, "/v1/agent/connect/ca/roots", api_connect_disabled, ANYONE, AGENT},
-    {HTTP_GET, "/v1/agent/connect/ca/leaf/", api_connect_disabled, SERVICE_WRITE, AGENT},
+    {HTTP_POST, "/v1/agent/connect/authorize", api_agent_authorize, SERVICE_WRITE, AGENT},
+    {HTTP_GET, "/v1/agent/connect/ca/roots", api_agent_ca_roots, ANYONE, AGENT},
+    {HTTP_GET, "/v1/agent/connect/ca/leaf/", api_agent_ca_leaf, SERVICE_WRITE, AGENT | NS},
 
     {HTTP_GET, "/v1/config/", api_config_get, ANYONE},
     {HTTP_DELETE, "/v1/config/", api_config_delete, OPERATOR_WRITE},

@@ -141,7 +141,8 @@ static int build_all(struct build *build)
                      {build_process, false},  {build_dns, false},       {build_addresses, false},
                      {build_check, false},    {build_limits, false},    {build_cluster, false},
                      {build_gossip, false},   {build_dataplane, false}, {build_features, false},
-                     {build_reflect, false},  {build_probes, false},    {build_guard, false}};
+                     {build_reflect, false},  {build_probes, false},    {build_connect, false},
+                     {build_guard, false}};
         int ret = schema_check_durations(config_schema, build->merged, &build->errors);
 
         build->listed = true;

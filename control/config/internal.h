@@ -161,6 +161,7 @@ int build_gossip(struct build *build); /* after build_addresses */
 int build_dataplane(struct build *build);
 int build_reflect(struct build *build); /* after build_dataplane */
 int build_probes(struct build *build);
+int build_connect(struct build *build);
 int build_guard(struct build *build);
 
 /** Checks of several settings together, the most important first. */

@@ -263,7 +263,7 @@ const struct schema_field config_schema[] = {
     STRING("client_addr"),
     LATER_OBJECT("cloud", schema_cloud),
     LATER_OBJECT("config_entries", schema_config_entry),
-    LATER_OBJECT("connect", schema_connect),
+    OBJECT("connect", schema_connect),
     LATER_OBJECT("consul", schema_consul),
     BOOL("consul_rpc"),
     STRING("data_dir"),

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "control/agent/agent_loads.h"
+#include "control/agent/connect/connect.h"
 #include "control/agent/consul_servers.h"
 #include "control/agent/datacenters.h"
 #include "control/agent/dns_freshness.h"
@@ -294,7 +295,9 @@ static int start_api(struct agent *agent, char *error, size_t error_size)
         }
         log_addresses(agent, &agent->config->http_listen, "Started HTTP server", "tcp");
         snprintf(error, error_size, "out of memory");
-        ret = remote_serve(agent);
+        ret = connect_create(agent, consul_service_call, consul_service_cancel);
+        if (ret == 0)
+                ret = remote_serve(agent);
         return ret == 0 && agent->server != NULL ? consul_service_create(agent, &agent->consul)
                                                  : ret;
 }
@@ -450,6 +453,7 @@ bool agent_stop(struct agent *agent)
         remote_serve_stop(agent->serving);
         if (agent->api != NULL)
                 api_destroy(agent->api);
+        connect_destroy(agent->connect);
         dns_freshness_stop(agent->dns_freshness);
         agent->dns_freshness = NULL;
         dns_resolver_stop(agent->dns_resolver);

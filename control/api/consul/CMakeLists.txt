@@ -4,6 +4,7 @@ lictor_shell(ct_consul
     call.c
     catalog.c
     change.c
+    connect_ca.c
     health.c
     keys.c
     methods.c

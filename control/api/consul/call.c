@@ -84,14 +84,25 @@ static void note_time(const struct consul_call *call, bool errored)
         time->max_ms = took_ms > time->max_ms ? took_ms : time->max_ms;
 }
 
+static void conclude(struct consul_call *take_call, const char *error,
+                     struct byte_buffer *take_body)
+{
+        const struct consul_call ended = *take_call;
+
+        note_time(take_call, error != NULL);
+        release(take_call);
+        if (ended.own_done == NULL) {
+                end_call(ended.rpc, ended.incoming, error, take_body);
+                return;
+        }
+        ended.own_done(ended.own_arg, error,
+                       (struct pack_slice){take_body->bytes, (uint32_t)take_body->len});
+        byte_buffer_fini(take_body);
+}
+
 void consul_call_answer(struct consul_call *take_call, struct byte_buffer *take_body)
 {
-        struct rpc_call *rpc = take_call->rpc;
-        struct relay_incoming *incoming = take_call->incoming;
-
-        note_time(take_call, false);
-        release(take_call);
-        end_call(rpc, incoming, NULL, take_body);
+        conclude(take_call, NULL, take_body);
 }
 
 void consul_call_answer_json(struct consul_call *take_call, json_t *take_value)
@@ -109,8 +120,6 @@ void consul_call_answer_json(struct consul_call *take_call, json_t *take_value)
 
 void consul_call_refuse(struct consul_call *take_call, const char *format, ...)
 {
-        struct rpc_call *rpc = take_call->rpc;
-        struct relay_incoming *incoming = take_call->incoming;
         struct byte_buffer nothing = BYTE_BUFFER_INIT;
         char text[ERROR_MAX];
         va_list args;
@@ -118,10 +127,8 @@ void consul_call_refuse(struct consul_call *take_call, const char *format, ...)
         va_start(args, format);
         vsnprintf(text, sizeof(text), format, args);
         va_end(args);
-        note_time(take_call, true);
-        release(take_call);
         // An empty error text means success on the wire.
-        end_call(rpc, incoming, text[0] != '\0' ? text : "refused", &nothing);
+        conclude(take_call, text[0] != '\0' ? text : "refused", &nothing);
 }
 
 void consul_call_stop(struct consul_call *take_call)
@@ -263,4 +270,31 @@ void consul_call_serve(struct consul_service *service, const struct consul_metho
         else
                 relay_incoming_on_cancel(take_incoming, on_incoming_cancelled, call);
         run(call, serve);
+}
+
+void consul_service_call(struct agent *agent, const struct upstream_question *question, void **out)
+{
+        const struct consul_method *method = consul_find_method(pack_slice_of(question->method));
+        struct consul_call *call = method != NULL ? malloc(sizeof(*call)) : NULL;
+
+        *out = call;
+        if (call == NULL) {
+                question->done(question->arg,
+                               method != NULL ? CONSUL_MEMORY_TEXT : "rpc: can't find method",
+                               (struct pack_slice){NULL, 0});
+                return;
+        }
+        *call = (struct consul_call){.service = agent->consul,
+                                     .method = method,
+                                     .began_ns = uv_hrtime(),
+                                     .args = question->args,
+                                     .own_done = question->done,
+                                     .own_arg = question->arg};
+        LIST_INSERT_HEAD(&call->service->calls, call, entry);
+        run(call, serve);
+}
+
+void consul_service_cancel(void *take_call)
+{
+        on_incoming_cancelled(take_call);
 }

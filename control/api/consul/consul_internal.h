@@ -59,8 +59,10 @@ struct consul_call {
         struct arena *arena;    // for what serve reads of them
         uint8_t *kept_args;
         struct acl_identity *identity; // the caller; NULL with ACLs off
-        struct rpc_call *rpc;          // one of the two is NULL
+        struct rpc_call *rpc;          // the caller: this, incoming or own_done
         struct relay_incoming *incoming;
+        upstream_done_fn own_done;
+        void *own_arg;
         void (*cancelled)(void *arg);
         void *arg;
         uint64_t began_ns;
@@ -231,6 +233,8 @@ void consul_session_renew(struct consul_call *call);
 
 extern const struct consul_read_kind consul_usage, consul_exported_to_peer;
 void consul_catalog_overview(struct consul_call *call);
+// Go's binary form of a time: a version, seconds since the year 1, nanoseconds, no time zone.
+json_t *consul_binary_time(int64_t unix_s, uint32_t ns);
 void consul_raft_configuration(struct consul_call *call);
 
 // --- operator.c

@@ -1,3 +1,4 @@
+#include "control/api/consul/connect_ca.h"
 #include "control/api/consul/consul_internal.h"
 
 // The last argument is what a method needs with ACLs on: api/rights/permission.h.
@@ -124,11 +125,11 @@ const struct consul_method consul_methods[] = {
 
     REFUSE("AutoConfig.InitialConfiguration", no_auto_config),
     REFUSE("AutoEncrypt.Sign", no_connect),
-    REFUSE("ConnectCA.ConfigurationGet", no_connect),
-    REFUSE("ConnectCA.ConfigurationSet", no_connect),
-    REFUSE("ConnectCA.Roots", no_connect),
-    REFUSE("ConnectCA.Sign", no_connect),
-    REFUSE("ConnectCA.SignIntermediate", no_connect),
+    CALL("ConnectCA.ConfigurationGet", consul_ca_configuration, false, OPERATOR_WRITE),
+    CALL("ConnectCA.ConfigurationSet", consul_ca_configure, false, OPERATOR_WRITE),
+    METHOD("ConnectCA.Roots", consul_ca_roots, &consul_ca_roots_kind, false, ANYONE),
+    CALL("ConnectCA.Sign", consul_ca_sign, false, BY_HANDLER),
+    CALL("ConnectCA.SignIntermediate", consul_ca_sign_intermediate, false, OPERATOR_WRITE),
     REFUSE("DiscoveryChain.Get", no_connect),
     REFUSE("Intention.Apply", no_connect),
     REFUSE("Intention.Check", no_connect),

@@ -63,21 +63,28 @@ static json_t *duration_of(const json_t *object, const char *name)
         return json_integer(duration_parse(json_text(object, name), &ns) == 0 ? ns : 0);
 }
 
-// Go's binary form of a time: a version, seconds since the year 1, nanoseconds, no time zone.
-static json_t *time_of(const json_t *object, const char *name)
+// Seconds from the year 1 to 1970.
+#define UNIX_EPOCH_S INT64_C(62135596800)
+
+json_t *consul_binary_time(int64_t unix_s, uint32_t ns)
 {
-        const uint64_t epoch = UINT64_C(62135596800);
         char bytes[15] = {1, [13] = '\xff', [14] = '\xff'};
-        struct tm tm = {0};
-        const char *rest = strptime(json_text(object, name), "%Y-%m-%dT%H:%M:%S", &tm);
-        uint64_t seconds = rest != NULL ? epoch + (uint64_t)timegm(&tm) : 0;
-        uint32_t ns = rest != NULL && *rest == '.' ? (uint32_t)(strtod(rest, NULL) * 1e9) : 0;
+        uint64_t seconds = (uint64_t)(UNIX_EPOCH_S + unix_s);
 
         for (unsigned i = 0; i < 8; i++)
                 bytes[1 + i] = (char)(seconds >> (56 - 8 * i));
         for (unsigned i = 0; i < 4; i++)
                 bytes[9 + i] = (char)(ns >> (24 - 8 * i));
         return json_stringn_nocheck(bytes, sizeof(bytes));
+}
+
+static json_t *time_of(const json_t *object, const char *name)
+{
+        struct tm tm = {0};
+        const char *rest = strptime(json_text(object, name), "%Y-%m-%dT%H:%M:%S", &tm);
+        uint32_t ns = rest != NULL && *rest == '.' ? (uint32_t)(strtod(rest, NULL) * 1e9) : 0;
+
+        return consul_binary_time(rest != NULL ? timegm(&tm) : -UNIX_EPOCH_S, ns);
 }
 
 // The number that serf.MemberStatus has for a status.

@@ -15,6 +15,7 @@
 #include <stdint.h>
 
 #include "control/cluster/subscribe/subscriptions.h"
+#include "control/cluster/upstream/upstream.h"
 #include "control/wire/grpc/grpc_server.h"
 
 struct agent;
@@ -33,6 +34,14 @@ void consul_service_destroy(struct consul_service *take_service);
 /** Answer a call that a server of another datacenter has passed on (RELAY_CALL). */
 void consul_service_relayed(struct consul_service *service, struct relay_incoming *take_incoming,
                             const uint8_t *bytes, size_t len);
+
+/**
+ * Call a method of this server from within, as a client would. The question's done may be called
+ * before return; its time-out and flags do not apply.
+ * @out  set first; valid for consul_service_cancel() until done is called.
+ */
+void consul_service_call(struct agent *agent, const struct upstream_question *question, void **out);
+void consul_service_cancel(void *take_call);
 
 /** Serve a subscription that a server of another datacenter has passed on (RELAY_SUBSCRIBE). */
 void consul_service_subscribe(struct consul_service *service, struct relay_incoming *take_incoming,

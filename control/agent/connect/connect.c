@@ -1,0 +1,45 @@
+#include <errno.h>
+#include <stdlib.h>
+
+#include "control/agent/connect/authority.h"
+#include "control/agent/connect/connect_internal.h"
+
+int connect_create(struct agent *agent, connect_serve_fn serve, void (*cancel)(void *take_call))
+{
+        struct connect *connect = malloc(sizeof(*connect));
+
+        if (connect == NULL)
+                return -ENOMEM;
+        *connect = (struct connect){.agent = agent,
+                                    .serve = serve,
+                                    .cancel = cancel,
+                                    .random = uv_hrtime(),
+                                    .reference_count = 1};
+        TAILQ_INIT(&connect->queue);
+        TAILQ_INIT(&connect->mirrors);
+        agent->connect = connect;
+        authority_start(agent);
+        return 0;
+}
+
+void connect_release(struct connect *connect)
+{
+        if (--connect->reference_count == 0)
+                free(connect);
+}
+
+void connect_destroy(struct connect *take_connect)
+{
+        if (take_connect == NULL)
+                return;
+        while (!LIST_EMPTY(&take_connect->tasks)) {
+                struct task *task = LIST_FIRST(&take_connect->tasks);
+
+                while (task->parent != NULL)
+                        task = task->parent;
+                task_cancel(task);
+        }
+        mirrors_destroy(take_connect);
+        take_connect->agent->connect = NULL;
+        connect_release(take_connect);
+}

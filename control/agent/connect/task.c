@@ -1,0 +1,163 @@
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "control/agent/connect/connect_internal.h"
+#include "control/base/bytes/memory.h"
+#include "lictor/random.h"
+
+#define BACK_OFF_MS        UINT64_C(250)
+#define BACK_OFF_DOUBLINGS 6
+
+static void on_closed(uv_handle_t *handle)
+{
+        struct task *task = handle->data;
+
+        json_decref(task->vars);
+        json_decref(task->result);
+        connect_release(task->connect);
+        free(task);
+}
+
+void task_cancel(void *take_task)
+{
+        struct task *task = take_task;
+
+        if (task == NULL || task->has_ended)
+                return;
+        task->has_ended = true;
+        LIST_REMOVE(task, entry);
+        if (task->abandon != NULL)
+                task->abandon(task);
+        if (task->cleanup != NULL)
+                task->cleanup(task);
+        if (!task->is_held)
+                uv_close((uv_handle_t *)&task->timer, on_closed);
+}
+
+void task_return(struct task *take_task)
+{
+        // Its memory stays until the timer is closed.
+        task_cancel(take_task);
+        if (take_task->done != NULL)
+                take_task->done(take_task->arg,
+                                take_task->result == NULL ? take_task->error.text : NULL,
+                                take_task->result);
+}
+
+static void set_outcome(struct task *task, const char *error, json_t *take_result)
+{
+        if (take_result == NULL && error != task->error.text)
+                store_error_set(&task->error, "%s",
+                                error != NULL ? error : "invalid UTF-8, or out of memory");
+        json_decref(task->result);
+        task->result = take_result;
+}
+
+void task_finish(struct task *take_task, json_t *take_result)
+{
+        set_outcome(take_task, NULL, take_result);
+        task_return(take_task);
+}
+
+void task_fail(struct task *take_task, const char *format, ...)
+{
+        struct store_error error;
+        va_list values;
+
+        va_start(values, format);
+        vsnprintf(error.text, sizeof(error.text), format, values);
+        va_end(values);
+        set_outcome(take_task, error.text, NULL);
+        task_return(take_task);
+}
+
+static void on_turn(uv_timer_t *timer)
+{
+        struct task *task = timer->data;
+
+        // The servers and the relay may have ended already; connect_destroy() ends the task.
+        if (task->agent->stopping)
+                return;
+        if (task->result != NULL)
+                task->next(task);
+        else if (task->on_error != NULL)
+                task->on_error(task);
+        else
+                task_return(task);
+}
+
+void task_suspend(struct task *task, task_step_fn abandon, task_step_fn next)
+{
+        task->next = next;
+        task->abandon = abandon;
+        task->is_held = abandon == NULL;
+}
+
+void task_resume(struct task *task, const char *error, json_t *take_result)
+{
+        set_outcome(task, error, take_result);
+        task->abandon = NULL;
+        task->is_held = false;
+        if (task->has_ended)
+                uv_close((uv_handle_t *)&task->timer, on_closed);
+        else
+                uv_timer_start(&task->timer, on_turn, 0, 0);
+}
+
+struct task *task_start(struct agent *agent, task_step_fn first, json_t *take_vars,
+                        task_done_fn done, void *arg)
+{
+        struct task *task = memory_get(sizeof(*task));
+
+        *task = (struct task){.agent = agent,
+                              .connect = agent->connect,
+                              .vars = take_vars,
+                              .next = first,
+                              .done = done,
+                              .arg = arg};
+        uv_timer_init(&agent->loop, &task->timer);
+        task->timer.data = task->work.data = task;
+        task->connect->reference_count++;
+        LIST_INSERT_HEAD(&task->connect->tasks, task, entry);
+        task_resume(task, NULL, take_vars != NULL ? json_null() : NULL);
+        return task;
+}
+
+static void on_child_done(void *arg, const char *error, json_t *result)
+{
+        task_resume(arg, error, json_incref(result));
+}
+
+static void abandon_child(struct task *task)
+{
+        task_cancel(task->awaited);
+}
+
+struct task *task_run(struct task *task, task_step_fn first, json_t *take_vars, task_step_fn next)
+{
+        struct task *child = task_start(task->agent, first, take_vars, on_child_done, task);
+
+        child->parent = task;
+        task->awaited = child;
+        task_suspend(task, abandon_child, next);
+        return child;
+}
+
+void task_sleep(struct task *task, uint64_t min_ms, uint64_t spread_ms, task_step_fn next)
+{
+        set_outcome(task, NULL, json_null());
+        task->next = next;
+        uv_timer_start(&task->timer, on_turn,
+                       min_ms + random_next(&task->connect->random) % (spread_ms + 1), 0);
+}
+
+void task_back_off(struct task *task, task_step_fn next)
+{
+        json_int_t failures = json_schema_int(task->vars, "Failures");
+        uint64_t delay_ms = BACK_OFF_MS
+                            << (failures < BACK_OFF_DOUBLINGS ? failures : BACK_OFF_DOUBLINGS);
+
+        json_object_set_new(task->vars, "Failures", json_integer(failures + 1));
+        task_sleep(task, delay_ms / 2, delay_ms, next);
+}

@@ -1,0 +1,17 @@
+#ifndef CONTROL_CONFIG_CONNECT_H
+#define CONTROL_CONFIG_CONNECT_H
+
+/** The block `connect`, and what implies it. */
+
+#include "control/config/config.h"
+
+/** Whether the endpoints of the service mesh answer. They do unless they are switched off. */
+bool config_connect_enabled(const struct config *config);
+
+/**
+ * Whether the mesh was asked for, so that the leader makes the certificate authority at once.
+ * Otherwise it is made at its first use: older versions cannot open a data folder that has one.
+ */
+bool config_connect_requested(const struct config *config);
+
+#endif

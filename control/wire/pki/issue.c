@@ -1,0 +1,145 @@
+#include "control/wire/pki/pki_internal.h"
+
+#define SERIAL_LEN 16
+// The API shows a root's serial number as a JSON number, which a double must hold.
+#define ROOT_SERIAL_LEN 6
+
+static int set_requested_key(gnutls_x509_crt_t crt, const char *request)
+{
+        gnutls_x509_crq_t crq = NULL;
+        gnutls_pubkey_t key = NULL;
+        int ret = pki_load_request(request, &crq);
+
+        if (ret >= 0)
+                ret = gnutls_pubkey_init(&key);
+        if (ret >= 0)
+                ret = gnutls_pubkey_import_x509_crq(key, crq, 0);
+        if (ret >= 0)
+                ret = gnutls_x509_crt_set_pubkey(crt, key);
+        gnutls_pubkey_deinit(key);
+        gnutls_x509_crq_deinit(crq);
+        return ret;
+}
+
+static int describe_leaf(gnutls_x509_crt_t crt)
+{
+        int ret = gnutls_x509_crt_set_key_usage(
+            crt, GNUTLS_KEY_DIGITAL_SIGNATURE | GNUTLS_KEY_KEY_ENCIPHERMENT |
+                     GNUTLS_KEY_DATA_ENCIPHERMENT | GNUTLS_KEY_KEY_AGREEMENT);
+
+        if (ret >= 0)
+                ret = gnutls_x509_crt_set_key_purpose_oid(crt, GNUTLS_KP_TLS_WWW_CLIENT, 0);
+        if (ret >= 0)
+                ret = gnutls_x509_crt_set_key_purpose_oid(crt, GNUTLS_KP_TLS_WWW_SERVER, 0);
+        return ret < 0 ? ret : gnutls_x509_crt_set_basic_constraints(crt, 0, -1);
+}
+
+static int describe_authority(gnutls_x509_crt_t crt, const struct pki_order *order)
+{
+        int ret = gnutls_x509_crt_set_key_usage(
+            crt, GNUTLS_KEY_DIGITAL_SIGNATURE | GNUTLS_KEY_KEY_CERT_SIGN | GNUTLS_KEY_CRL_SIGN);
+
+        if (ret >= 0)
+                ret = gnutls_x509_crt_set_dn_by_oid(crt, GNUTLS_OID_X520_COMMON_NAME, 0,
+                                                    order->common_name,
+                                                    (unsigned)strlen(order->common_name));
+        return ret < 0 ? ret
+                       : gnutls_x509_crt_set_basic_constraints(crt, 1,
+                                                               order->role == PKI_ROOT ? -1 : 0);
+}
+
+static int create(const struct pki_order *order, gnutls_x509_privkey_t issuer_key,
+                  gnutls_x509_crt_t *out)
+{
+        gnutls_datum_t names = {0};
+        uint8_t id[PKI_KEY_ID_LEN];
+        size_t len = sizeof(id);
+        int ret = gnutls_x509_crt_init(out);
+
+        if (ret >= 0)
+                ret = gnutls_x509_crt_set_version(*out, 3);
+        if (ret >= 0)
+                ret = order->role == PKI_ROOT ? gnutls_x509_crt_set_key(*out, issuer_key)
+                                              : set_requested_key(*out, order->subject);
+        if (ret >= 0)
+                ret =
+                    order->role == PKI_LEAF ? describe_leaf(*out) : describe_authority(*out, order);
+        if (ret >= 0)
+                ret = pki_key_id(*out, id, &len);
+        if (ret >= 0)
+                ret = gnutls_x509_crt_set_subject_key_id(*out, id, len);
+        if (ret >= 0)
+                ret = pki_names_encode(order->names, &names);
+        // Without a subject the alternative names are critical (RFC 5280, 4.2.1.6).
+        if (ret >= 0)
+                ret = gnutls_x509_crt_set_extension_by_oid(*out, GNUTLS_X509EXT_OID_SAN, names.data,
+                                                           names.size, order->role == PKI_LEAF);
+        gnutls_free(names.data);
+        return ret;
+}
+
+// Written as a raw extension, because GnuTLS's setter does not replace the one that a root has.
+static int set_issuer_key_id(gnutls_x509_crt_t crt, gnutls_x509_crt_t issuer)
+{
+        gnutls_datum_t extension = {0};
+        gnutls_x509_aki_t identifier;
+        uint8_t id[2 * PKI_KEY_ID_LEN];
+        size_t len = sizeof(id);
+        int ret = gnutls_x509_aki_init(&identifier);
+
+        if (ret < 0)
+                return ret;
+        ret = pki_key_id(issuer, id, &len);
+        if (ret >= 0)
+                ret = gnutls_x509_aki_set_id(identifier, &(gnutls_datum_t){id, (unsigned)len});
+        if (ret >= 0)
+                ret = gnutls_x509_ext_export_authority_key_id(identifier, &extension);
+        if (ret >= 0)
+                ret = gnutls_x509_crt_set_extension_by_oid(crt, GNUTLS_X509EXT_OID_AUTHORITY_KEY_ID,
+                                                           extension.data, extension.size, 0);
+        gnutls_free(extension.data);
+        gnutls_x509_aki_deinit(identifier);
+        return ret;
+}
+
+static int sign(gnutls_x509_crt_t crt, const struct pki_order *order, gnutls_x509_crt_t issuer,
+                gnutls_x509_privkey_t key)
+{
+        uint8_t serial[SERIAL_LEN];
+        int ret = gnutls_rnd(GNUTLS_RND_RANDOM, serial, sizeof(serial));
+
+        serial[0] = (uint8_t)(serial[0] >> 2 | 0x40); // positive, without a leading zero
+        if (ret >= 0)
+                ret = gnutls_x509_crt_set_serial(
+                    crt, serial, order->role == PKI_ROOT ? ROOT_SERIAL_LEN : SERIAL_LEN);
+        if (ret >= 0)
+                ret = gnutls_x509_crt_set_activation_time(crt, order->not_before_s);
+        if (ret >= 0)
+                ret = gnutls_x509_crt_set_expiration_time(crt, order->not_after_s);
+        if (ret >= 0)
+                ret = set_issuer_key_id(crt, issuer);
+        return ret < 0 ? ret : gnutls_x509_crt_sign2(crt, issuer, key, GNUTLS_DIG_SHA256, 0);
+}
+
+json_t *pki_issue(const struct pki_order *order, struct store_error *error)
+{
+        gnutls_x509_crt_t crt = NULL, issuer = NULL;
+        gnutls_x509_privkey_t key = NULL;
+        gnutls_datum_t pem = {0};
+        int ret = pki_load_key(order->issuer_key, &key);
+        const char *doing = ret < 0 ? "parsing private key" : "generating certificate";
+
+        if (ret >= 0 && order->issuer != NULL)
+                ret = pki_load_certificate(order->issuer, &issuer);
+        if (ret >= 0)
+                ret = order->role == PKI_CROSS_SIGNED ? pki_load_certificate(order->subject, &crt)
+                                                      : create(order, key, &crt);
+        if (ret >= 0)
+                ret = sign(crt, order, issuer != NULL ? issuer : crt, key);
+        if (ret >= 0)
+                ret = gnutls_x509_crt_export2(crt, GNUTLS_X509_FMT_PEM, &pem);
+        gnutls_x509_crt_deinit(crt);
+        gnutls_x509_crt_deinit(issuer);
+        gnutls_x509_privkey_deinit(key);
+        return pki_result(ret, &pem, doing, error);
+}
