@@ -1,3 +1,3 @@
-foreach(module IN ITEMS consul pki yamux rpc grpc http relay)
+foreach(module IN ITEMS tls consul pki yamux rpc grpc http relay)
   add_subdirectory(${module})
 endforeach()

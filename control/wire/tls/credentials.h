@@ -1,0 +1,40 @@
+#ifndef CONTROL_WIRE_TLS_CREDENTIALS_H
+#define CONTROL_WIRE_TLS_CREDENTIALS_H
+
+/**
+ * A certificate with its key, trusted authorities, and the allowed versions and suites. Immutable
+ * and reference-counted: sessions keep theirs when new ones replace them. Each has a ticket key of
+ * its own, so no session is resumed across a replacement.
+ *
+ * context  any thread.
+ */
+
+#include <stddef.h>
+
+#include "control/config/tls.h"
+
+#define TLS_ERROR_MAX 256
+
+struct tls_credentials;
+
+/* PEM texts, borrowed until return; NULL or "": none. */
+struct tls_material {
+        const char *certificate; /* the leaf, then intermediates */
+        const char *key;
+        const char *authorities;
+        const char *mesh_authorities; /* trusted as well, but not for tls_terms.server_name */
+        enum tls_version min_version;
+        unsigned suites; /* as in config_tls_listener */
+};
+
+/** returns  0, or a negative errno and one line in @error. */
+int tls_credentials_create(const struct tls_material *material, struct tls_credentials **out,
+                           char *error, size_t error_size);
+
+/** Take another reference. returns  the argument. */
+struct tls_credentials *tls_credentials_hold(struct tls_credentials *credentials);
+
+/** NULL is allowed. */
+void tls_credentials_release(struct tls_credentials *take_credentials);
+
+#endif

@@ -1,0 +1,140 @@
+#include <stdio.h>
+#include <string.h>
+
+#include "control/wire/tls/tls_internal.h"
+
+#define CHAIN_MAX 16
+
+struct chain {
+        gnutls_x509_crt_t certificates[CHAIN_MAX];
+        unsigned count;
+};
+
+static bool read_chain(const struct tls_session *session, struct chain *chain)
+{
+        unsigned count = 0;
+        const gnutls_datum_t *shown = gnutls_certificate_get_peers(session->gnutls, &count);
+
+        if (shown == NULL || count == 0 || count > CHAIN_MAX)
+                return false;
+        for (unsigned i = 0; i < count; i++) {
+                if (gnutls_x509_crt_init(&chain->certificates[i]) < 0)
+                        return false;
+                chain->count++;
+                if (gnutls_x509_crt_import(chain->certificates[i], &shown[i], GNUTLS_X509_FMT_DER) <
+                    0)
+                        return false;
+        }
+        return true;
+}
+
+// returns  NULL, or why the authorities do not vouch for the chain, in Go's words.
+static const char *objection(gnutls_x509_trust_list_t authorities, struct chain *chain,
+                             bool is_of_server)
+{
+        const char *usage = is_of_server ? GNUTLS_KP_TLS_WWW_SERVER : GNUTLS_KP_TLS_WWW_CLIENT;
+        gnutls_typed_vdata_st purpose = {GNUTLS_DT_KEY_PURPOSE_OID,
+                                         (unsigned char *)(uintptr_t)usage, 0};
+        unsigned status = 0;
+
+        // The profile refuses RSA keys under 2,048 bits.
+        if (gnutls_x509_trust_list_verify_crt2(
+                authorities, chain->certificates, chain->count, &purpose, 1,
+                GNUTLS_PROFILE_TO_VFLAGS(GNUTLS_PROFILE_MEDIUM), &status, NULL) < 0)
+                return "malformed certificate";
+        if (status & (GNUTLS_CERT_EXPIRED | GNUTLS_CERT_NOT_ACTIVATED))
+                return "certificate has expired or is not yet valid";
+        if (status & GNUTLS_CERT_PURPOSE_MISMATCH)
+                return "certificate specifies an incompatible key usage";
+        if ((status & GNUTLS_CERT_INSECURE_ALGORITHM) && !(status & GNUTLS_CERT_SIGNER_NOT_FOUND))
+                return "certificate has a weak key or signature";
+        return status != 0 ? "certificate signed by unknown authority" : NULL;
+}
+
+// Without a DNS name among the alternative names GnuTLS would take the common name; Go does not.
+static bool has_name(gnutls_x509_crt_t leaf, const char *name)
+{
+        int type = 0;
+
+        for (unsigned i = 0; type >= 0 && type != GNUTLS_SAN_DNSNAME; i++) {
+                char text[1024];
+                size_t size = sizeof(text);
+
+                type = gnutls_x509_crt_get_subject_alt_name(leaf, i, text, &size, NULL);
+        }
+        return type >= 0 && gnutls_x509_crt_check_hostname(leaf, name) != 0;
+}
+
+static bool judge(struct tls_session *session, struct chain *chain)
+{
+        const struct tls_credentials *credentials = session->terms.credentials;
+        const bool is_client = session->terms.is_client;
+        gnutls_x509_trust_list_t all;
+        const char *why;
+
+        gnutls_certificate_get_trust_list(credentials->certificates, &all);
+        why = objection(all, chain, is_client);
+        if (why != NULL) {
+                snprintf(session->error, sizeof(session->error), "x509: %s", why);
+                return false;
+        }
+        if (session->server_name[0] == '\0')
+                return true;
+        // The mesh's authority signs the DNS names that an agent asks for, a server's as well.
+        session->peer_is_server = has_name(chain->certificates[0], session->server_name) &&
+                                  (credentials->without_mesh == NULL ||
+                                   objection(credentials->without_mesh, chain, is_client) == NULL);
+        if (session->peer_is_server || !is_client)
+                return true;
+        snprintf(session->error, sizeof(session->error),
+                 "x509: certificate is not valid for %.200s", session->server_name);
+        return false;
+}
+
+bool tls_verify_peer(struct tls_session *session)
+{
+        struct chain chain = {.count = 0};
+
+        if (!session->terms.verifies)
+                return true;
+        if (read_chain(session, &chain))
+                session->is_verified = judge(session, &chain);
+        else
+                snprintf(session->error, sizeof(session->error),
+                         "tls: peer didn't provide a certificate");
+        for (unsigned i = 0; i < chain.count; i++)
+                gnutls_x509_crt_deinit(chain.certificates[i]);
+        return session->is_verified;
+}
+
+bool tls_verify_suite(struct tls_session *session)
+{
+        const unsigned allowed = session->terms.credentials->suites;
+        gnutls_session_t gnutls = session->gnutls;
+
+        if (allowed == 0 || gnutls_protocol_get_version(gnutls) == GNUTLS_TLS1_3)
+                return true;
+        for (unsigned i = 0; i < TLS_SUITE_COUNT; i++) {
+                if ((allowed & 1u << i) != 0 &&
+                    gnutls_kx_get_id(tls_suites[i].exchange) == gnutls_kx_get(gnutls) &&
+                    gnutls_cipher_get_id(tls_suites[i].cipher) == gnutls_cipher_get(gnutls))
+                        return true;
+        }
+        snprintf(session->error, sizeof(session->error),
+                 "tls: no cipher suite supported by both client and server");
+        return false;
+}
+
+const uint8_t *tls_session_peer_certificate(const struct tls_session *session, size_t *len)
+{
+        unsigned count = 0;
+        const gnutls_datum_t *shown = gnutls_certificate_get_peers(session->gnutls, &count);
+
+        *len = shown != NULL && count > 0 ? shown->size : 0;
+        return *len > 0 ? shown->data : NULL;
+}
+
+bool tls_session_peer_is_server(const struct tls_session *session)
+{
+        return session->peer_is_server;
+}
