@@ -38,13 +38,15 @@ const struct flag_set version_flag_set = {
     ARRAY_LEN(flags),
 };
 
+// Programs choose features by "Version", so it is that of Consul.
 static int print_json(void)
 {
         json_t *version =
-            json_pack("{s:s, s:s, s:s, s:s, s:s, s:{s:i, s:i, s:i}}", "Version", LICTOR_VERSION,
-                      "Revision", "", "Prerelease", "", "BuildDate", LICTOR_BUILD_DATE,
-                      "ConsulVersion", LICTOR_CONSUL_API_VERSION, "RPC", "Default",
-                      PROTOCOL_DEFAULT, "Min", PROTOCOL_MIN, "Max", PROTOCOL_MAX);
+            json_pack("{s:s, s:s, s:s, s:s, s:s, s:s, s:{s:i, s:i, s:i}}", "Version",
+                      LICTOR_CONSUL_API_VERSION, "LictorVersion", LICTOR_VERSION, "Revision", "",
+                      "Prerelease", "", "BuildDate", LICTOR_BUILD_DATE, "ConsulVersion",
+                      LICTOR_CONSUL_API_VERSION, "RPC", "Default", PROTOCOL_DEFAULT, "Min",
+                      PROTOCOL_MIN, "Max", PROTOCOL_MAX);
         int ret = version == NULL || json_dumpf(version, stdout, JSON_INDENT(4)) < 0;
 
         json_decref(version);

@@ -1,6 +1,7 @@
 #include <criterion/criterion.h>
 #include <string.h>
 
+#include "control/state/query/census.h"
 #include "control/state/query/query.h"
 #include "control/state/store/store_write.h"
 
@@ -83,5 +84,50 @@ Test(query_select, without_a_node_every_instance_may_come_first)
                 seen[select_nodes(store, "", random, got)[0] - 'a'] = true;
         for (size_t i = 0; i < 4; i++)
                 cr_expect(seen[i], "node %c was never first", (int)('a' + i));
+        store_destroy(store);
+}
+
+static json_int_t figure(const json_t *health, const char *list, const char *key)
+{
+        return json_integer_value(
+            json_object_get(json_array_get(json_object_get(health, list), 0), key));
+}
+
+Test(census, nodes_and_instances_count_by_the_worst_of_their_own_checks)
+{
+        static const struct {
+                const char *node, *id, *service, *status;
+        } checks[] = {{"a", "1", "", "critical"},
+                      {"b", "1", "web", "critical"},
+                      {"b", "2", "web", "warning"},
+                      {"c", "1", "web", "warning"}};
+        static const struct {
+                const char *list;
+                int passing, warning, critical;
+        } rows[] = {{"Nodes", 3, 0, 1}, {"Services", 2, 1, 1}, {"Checks", 0, 2, 2}};
+        struct store *store = make_store();
+        struct store_error error;
+        json_t *health;
+
+        store_begin(store, 2);
+        for (size_t i = 0; i < 4; i++) {
+                struct catalog_check check = CATALOG_CHECK_INIT;
+
+                check.node = checks[i].node;
+                check.id = checks[i].id;
+                check.name = "alive";
+                check.service_id = checks[i].service;
+                check.status = checks[i].status;
+                cr_assert_eq(store_set_check(store, &check, &error), 0);
+        }
+        store_commit(store);
+        health = census_health(store);
+        for (size_t i = 0; i < 3; i++) {
+                cr_expect_eq(figure(health, rows[i].list, "Total"), 4);
+                cr_expect_eq(figure(health, rows[i].list, "Passing"), rows[i].passing);
+                cr_expect_eq(figure(health, rows[i].list, "Warning"), rows[i].warning);
+                cr_expect_eq(figure(health, rows[i].list, "Critical"), rows[i].critical);
+        }
+        json_decref(health);
         store_destroy(store);
 }
