@@ -290,6 +290,9 @@ void local_note_state(struct local_state *local, struct local_check_entry *entry
                strcmp(entry->record->check.output, output) == 0;
         wait = entry->push.slot != 0 ? strcmp(entry->record->check.status, status) == 0
                                      : may_wait(local, entry, status);
+        // Without a saved state a check is critical after a restart, however it was registered.
+        if (entry->view.ttl_ns > 0 && !entry->has_saved_state)
+                same = false;
         if (same && (wait || entry->pushed == entry->generation)) {
                 succeed(done, arg);
                 return;
