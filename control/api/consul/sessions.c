@@ -92,7 +92,8 @@ static void on_renewed(void *arg, const struct operator_answer *answer)
 {
         struct consul_call *call = arg;
 
-        if (consul_leader_agreed(call, answer))
+        // A session that has vanished is answered with an empty list.
+        if (answer->status == 404 ? consul_call_resume(call) : consul_leader_agreed(call, answer))
                 consul_call_when_readable(call, SERVER_READ_DEFAULT, answer_renewed);
 }
 
