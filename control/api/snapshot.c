@@ -9,7 +9,7 @@
 #include "control/api/handlers.h"
 #include "control/api/read.h"
 #include "control/cluster/server/server.h"
-#include "control/cluster/snapshot/archive.h"
+#include "control/cluster/snapshot/consul.h"
 #include "control/wire/http/spool.h"
 #include "control/wire/http/spool_work.h"
 #include "raft/node/node.h"
@@ -64,10 +64,12 @@ static void read_in_pool(uv_work_t *work)
 static void save_in_pool(uv_work_t *work)
 {
         struct saving *saving = work->data;
+        snapshot_source_fn encode =
+            saving->meta.version == SNAPSHOT_VERSION_CONSUL ? snapshot_consul_export : write_state;
 
         saving->result = spool_open(&saving->file, saving->folder);
         if (saving->result == 0)
-                saving->result = snapshot_archive_write(&saving->meta, write_state, saving->state,
+                saving->result = snapshot_archive_write(&saving->meta, encode, saving->state,
                                                         write_file, saving);
         if (saving->result < 0)
                 return;
@@ -179,7 +181,6 @@ static void describe(struct saving *saving)
         if (saving->api->agent->server != NULL)
                 raft_node_status(server_raft_node(saving->api->agent->server), &status);
         clock_gettime(CLOCK_REALTIME, &now);
-        saving->meta.version = SNAPSHOT_VERSION;
         saving->meta.term = status.term;
         saving->meta.index = store_snapshot_index(saving->state);
         snprintf(saving->meta.id, sizeof(saving->meta.id), "%llu-%llu-%lld",
@@ -189,11 +190,19 @@ static void describe(struct saving *saving)
 
 void api_snapshot_save(struct http_request *request, void *app)
 {
+        const char *format = api_param(request, "format");
+        bool for_consul = strcmp(format, "consul") == 0;
         struct api *api = app;
         struct saving *saving;
 
         if (!api_check_datacenter(api, request))
                 return;
+        if (!for_consul && *format != '\0' && strcmp(format, "lictor") != 0) {
+                http_reply_text(request, 400,
+                                "Invalid format \"%.60s\": must be \"lictor\" or \"consul\"",
+                                format);
+                return;
+        }
         saving = calloc(1, sizeof(*saving));
         if (saving == NULL) {
                 http_reply_text(request, 500, "out of memory");
@@ -207,6 +216,7 @@ void api_snapshot_save(struct http_request *request, void *app)
         saving->is_whole = !http_request_takes_stream(request);
         saving->file.fd = -1;
         saving->state = store_snapshot_gather(api->agent->store);
+        saving->meta.version = for_consul ? SNAPSHOT_VERSION_CONSUL : SNAPSHOT_VERSION;
         describe(saving);
         http_request_on_cancel(request, forget_request, saving);
         spool_work_queue(&api->agent->loop, &saving->work, save_in_pool, saved);

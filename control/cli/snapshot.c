@@ -14,6 +14,7 @@
 struct options {
         struct client_options client;
         const char *name_parts;
+        bool for_consul;
 };
 
 static int set_parts(void *context, const struct flag *flag, const char *value, const char **why)
@@ -23,11 +24,20 @@ static int set_parts(void *context, const struct flag *flag, const char *value, 
         return 0;
 }
 
+static int set_consul(void *context, const struct flag *flag, const char *value, const char **why)
+{
+        (void)flag, (void)why;
+        ((struct options *)context)->for_consul = strcmp(value, "true") == 0;
+        return 0;
+}
+
 static const struct flag flags[] = {CLIENT_FLAGS};
 
 static const struct flag save_flags[] = {
     {"append-filename", FLAG_STRING, "<version,dc>",
      "Put the leader's version, the datacenter or both before FILE's extension.", set_parts, NULL},
+    {"consul", FLAG_BOOL, "", "Write the format that Consul restores; Lictor does, too.",
+     set_consul, NULL},
     CLIENT_FLAGS,
 };
 
@@ -91,7 +101,7 @@ static int take_nothing(void *arg, const uint8_t *bytes, size_t len)
 }
 
 // Read a snapshot back to its last byte. returns  0 with its index, or the exit status.
-static int verify(const char *path, uint64_t *index)
+static int verify(const char *path, bool for_consul, uint64_t *index)
 {
         char error[SNAPSHOT_ERROR_MAX] = "";
         struct snapshot_meta meta;
@@ -104,6 +114,12 @@ static int verify(const char *path, uint64_t *index)
                 fprintf(stderr, "Error verifying snapshot file: %s\n", error);
                 status = 1;
         }
+        // Older servers pass over the parameter.
+        if (status == 0 && for_consul && meta.version != SNAPSHOT_VERSION_CONSUL) {
+                fputs("Error verifying snapshot file: the server cannot write Consul's format\n",
+                      stderr);
+                status = 1;
+        }
         *index = status == 0 ? meta.index : 0;
         free(file.bytes);
         return status;
@@ -112,8 +128,11 @@ static int verify(const char *path, uint64_t *index)
 /* Written aside and renamed, so that an old snapshot is not lost to a failed new one. */
 static int save(const struct options *options, const char *path)
 {
-        struct client_call call = {
-            .method = "GET", .path = "/v1/snapshot", .timeout_s = 3600, .on_body = append};
+        struct client_call call = {.method = "GET",
+                                   .path = options->for_consul ? "/v1/snapshot?format=consul"
+                                                               : "/v1/snapshot",
+                                   .timeout_s = 3600,
+                                   .on_body = append};
         struct progress progress;
         struct client_reply reply;
         uint64_t index = 0;
@@ -143,7 +162,7 @@ static int save(const struct options *options, const char *path)
         if (fclose(file) != 0 && status == 0)
                 status = fail("Error writing unverified snapshot file", aside, errno);
         if (status == 0)
-                status = verify(aside, &index);
+                status = verify(aside, options->for_consul, &index);
         if (status == 0 && rename(aside, path) != 0)
                 status = fail("Error renaming snapshot file", path, errno);
         if (status == 0 && (ret = raft_files_sync_parent(&raft_posix_files, path)) < 0)

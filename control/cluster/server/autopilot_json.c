@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "control/base/text/duration.h"
+#include "control/wire/consul/wire.h"
 
 #define DEFAULT_CONTACT_NS       INT64_C(200000000)
 #define DEFAULT_STABILIZATION_NS INT64_C(10000000000)
@@ -92,4 +93,22 @@ char *autopilot_config_text(const struct autopilot_config *config)
         autopilot_config_write(config, &w);
         json_writer_end_object(&w);
         return json_writer_take(&w, &len);
+}
+
+void autopilot_config_pack(const struct autopilot_config *config, uint64_t create_index,
+                           uint64_t modify_index, struct byte_buffer *b)
+{
+        pack_put_map(b, 10);
+        wire_pair_bool(b, "CleanupDeadServers", config->cleanup_dead_servers);
+        wire_put_name(b, "LastContactThreshold");
+        pack_put_int(b, config->last_contact_threshold_ns);
+        wire_pair_uint(b, "MaxTrailingLogs", config->max_trailing_logs);
+        wire_pair_uint(b, "MinQuorum", config->min_quorum);
+        wire_put_name(b, "ServerStabilizationTime");
+        pack_put_int(b, config->server_stabilization_time_ns);
+        wire_pair_text(b, "RedundancyZoneTag", config->redundancy_zone_tag);
+        wire_pair_bool(b, "DisableUpgradeMigration", config->disable_upgrade_migration);
+        wire_pair_text(b, "UpgradeVersionTag", config->upgrade_version_tag);
+        wire_pair_uint(b, "CreateIndex", create_index);
+        wire_pair_uint(b, "ModifyIndex", modify_index);
 }

@@ -21,4 +21,10 @@ void autopilot_config_write(const struct autopilot_config *config, struct json_w
 /** Make the text of settings that the log keeps. returns  to be freed; NULL without memory. */
 char *autopilot_config_text(const struct autopilot_config *config);
 
+struct byte_buffer;
+
+/** Append settings as Consul's RPC and archives have them. */
+void autopilot_config_pack(const struct autopilot_config *config, uint64_t create_index,
+                           uint64_t modify_index, struct byte_buffer *b);
+
 #endif

@@ -3,6 +3,7 @@ lictor_shell(ct_snapshot
     archive_read.c
     archive_write.c
     consul.c
+    consul_export.c
     consul_json.c
     consul_rows.c
     gunzip.c

@@ -6,22 +6,22 @@
 
 #include "control/cluster/snapshot/consul_json.h"
 #include "control/cluster/snapshot/consul_rows.h"
+#include "control/cluster/snapshot/consul_types.h"
 #include "control/state/store/store.h"
 #include "lictor/bytes.h"
 
 #define INDEX_MAX (UINT64_MAX / 8)
 
-// Numbers are Consul's and never change.
-enum consul_type {
-        CONSUL_REGISTER = 0,
-        CONSUL_KVS = 2,
-        CONSUL_SESSION = 3,
-        CONSUL_TOMBSTONE = 5,
-        CONSUL_COORDINATES = 6,
-        CONSUL_QUERY = 7,
-        CONSUL_AUTOPILOT = 9,
-        CONSUL_INDEX = 16,
-        CONSUL_TYPE_COUNT = 256
+const char *const consul_table_names[STORE_TABLE_COUNT] = {
+    [STORE_NODES] = "nodes",
+    [STORE_SERVICES] = "services",
+    [STORE_CHECKS] = "checks",
+    [STORE_QUERIES] = "prepared-queries",
+    [STORE_SESSIONS] = "sessions",
+    [STORE_KV] = "kvs",
+    [STORE_TOMBSTONES] = "tombstones",
+    [STORE_COORDINATES] = "coordinates",
+    [STORE_SETTINGS] = "autopilot-config",
 };
 
 static const char *const type_names[] = {
@@ -66,6 +66,9 @@ static const char *const type_names[] = {
     "PeeringTrustBundleWrite",
     "PeeringTrustBundleDelete",
     "PeeringSecretsWrite",
+    "RaftLogVerifierCheckpoint",
+    "Resource",
+    "UpdateManualVirtualIP",
 };
 
 struct conversion {
@@ -96,22 +99,12 @@ static int read_header(struct msgpack_reader *r, uint64_t *last_index)
 
 static void note_index(struct conversion *c, const json_t *value)
 {
-        static const char *const names[STORE_TABLE_COUNT] = {
-            [STORE_NODES] = "nodes",
-            [STORE_SERVICES] = "services",
-            [STORE_CHECKS] = "checks",
-            [STORE_QUERIES] = "prepared-queries",
-            [STORE_SESSIONS] = "sessions",
-            [STORE_KV] = "kvs",
-            [STORE_TOMBSTONES] = "tombstones",
-            [STORE_COORDINATES] = "coordinates",
-            [STORE_SETTINGS] = "autopilot-config",
-        };
         const char *name = json_string_value(json_object_get(value, "Key"));
         json_int_t index = json_integer_value(json_object_get(value, "Value"));
 
         for (int i = 0; i < STORE_TABLE_COUNT; i++) {
-                if (name != NULL && names[i] != NULL && strcmp(name, names[i]) == 0 && index > 0)
+                if (name != NULL && consul_table_names[i] != NULL &&
+                    strcmp(name, consul_table_names[i]) == 0 && index > 0)
                         c->table_index[i] = (uint64_t)index;
         }
 }

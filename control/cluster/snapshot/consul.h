@@ -27,4 +27,7 @@ int snapshot_consul_convert(const uint8_t *bytes, size_t len, const char *datace
                             snapshot_sink_fn write, void *arg, char left_out[SNAPSHOT_LEFT_OUT_MAX],
                             char error[SNAPSHOT_ERROR_MAX]);
 
+/** Write a state that Consul restores; a snapshot_source_fn. @snapshot  a store_snapshot. */
+int snapshot_consul_export(void *snapshot, snapshot_sink_fn write, void *arg);
+
 #endif

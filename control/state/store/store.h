@@ -276,6 +276,16 @@ struct store_snapshot *store_snapshot_gather(struct store *s);
 /** The last index applied in it. context  any thread. */
 uint64_t store_snapshot_index(const struct store_snapshot *snapshot);
 
+/** The last index that changed a table in it. context  any thread. */
+uint64_t store_snapshot_table_index(const struct store_snapshot *snapshot, enum store_table table);
+
+/**
+ * Visit a table's rows in order, until @visit returns other than 0. returns  that result.
+ * context  as store_snapshot_encode().
+ */
+int store_snapshot_walk(const struct store_snapshot *snapshot, enum store_table table,
+                        int (*visit)(void *arg, union store_row row), void *arg);
+
 /**
  * Write a snapshot.
  * context  any one thread at a time, also while the control thread writes the store.

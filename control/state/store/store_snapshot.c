@@ -153,3 +153,20 @@ bool store_snapshot_has_documents(const uint8_t *bytes, size_t len)
                memcmp(bytes, store_snapshot_magic, sizeof(store_snapshot_magic)) == 0 &&
                bytes[sizeof(store_snapshot_magic)] > SNAPSHOT_VERSION_NO_DOCUMENTS;
 }
+
+uint64_t store_snapshot_table_index(const struct store_snapshot *h, enum store_table table)
+{
+        return h->table_index[table];
+}
+
+int store_snapshot_walk(const struct store_snapshot *h, enum store_table table,
+                        int (*visit)(void *arg, union store_row row), void *arg)
+{
+        struct ordered_frozen_cursor c = {0};
+        union store_row row;
+        int ret = 0;
+
+        while (ret == 0 && (row.record = ordered_frozen_next(h->rows[table], &c)) != NULL)
+                ret = visit(arg, row);
+        return ret;
+}

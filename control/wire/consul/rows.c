@@ -94,6 +94,17 @@ void consul_put_node(struct byte_buffer *b, const struct node_record *record)
                 pack_put_nil(b);
 }
 
+void consul_put_node_registration(struct byte_buffer *b, const struct node_record *record)
+{
+        static const struct wire_field more[] = {NODE(name, "Node", WIRE_TEXT),
+                                                 NODE(locality, "Locality", WIRE_LOCALITY)};
+
+        pack_put_map(b, COUNT(flat_node_fields) + COUNT(more) + 2);
+        wire_put(b, flat_node_fields, COUNT(flat_node_fields), &record->node);
+        wire_put(b, more, COUNT(more), &record->node);
+        put_indexes(b, &record->head);
+}
+
 void consul_put_service(struct byte_buffer *b, const struct service_record *record)
 {
         put_row(b, service_fields, COUNT(service_fields), &record->service, &record->head);

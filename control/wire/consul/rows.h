@@ -25,6 +25,8 @@ void consul_put_new_service(struct byte_buffer *b, const struct catalog_service 
 void consul_put_new_check(struct byte_buffer *b, const struct catalog_check *check, uint64_t index);
 void consul_put_new_kv(struct byte_buffer *b, const struct kv_entry *entry, uint64_t index);
 void consul_put_new_session(struct byte_buffer *b, const struct catalog_session *session);
+/** Append a node as a RegisterRequest with its indexes, which is how archives hold it. */
+void consul_put_node_registration(struct byte_buffer *b, const struct node_record *record);
 /** Append a ServiceNode: an instance with its node in one flat map. @node  may be NULL. */
 void consul_put_service_node(struct byte_buffer *b, const struct node_record *node,
                              const struct service_record *record);
