@@ -4,6 +4,7 @@ add_subdirectory(health)
 lictor_shell(ct_agent
   SOURCES
     agent_loads.c
+    consul_dns.c
     consul_servers.c
     datacenters.c
     dns_freshness.c

@@ -215,6 +215,7 @@ static bool may_follow(const struct datacenters *all, const char *name)
         return *name != '\0' && agent->config->dns.datacenter_idle_ms > 0 &&
                agent->config->dns.allow_stale && agent->relay != NULL &&
                strcasecmp(name, agent->config->datacenter) != 0 &&
+               !agent_asks_consul(agent, name) &&
                (agent->server == NULL || agent_knows_datacenter(agent, name));
 }
 

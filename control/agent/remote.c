@@ -165,6 +165,25 @@ struct upstream_call *remote_read(const struct agent *agent, const struct consul
         return call;
 }
 
+struct upstream_call *remote_call_json(const struct agent *agent, const char *datacenter,
+                                       const char *secret, json_t *take_args,
+                                       const struct upstream_question *question)
+{
+        struct byte_buffer args = BYTE_BUFFER_INIT;
+        struct upstream_question asked = *question;
+        struct upstream_call *call = NULL;
+
+        if (json_object_set_new(take_args, "Datacenter", json_string_nocheck(datacenter)) == 0 &&
+            json_object_set_new(take_args, "Token", json_string_nocheck(secret)) == 0) {
+                wire_put_json(&args, take_args);
+                asked.args = (struct pack_slice){args.bytes, (uint32_t)args.len};
+                call = remote_call(agent, datacenter, &asked);
+        }
+        byte_buffer_fini(&args);
+        json_decref(take_args);
+        return call;
+}
+
 const char *agent_leader_address(const struct agent *agent)
 {
         return agent->server != NULL ? server_leader_address(agent->server) : "";

@@ -31,6 +31,11 @@ struct upstream_call *remote_call(const struct agent *agent, const char *datacen
 struct upstream_call *remote_read(const struct agent *agent, const struct consul_query *query,
                                   const struct upstream_question *question);
 
+/** Likewise with a JSON object, which gets "Datacenter" and "Token". NULL is a lack of memory. */
+struct upstream_call *remote_call_json(const struct agent *agent, const char *datacenter,
+                                       const char *secret, json_t *take_args,
+                                       const struct upstream_question *question);
+
 /** Wait until the store shows all changes acknowledged before this call. @arg  the agent. */
 void remote_wait(void *arg, local_catalog_ready_fn done, void *done_arg);
 

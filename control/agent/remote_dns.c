@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "control/agent/consul_dns.h"
 #include "control/agent/datacenters.h"
 #include "control/agent/remote.h"
 #include "control/dns/question.h"
@@ -19,7 +20,8 @@
 
 struct asking {
         struct agent *agent;
-        struct relay_call *call;
+        struct relay_call *call;   // to Lictor's servers, or
+        struct consul_dns *lookup; // at Consul's
         char datacenter[64];
         void (*done)(void *arg, const uint8_t *answer, size_t len);
         void *arg;
@@ -40,15 +42,51 @@ static void on_done(void *arg, enum relay_error error, const uint8_t *bytes, siz
 }
 
 // A client asks a server of its own datacenter, which relays the question.
+static void ask_lictor(struct asking *asking, uint8_t options, const struct dns_message *message)
+{
+        const struct agent *agent = asking->agent;
+        struct relay_question question = {.kind = RELAY_DNS,
+                                          .datacenter =
+                                              agent->server != NULL ? asking->datacenter : "",
+                                          .repeatable = true};
+        struct byte_buffer bytes = BYTE_BUFFER_INIT;
+        uint8_t head[HEAD] = {options};
+
+        store_be16(head + 1, message->capacity);
+        byte_buffer_append(&bytes, head, sizeof(head));
+        byte_buffer_append(&bytes, message->data, message->length);
+        question.bytes = bytes.bytes;
+        question.len = bytes.len;
+        asking->call = relay_start(agent->relay, &question,
+                                   &(struct relay_events){.arg = asking, .done = on_done});
+        byte_buffer_fini(&bytes);
+}
+
+static void on_looked_up(void *arg, const uint8_t *answer, size_t len)
+{
+        struct asking *asking = arg;
+
+        asking->done(asking->arg, answer, len);
+        free(asking);
+}
+
+static void ask_consul(struct asking *asking, uint8_t options, const struct dns_message *message)
+{
+        const struct consul_dns_question question = {.datacenter = asking->datacenter,
+                                                     .message = message,
+                                                     .transport =
+                                                         options & OVER_TCP ? DNS_TCP : DNS_UDP,
+                                                     .for_wan = (options & FOR_WAN) != 0,
+                                                     .done = on_looked_up,
+                                                     .arg = asking};
+
+        asking->lookup = consul_dns_ask(asking->agent, &question);
+}
+
 static struct asking *start_asking(struct agent *agent, const char *datacenter, uint8_t options,
                                    const struct dns_message *message,
                                    void (*done)(void *, const uint8_t *, size_t), void *done_arg)
 {
-        struct relay_question question = {.kind = RELAY_DNS,
-                                          .datacenter = agent->server != NULL ? datacenter : "",
-                                          .repeatable = true};
-        struct byte_buffer bytes = BYTE_BUFFER_INIT;
-        uint8_t head[HEAD] = {options};
         struct asking *asking;
 
         if (agent->server != NULL && !agent_remembers_datacenter(agent, datacenter))
@@ -58,19 +96,14 @@ static struct asking *start_asking(struct agent *agent, const char *datacenter, 
                 return NULL;
         *asking = (struct asking){.agent = agent, .done = done, .arg = done_arg};
         snprintf(asking->datacenter, sizeof(asking->datacenter), "%s", datacenter);
-        store_be16(head + 1, message->capacity);
-        byte_buffer_append(&bytes, head, sizeof(head));
-        byte_buffer_append(&bytes, message->data, message->length);
-        question.bytes = bytes.bytes;
-        question.len = bytes.len;
-        asking->call = relay_start(agent->relay, &question,
-                                   &(struct relay_events){.arg = asking, .done = on_done});
-        byte_buffer_fini(&bytes);
-        if (asking->call == NULL) {
-                free(asking);
-                return NULL;
-        }
-        return asking;
+        if (agent_asks_consul(agent, datacenter))
+                ask_consul(asking, options, message);
+        else
+                ask_lictor(asking, options, message);
+        if (asking->call != NULL || asking->lookup != NULL)
+                return asking;
+        free(asking);
+        return NULL;
 }
 
 static void *ask(void *arg, const char *datacenter, enum dns_transport transport,
@@ -88,7 +121,10 @@ static void cancel(void *take_call)
 {
         struct asking *asking = take_call;
 
-        relay_cancel(asking->call);
+        if (asking->lookup != NULL)
+                consul_dns_cancel(asking->lookup);
+        else
+                relay_cancel(asking->call);
         free(asking);
 }
 

@@ -6,6 +6,7 @@
 #include <strings.h>
 
 #include "control/agent/agent.h"
+#include "control/agent/remote.h"
 #include "control/base/text/json_schema.h"
 #include "control/base/text/uri.h"
 #include "control/dns/resolver.h"
@@ -19,7 +20,12 @@
 
 struct remote_query {
         struct agent *agent;
-        struct relay_call *call;
+        struct relay_call *call; /* to Lictor's servers, or */
+        struct upstream_call *consul_call;
+        const char *method; /* of Consul's */
+        json_t *args;
+        char *secret;
+        json_t *(*shape)(void *arg, struct pack_slice body);
         struct byte_buffer message; /* the request, the same for each datacenter */
         char *datacenters[DATACENTERS_MAX];
         unsigned count, next, asked;
@@ -34,6 +40,8 @@ static void release(struct remote_query *take_query)
                 free(take_query->datacenters[i]);
         byte_buffer_fini(&take_query->message);
         json_decref(take_query->last);
+        json_decref(take_query->args);
+        free(take_query->secret);
         free(take_query);
 }
 
@@ -41,7 +49,10 @@ void remote_query_cancel(struct remote_query *take_query)
 {
         if (take_query == NULL)
                 return;
-        relay_cancel(take_query->call);
+        if (take_query->consul_call != NULL)
+                upstream_cancel(take_query->consul_call);
+        else
+                relay_cancel(take_query->call);
         release(take_query);
 }
 
@@ -104,57 +115,107 @@ static void finish(struct remote_query *take_query)
 
 static bool ask_next(struct remote_query *query);
 
+static void judge_answer(struct remote_query *query, json_t *take_body)
+{
+        bool has_instances = json_array_size(json_object_get(take_body, "Nodes")) > 0;
+
+        if (json_is_object(take_body)) {
+                json_decref(query->last);
+                query->last = take_body;
+        } else {
+                json_decref(take_body);
+        }
+        if (has_instances || !ask_next(query))
+                finish(query);
+}
+
 static void on_done(void *arg, enum relay_error error, const uint8_t *bytes, size_t len)
 {
-        struct remote_query *query = arg;
         struct relay_answer message;
         json_t *body = NULL;
 
         if (error == RELAY_OK && relay_answer_decode(bytes, len, &message) == 0 &&
             message.status == 200)
                 body = json_loadb(message.body.text, message.body.len, 0, NULL);
-        if (json_is_object(body)) {
-                json_decref(query->last);
-                query->last = body;
-                if (json_array_size(json_object_get(body, "Nodes")) > 0) {
-                        finish(query);
-                        return;
-                }
-        } else {
-                json_decref(body);
-        }
-        if (!ask_next(query))
-                finish(query);
+        judge_answer(arg, body);
+}
+
+static bool ask_lictor(struct remote_query *query, const char *datacenter)
+{
+        const struct relay_question question = {.kind = RELAY_REQUEST,
+                                                .datacenter = datacenter,
+                                                .repeatable = true,
+                                                .bytes = query->message.bytes,
+                                                .len = query->message.len};
+
+        query->call = relay_start(query->agent->relay, &question,
+                                  &(struct relay_events){.arg = query, .done = on_done});
+        return query->call != NULL;
+}
+
+static void on_consul_done(void *arg, const char *error, struct pack_slice body)
+{
+        struct msgpack_reader r = wire_reader_of(body);
+        struct remote_query *query = arg;
+        json_t *answer;
+
+        query->consul_call = NULL;
+        if (error == NULL && query->shape != NULL)
+                answer = query->shape(query->arg, body);
+        else if (error != NULL || wire_get_json(&r, &answer) < 0)
+                answer = NULL;
+        judge_answer(query, answer);
+}
+
+static bool ask_consul(struct remote_query *query, const char *datacenter)
+{
+        const struct upstream_question question = {.method = query->method,
+                                                   .repeatable = true,
+                                                   .timeout_ms = UPSTREAM_ANSWER_MS,
+                                                   .done = on_consul_done,
+                                                   .arg = query};
+
+        query->consul_call = remote_call_json(
+            query->agent, *datacenter != '\0' ? datacenter : query->agent->config->datacenter,
+            query->secret, json_incref(query->args), &question);
+        return query->consul_call != NULL;
 }
 
 static bool ask_next(struct remote_query *query)
 {
-        struct relay_question question = {.kind = RELAY_REQUEST,
-                                          .repeatable = true,
-                                          .bytes = query->message.bytes,
-                                          .len = query->message.len};
-
         while (query->next < query->count) {
-                question.datacenter = query->datacenters[query->next++];
+                const char *datacenter = query->datacenters[query->next++];
+
                 query->asked++;
-                query->call = relay_start(query->agent->relay, &question,
-                                          &(struct relay_events){.arg = query, .done = on_done});
-                if (query->call != NULL)
+                if (agent_asks_consul(query->agent, datacenter) ? ask_consul(query, datacenter)
+                                                                : ask_lictor(query, datacenter))
                         return true;
         }
         return false;
 }
 
-static struct remote_query *make(struct agent *agent, remote_query_done_fn done, void *arg)
+static struct remote_query *make(struct agent *agent, const char *secret, remote_query_done_fn done,
+                                 void *arg)
 {
-        struct remote_query *query = calloc(1, sizeof(*query));
+        struct remote_query *query = malloc(sizeof(*query));
 
-        if (query != NULL) {
-                query->agent = agent;
-                query->done = done;
-                query->arg = arg;
-        }
-        return query;
+        if (query == NULL)
+                return NULL;
+        *query = (struct remote_query){
+            .agent = agent, .secret = strdup(secret), .done = done, .arg = arg};
+        if (query->secret != NULL)
+                return query;
+        free(query);
+        return NULL;
+}
+
+static void encode_request(struct remote_query *query, struct relay_request *message)
+{
+        static const char name[] = "X-Consul-Token";
+
+        message->headers[message->header_count++] =
+            (struct relay_header){{name, sizeof(name) - 1}, {query->secret, strlen(query->secret)}};
+        relay_request_encode(message, &query->message);
 }
 
 // returns  NULL, and the query is freed, when no datacenter can be asked.
@@ -179,7 +240,12 @@ static bool make_message(struct remote_query *query, const struct remote_query_w
         message.target = (struct relay_text){target, strlen(target)};
         message.origin = (struct relay_text){wish->origin, strlen(wish->origin)};
         message.body = (struct relay_text){body, strlen(body)};
-        relay_request_encode(&message, &query->message);
+        encode_request(query, &message);
+        query->method = "PreparedQuery.ExecuteRemote";
+        query->shape = wish->shape;
+        query->args = json_pack("{s:O, s:i, s:b, s:b}", "Query", wish->definition, "Limit",
+                                wish->limit < INT32_MAX ? (int)wish->limit : 0, "Connect",
+                                wish->connect, "AllowStale", true);
         free(body);
         return true;
 }
@@ -191,7 +257,7 @@ struct remote_query *remote_query_start(struct agent *agent, const struct remote
 
         if (agent->relay == NULL)
                 return NULL;
-        query = make(agent, done, arg);
+        query = make(agent, wish->token, done, arg);
         if (query == NULL)
                 return NULL;
         choose(query, wishes_of(wish->definition));
@@ -242,14 +308,16 @@ static struct remote_query *ask_own_server(struct agent *agent, const char *name
                 return NULL;
         end = uri_put_escaped(target + strlen(target), name, URI_WORD);
         snprintf(end, sizeof(target) - (size_t)(end - target), "/execute?stale");
-        query = make(agent, on_dns_done, arg);
+        query = make(agent, "", on_dns_done, arg);
         if (query == NULL)
                 return NULL;
         query->datacenters[0] = strdup("");
         query->count = query->datacenters[0] != NULL;
         message.target = (struct relay_text){target, strlen(target)};
         message.origin = (struct relay_text){origin, strlen(origin)};
-        relay_request_encode(&message, &query->message);
+        encode_request(query, &message);
+        query->method = "PreparedQuery.Execute";
+        query->args = json_pack("{s:s, s:b}", "QueryIDOrName", name, "AllowStale", true);
         return start(query);
 }
 
@@ -269,6 +337,7 @@ static void *dns_ask(void *arg, const char *name, void (*done)(void *, const jso
         if (asking != NULL && query_fails_over(plan.definition)) {
                 const struct remote_query_wish wish = {
                     .definition = plan.definition,
+                    .token = "",
                     .origin = agent->config->node_name,
                     .connect =
                         json_schema_bool(json_object_get(plan.definition, "Service"), "Connect")};

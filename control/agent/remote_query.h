@@ -13,6 +13,8 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+#include "control/base/pack/pack.h"
+
 /* The path at which servers take queries of other datacenters. */
 #define REMOTE_QUERY_PATH "/v1/internal/query"
 
@@ -23,8 +25,11 @@ struct remote_query;
 struct remote_query_wish {
         const json_t *definition; /* with the template filled in */
         const char *origin;       /* the node whose agent was asked */
+        const char *token;        /* the secret of the caller */
         bool connect;
         size_t limit; /* of instances; 0 or SIZE_MAX: none */
+        /* Gives the answer of Consul's servers the API's shape. NULL: it keeps that of the RPC. */
+        json_t *(*shape)(void *arg, struct pack_slice body);
 };
 
 /**

@@ -30,7 +30,7 @@ void api_catalog_register(struct http_request *request, void *app)
                 if (api_decode_register(body, api->agent->config->datacenter, &arena, &command) < 0)
                         http_reply_text(request, 500, "out of memory");
                 else
-                        api_propose(api, request, &command, api_answer_true);
+                        api_propose_for(api, request, body, &command, api_answer_true);
         }
         arena_fini(&arena);
         json_decref(body);
@@ -51,6 +51,6 @@ void api_catalog_deregister(struct http_request *request, void *app)
         if (json_schema_string(body, "PeerName")[0] != '\0')
                 api_answer_true(api, request, NULL);
         else if (api_is_own_datacenter(api, request, body))
-                api_propose(api, request, &command, api_answer_true);
+                api_propose_for(api, request, body, &command, api_answer_true);
         json_decref(body);
 }

@@ -197,6 +197,8 @@ void api_coordinate_update(struct http_request *request, void *app)
                 // Coordinates of unknown nodes are ignored, and so are those without a name.
                 if (update.node[0] == '\0')
                         http_reply_empty(request, 200);
+                else if (api_is_elsewhere(api, json_schema_string(body, "Datacenter")))
+                        api_propose_for(api, request, body, &command, answer_updated);
                 else
                         api_propose(api, request, &command, answer_updated);
         }

@@ -2,7 +2,9 @@
 
 #include "control/api/handlers.h"
 #include "control/api/read.h"
+#include "control/api/relay.h"
 #include "control/base/bytes/uuid.h"
+#include "control/gossip/member/member_event.h"
 #include "control/local/event/events.h"
 
 static void write_event(struct json_writer *w, const struct event *event)
@@ -23,6 +25,23 @@ static void write_event(struct json_writer *w, const struct event *event)
         json_writer_end_object(w);
 }
 
+// Consul's servers take an event as gossip carries it.
+static void fire_at_consul(const struct api *api, struct http_request *request,
+                           const struct event *event, struct json_writer *take_answer)
+{
+        struct byte_buffer name = BYTE_BUFFER_INIT, payload = BYTE_BUFFER_INIT;
+
+        member_event_put(event, &name, &payload);
+        api_order_consul(api, request, "Internal.EventFire",
+                         json_pack("{s:o, s:o, s:b}", "Name", json_string_nocheck(event->name),
+                                   "Payload",
+                                   json_stringn_nocheck((const char *)payload.bytes, payload.len),
+                                   "AllowStale", true),
+                         take_answer);
+        byte_buffer_fini(&name);
+        byte_buffer_fini(&payload);
+}
+
 void api_event_fire(struct http_request *request, void *app)
 {
         struct event event = {.name = http_request_rest(request),
@@ -31,6 +50,7 @@ void api_event_fire(struct http_request *request, void *app)
                               .tag_filter = api_param(request, "tag")};
         char id[37], error[EVENT_ERROR_MAX];
         struct api *api = app;
+        bool is_elsewhere = api_is_elsewhere(api, api_wanted_datacenter(request));
         struct json_writer w;
 
         if (*event.name == '\0') {
@@ -45,13 +65,17 @@ void api_event_fire(struct http_request *request, void *app)
         }
         event.id = id;
         event.payload = (const uint8_t *)http_request_body(request, &event.payload_len);
-        if (events_fire(api->agent->events, &event, error) < 0) {
+        if ((is_elsewhere ? events_check(&event, error)
+                          : events_fire(api->agent->events, &event, error)) < 0) {
                 http_reply_text(request, 500, "%s", error);
                 return;
         }
         json_writer_init(&w, http_request_pretty(request));
         write_event(&w, &event);
-        http_reply_json(request, 200, &w);
+        if (is_elsewhere)
+                fire_at_consul(api, request, &event, &w);
+        else
+                http_reply_json(request, 200, &w);
 }
 
 // The newest event with a name, "" for any.

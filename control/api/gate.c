@@ -123,7 +123,8 @@ void api_dispatch(struct http_request *request, const struct http_route *route, 
         unescape_name(api, request);
         if (!check_parts(request) || api_relay(api, request))
                 return;
-        if (api->agent->server == NULL || !reads_cluster(request)) {
+        if (api->agent->server == NULL || !reads_cluster(request) ||
+            api_asks_consul(api, request)) {
                 route->handler(request, app);
                 return;
         }

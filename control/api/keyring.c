@@ -7,8 +7,11 @@
 #include <strings.h>
 
 #include "control/agent/agent.h"
+#include "control/agent/remote.h"
 #include "control/api/routes.h"
+#include "control/base/bytes/memory.h"
 #include "control/base/text/json_schema.h"
+#include "control/base/text/json_text.h"
 #include "control/base/text/strconv.h"
 #include "control/gossip/member/members.h"
 #include "control/wire/http/http.h"
@@ -41,6 +44,16 @@ const char *keyring_check(const struct keyring_wish *wish)
                 return "Invalid use of local-only: local-only can only be set for "
                        "list requests";
         return NULL;
+}
+
+const char *keyring_operation(enum key_action action)
+{
+        static const char *const operations[] = {[KEY_LIST] = "list",
+                                                 [KEY_INSTALL] = "install",
+                                                 [KEY_USE] = "use",
+                                                 [KEY_REMOVE] = "remove"};
+
+        return operations[action];
 }
 
 // --- The answer.
@@ -180,6 +193,75 @@ static void on_elsewhere(void *arg, enum relay_error error, const uint8_t *bytes
         finish_one(asking);
 }
 
+// --- Consul's servers.
+
+// Takes a pool's errors, which the API shows apart from its keys, out of it.
+static void move_failures(json_t *pool, json_t *lines)
+{
+        bool is_wan = json_is_true(json_object_get(pool, "WAN"));
+        const char *error = json_text(pool, "Error"), *node;
+        json_t *message;
+
+        if (*error != '\0')
+                json_array_append_new(lines,
+                                      json_sprintf("%s%s error: %s",
+                                                   is_wan ? "WAN" : json_text(pool, "Datacenter"),
+                                                   is_wan ? "" : " (LAN)", error));
+        json_object_foreach(json_object_get(pool, "Messages"), node, message)
+        {
+                if (*error != '\0' && json_is_string(message))
+                        json_array_append_new(
+                            lines, json_sprintf("%s: %s", node, json_string_value(message)));
+        }
+        json_object_del(pool, "Error");
+        json_object_del(pool, "Messages");
+        json_object_del(pool, "Partition");
+}
+
+static void on_consul(void *arg, const char *error, struct pack_slice body)
+{
+        struct msgpack_reader r = wire_reader_of(body);
+        json_t *answer = NULL, *lines = json_array(), *pool;
+        struct elsewhere *elsewhere = arg;
+        size_t i;
+
+        if (error != NULL || wire_get_json(&r, &answer) < 0)
+                json_array_append_new(
+                    lines, json_sprintf("%s (LAN) error: %s", elsewhere->datacenter,
+                                        error != NULL ? error : "its answer cannot be read"));
+        json_array_foreach(json_object_get(answer, "Responses"), i, pool)
+            move_failures(pool, lines);
+        json_array_append_new(elsewhere->asking->elsewhere,
+                              json_pack("{s:O?, s:o}", "Pools",
+                                        json_object_get(answer, "Responses"), "Failures", lines));
+        json_decref(answer);
+        finish_one(elsewhere->asking);
+        free(elsewhere);
+}
+
+// A server asks for the pool of that datacenter alone; a client leaves all pools to its servers.
+static void ask_consul(struct asking *asking, const struct keyring_wish *wish,
+                       const char *datacenter)
+{
+        struct elsewhere *elsewhere = memory_get(sizeof(*elsewhere));
+        const struct upstream_question question = {.method = "Internal.KeyringOperation",
+                                                   .repeatable = asking->is_list,
+                                                   .timeout_ms = UPSTREAM_ANSWER_MS,
+                                                   .done = on_consul,
+                                                   .arg = elsewhere};
+        json_t *args =
+            json_pack("{s:s, s:s, s:i, s:b, s:b}", "Operation", keyring_operation(wish->action),
+                      "Key", wish->key, "RelayFactor", (int)wish->relay_factor, "LocalOnly",
+                      wish->local_only, "Forwarded", asking->agent->server != NULL);
+
+        elsewhere->asking = asking;
+        snprintf(elsewhere->datacenter, sizeof(elsewhere->datacenter), "%s", datacenter);
+        asking->waiting_for++;
+        if (remote_call_json(asking->agent, datacenter, wish->token != NULL ? wish->token : "",
+                             args, &question) == NULL)
+                on_consul(elsewhere, "out of memory", (struct pack_slice){NULL, 0});
+}
+
 // --- The question.
 
 static void ask_elsewhere(struct asking *asking, const struct byte_buffer *message,
@@ -226,7 +308,9 @@ static void ask_others(struct asking *asking, const struct keyring_wish *wish)
                 relay_request_encode(&message, &bytes);
         }
         for (size_t i = 0; i < count && i < MEMBER_DATACENTERS_MAX; i++) {
-                if (strcasecmp(known[i].name, agent->config->datacenter) != 0)
+                if (agent_asks_consul(agent, known[i].name))
+                        ask_consul(asking, wish, known[i].name);
+                else if (strcasecmp(known[i].name, agent->config->datacenter) != 0)
                         ask_elsewhere(asking, &bytes, known[i].name);
         }
         byte_buffer_fini(&bytes);
@@ -253,9 +337,10 @@ void keyring_ask(const struct agent *agent, const struct keyring_wish *wish, key
         struct asking *asking = calloc(1, sizeof(*asking));
         unsigned relay_factor = (unsigned)wish->relay_factor;
         bool is_list = wish->action == KEY_LIST;
-        int ret = -ENOMEM;
+        bool is_delegated = agent_asks_consul(agent, "");
+        int ret = asking != NULL ? 0 : -ENOMEM;
 
-        if (asking != NULL)
+        if (ret == 0 && !is_delegated)
                 ret = members_keys(agent->members, MEMBER_LAN, wish->action, wish->key,
                                    relay_factor, on_answer, asking);
         if (ret < 0) {
@@ -267,8 +352,12 @@ void keyring_ask(const struct agent *agent, const struct keyring_wish *wish, key
                                   .done = done,
                                   .arg = arg,
                                   .is_list = is_list,
-                                  .waiting_for = 1,
+                                  .waiting_for = !is_delegated,
                                   .elsewhere = json_array()};
+        if (is_delegated) {
+                ask_consul(asking, wish, agent->config->datacenter);
+                return;
+        }
         if (wish->local_only || members_serf(agent->members, MEMBER_WAN) == NULL)
                 return;
         if (members_keys(agent->members, MEMBER_WAN, wish->action, wish->key, relay_factor,

@@ -16,7 +16,8 @@ struct agent;
 
 struct keyring_wish {
         enum key_action action;
-        const char *key; /* base64; "" for a list */
+        const char *key;   /* base64; "" for a list */
+        const char *token; /* the secret of the caller, for other datacenters; may be NULL */
         int64_t relay_factor;
         bool local_only; /* ask this datacenter's pool alone */
 };
@@ -27,6 +28,9 @@ struct keyring_outcome {
         const json_t *pools;    /* array: each pool's keys, as the HTTP API shows them */
         const json_t *failures; /* array of texts; NULL when nobody was asked */
 };
+
+/** An action's name in Consul's RPC. */
+const char *keyring_operation(enum key_action action);
 
 /** Check a wish. returns  the HTTP API's error text, or NULL. */
 const char *keyring_check(const struct keyring_wish *wish);

@@ -6,6 +6,7 @@
 #include "control/api/handlers.h"
 #include "control/api/kv_stream.h"
 #include "control/api/read.h"
+#include "control/api/relay.h"
 #include "control/api/write.h"
 #include "control/base/bytes/memory.h"
 #include "control/base/text/strconv.h"
@@ -269,7 +270,7 @@ void api_kv_put(struct http_request *request, void *app)
         if (!check_conflicts(request, flags, sizeof(flags) / sizeof(flags[0])) ||
             !parse_put(request, &command.kv))
                 return;
-        if (command.kv.verb == TXN_LOCK &&
+        if (command.kv.verb == TXN_LOCK && !api_asks_consul(api, request) &&
             leader_delays_lock(api->agent->leader, command.kv.kv.key)) {
                 answer_false(request);
                 return;

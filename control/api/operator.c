@@ -14,7 +14,7 @@ static bool check_server(struct api *api, struct http_request *request)
 {
         if (!api_check_read(api, request))
                 return false;
-        if (api->agent->server != NULL)
+        if (api->agent->server != NULL || api_asks_consul(api, request))
                 return true;
         http_reply_text(request, 500, "No known Consul servers");
         return false;
@@ -72,6 +72,11 @@ void api_operator_raft_peer(struct http_request *request, void *app)
                                 "?address with IP:port of peer to remove");
         } else if (address != NULL && id != NULL) {
                 http_reply_text(request, 400, "Must specify only one of ?id or ?address");
+        } else if (api_asks_consul(api, request)) {
+                api_order_consul(api, request,
+                                 id != NULL ? "Operator.RaftRemovePeerByID"
+                                            : "Operator.RaftRemovePeerByAddress",
+                                 json_pack("{s:s*, s:s*}", "ID", id, "Address", address), NULL);
         } else {
                 pending = api_pending_create(api, request);
                 if (pending != NULL)

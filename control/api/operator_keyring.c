@@ -4,6 +4,7 @@
 #include "control/api/keyring.h"
 #include "control/api/read.h"
 #include "control/api/relay.h"
+#include "control/api/rights/rights.h"
 #include "control/api/write.h"
 #include "control/base/text/json_schema.h"
 #include "control/base/text/strconv.h"
@@ -82,6 +83,7 @@ static void on_keys(void *arg, const struct keyring_outcome *outcome)
 
 static void answer_keyring(struct api *api, struct http_request *request, struct keyring_wish *wish)
 {
+        wish->token = api_secret(api, request);
         if (read_relay_factor(request, &wish->relay_factor) && check_wish(request, wish) &&
             read_local_only(request, &wish->local_only) && check_wish(request, wish))
                 ask_keyring(api, request, wish, on_keys);

@@ -6,6 +6,7 @@
 #include "control/api/handlers.h"
 #include "control/api/queries.h"
 #include "control/api/read.h"
+#include "control/api/relay.h"
 #include "control/api/write.h"
 #include "control/base/bytes/uuid.h"
 #include "control/base/text/duration.h"
@@ -232,7 +233,9 @@ void api_query_update(struct http_request *request, void *app)
                 run_verb(api, request, verb);
         else if (api_check_datacenter(api, request))
                 set_query(api, request, http_request_rest(request),
-                          api->agent->server != NULL ? QUERY_REPLACE : QUERY_REPLACE_UNSEEN);
+                          api->agent->server != NULL && !api_asks_consul(api, request)
+                              ? QUERY_REPLACE
+                              : QUERY_REPLACE_UNSEEN);
 }
 
 void api_query_delete(struct http_request *request, void *app)

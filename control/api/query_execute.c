@@ -9,6 +9,7 @@
 #include "control/api/queries.h"
 #include "control/api/read.h"
 #include "control/api/relay.h"
+#include "control/api/rights/rights.h"
 #include "control/base/bytes/memory.h"
 #include "control/base/text/json_schema.h"
 #include "control/base/text/strconv.h"
@@ -119,7 +120,7 @@ static bool parse_connect(struct http_request *request, bool *out)
 // --- Fail-over: other datacenters carry out a query that selects nothing here.
 
 struct failover {
-        const struct api *api;
+        struct api *api;
         struct http_request *request;
         struct remote_query *query;
         bool translate;
@@ -149,14 +150,23 @@ static void on_done(void *arg, json_t *take_answer, unsigned asked)
         free(failover);
 }
 
+static json_t *shape_answer(void *arg, struct pack_slice body)
+{
+        const struct failover *failover = arg;
+
+        return api_shape_executed(failover->api, failover->request, body);
+}
+
 // returns  whether another datacenter is asked.
-static bool fail_over(const struct api *api, struct http_request *request,
-                      const struct query_plan *plan, size_t limit)
+static bool fail_over(struct api *api, struct http_request *request, const struct query_plan *plan,
+                      size_t limit)
 {
         const struct remote_query_wish wish = {.definition = plan->definition,
                                                .origin = api_asking_node(api, request),
                                                .connect = plan->connect,
-                                               .limit = limit};
+                                               .token = api_secret(api, request),
+                                               .limit = limit,
+                                               .shape = shape_answer};
         struct failover *failover = calloc(1, sizeof(*failover));
 
         if (failover == NULL)

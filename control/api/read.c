@@ -6,6 +6,7 @@
 
 #include "control/api/context.h"
 #include "control/api/relay.h"
+#include "control/api/routes.h"
 #include "control/base/text/duration.h"
 #include "control/base/text/filter.h"
 
@@ -97,7 +98,8 @@ const char *api_wanted_datacenter(const struct http_request *request)
 
 bool api_check_datacenter(const struct api *api, struct http_request *request)
 {
-        if (!api_is_elsewhere(api, api_wanted_datacenter(request)))
+        if (!api_is_elsewhere(api, api_wanted_datacenter(request)) ||
+            ((api_route_of(request)->rules & COMMANDS) && api_asks_consul(api, request)))
                 return true;
         http_reply_text(request, 500, "No path to datacenter");
         return false;

@@ -4,7 +4,6 @@
 #include <string.h>
 #include <strings.h>
 
-#include "control/agent/consul_servers.h"
 #include "control/api/context.h"
 #include "control/api/read.h"
 #include "control/api/routes.h"
@@ -285,7 +284,7 @@ bool api_is_own_datacenter(const struct api *api, struct http_request *request, 
 {
         const char *datacenter = json_schema_string(body, "Datacenter");
 
-        if (!api_is_elsewhere(api, datacenter))
+        if (!api_is_elsewhere(api, datacenter) || agent_asks_consul(api->agent, datacenter))
                 return true;
         if (knows_datacenter(api, datacenter))
                 relay_request(api, request, datacenter, false);
@@ -302,7 +301,7 @@ bool api_relay(struct api *api, struct http_request *request)
 
         if ((rules & HERE) || ((rules & HERE_IN_DC) && !is_elsewhere))
                 return false;
-        if (consul_servers_in_use(api->agent->consul_servers))
+        if (api_asks_consul(api, request))
                 return api_upstream(api, request);
         if (api->agent->server == NULL)
                 datacenter = "";
@@ -317,6 +316,20 @@ bool api_is_elsewhere(const struct api *api, const char *datacenter)
 {
         return datacenter != NULL && *datacenter != '\0' &&
                strcasecmp(datacenter, api->agent->config->datacenter) != 0;
+}
+
+const char *api_datacenter(const struct api *api, const struct http_request *request)
+{
+        const char *datacenter = api_wanted_datacenter(request);
+
+        return *datacenter != '\0' ? datacenter : api->agent->config->datacenter;
+}
+
+bool api_asks_consul(const struct api *api, const struct http_request *request)
+{
+        bool is_for_any = api_route_of(request)->rules & ANY_DC;
+
+        return agent_asks_consul(api->agent, is_for_any ? "" : api_wanted_datacenter(request));
 }
 
 const char *api_asking_node(const struct api *api, const struct http_request *request)

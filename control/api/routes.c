@@ -16,7 +16,7 @@
 //   AGENT       HERE, and the name at the path's end may be escaped twice
 //   HERE_IN_DC  HERE, unless ?dc is another datacenter
 //   ANY_DC      any server: all give the same answer, or the body names the datacenter
-// And on a client of Consul's own servers? One of the calls in upstream_table.c, or 501. Otherwise:
+// And if the servers there are Consul's? One of the calls in upstream_table.c, or 501. Otherwise:
 //   COMMANDS    the handler, whose commands become calls
 // Does it read the cluster's state?
 //   FRESH       yes, when that is as fresh as ?consistent, ?stale or ?max_stale ask
@@ -43,19 +43,20 @@ const struct api_route api_routes[] = {
 
     {HTTP_GET, "/v1/operator/raft/configuration", api_operator_raft_configuration, OPERATOR_READ,
      FRESH},
-    {HTTP_DELETE, "/v1/operator/raft/peer", api_operator_raft_peer, OPERATOR_WRITE},
+    {HTTP_DELETE, "/v1/operator/raft/peer", api_operator_raft_peer, OPERATOR_WRITE, COMMANDS},
     {HTTP_PUT | HTTP_POST, "/v1/operator/raft/transfer-leader", api_operator_raft_transfer,
      OPERATOR_WRITE},
     {HTTP_GET, "/v1/operator/autopilot/configuration", api_operator_autopilot_configuration,
      OPERATOR_READ, FRESH},
-    {HTTP_PUT, "/v1/operator/autopilot/configuration", api_operator_autopilot_set, OPERATOR_WRITE},
+    {HTTP_PUT, "/v1/operator/autopilot/configuration", api_operator_autopilot_set, OPERATOR_WRITE,
+     COMMANDS},
     {HTTP_GET, "/v1/operator/autopilot/health", api_operator_autopilot_health, OPERATOR_READ,
      HEALTH},
     {HTTP_GET, "/v1/operator/autopilot/state", api_operator_autopilot_state, OPERATOR_READ},
     {HTTP_GET, "/v1/operator/usage", api_operator_usage, OPERATOR_READ, FRESH | NS},
-    {HTTP_GET, "/v1/operator/keyring", api_operator_keyring, OPERATOR_READ},
+    {HTTP_GET, "/v1/operator/keyring", api_operator_keyring, OPERATOR_READ, COMMANDS},
     {HTTP_POST | HTTP_PUT | HTTP_DELETE, "/v1/operator/keyring", api_operator_keyring_change,
-     OPERATOR_WRITE},
+     OPERATOR_WRITE, COMMANDS},
 
     {HTTP_GET, "/v1/agent/self", api_agent_self, AGENT_READ, AGENT},
     {HTTP_GET, "/v1/agent/members", api_agent_members, NODE_READ, AGENT},
@@ -140,7 +141,7 @@ const struct api_route api_routes[] = {
     {HTTP_GET, "/v1/session/node/", api_session_node, SESSION_READ, FRESH | NS},
     {HTTP_GET, "/v1/session/list", api_session_list, SESSION_READ, FRESH | NS},
 
-    {HTTP_PUT, "/v1/event/fire/", api_event_fire, EVENT_WRITE, HERE_IN_DC},
+    {HTTP_PUT, "/v1/event/fire/", api_event_fire, EVENT_WRITE, HERE_IN_DC | COMMANDS},
     {HTTP_GET, "/v1/event/list", api_event_list, EVENT_READ, HERE},
 
     {HTTP_GET, "/v1/connect/ca/roots", api_ca_roots, ANYONE, HERE},

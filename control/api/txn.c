@@ -4,6 +4,7 @@
 #include "control/api/gate.h"
 #include "control/api/handlers.h"
 #include "control/api/read.h"
+#include "control/api/relay.h"
 #include "control/api/write.h"
 #include "control/cluster/leader/leader.h"
 #include "control/state/bodies/decode.h"
@@ -137,11 +138,12 @@ static bool refuse_delayed(const struct api *api, struct http_request *request,
 static void run(struct api *api, struct http_request *request, struct command *command)
 {
         bool is_read = txn_only_reads(&command->txn);
+        bool is_remote = api->agent->server == NULL || api_asks_consul(api, request);
         struct fsm_result result;
 
-        // A client agent leaves reads to the servers, too.
-        if (!is_read || api->agent->server == NULL) {
-                if (!refuse_delayed(api, request, command))
+        // Reads are left to the servers that have the state, too.
+        if (!is_read || is_remote) {
+                if (is_remote || !refuse_delayed(api, request, command))
                         api_propose(api, request, command, is_read ? answer_read : answer_write);
                 return;
         }
@@ -199,7 +201,10 @@ static void decode_and_run(struct api *api, struct http_request *request, const 
         char error[JSON_SCHEMA_ERROR_MAX];
         struct command command;
 
-        if (api_decode_txn(body, api->agent->config->datacenter, &arena, &command, error) < 0)
+        if (api_decode_txn(body,
+                           api_asks_consul(api, request) ? api_datacenter(api, request)
+                                                         : api->agent->config->datacenter,
+                           &arena, &command, error) < 0)
                 http_reply_text(request, 400, "Failed to parse body: %s", error);
         else if (check_sizes(api, request, &command.txn) &&
                  (!txn_only_reads(&command.txn) || api_check_read(api, request)) &&

@@ -1,16 +1,17 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "control/agent/consul_servers.h"
+#include "control/agent/remote.h"
 #include "control/api/read.h"
 #include "control/api/relay.h"
+#include "control/api/rights/rights.h"
 #include "control/api/routes.h"
 #include "control/api/upstream_internal.h"
 #include "control/base/text/duration.h"
 #include "control/cluster/upstream/upstream.h"
 
 #define NS_PER_MS   INT64_C(1000000)
-#define UNSUPPORTED "This endpoint cannot be served by a client of Consul's servers"
+#define UNSUPPORTED "This endpoint cannot be served by way of Consul's servers"
 
 // A request that waits for the answer to a call.
 struct asking {
@@ -75,20 +76,6 @@ static const char *param_of(struct asking *asking, const char *key)
         return value != NULL ? arena_text(&asking->arena, value, strlen(value)) : "";
 }
 
-static const char *token_of(struct asking *asking)
-{
-        static const char bearer[] = "Bearer ";
-        const char *header = http_request_header(asking->request, "X-Consul-Token");
-        const char *authorization = http_request_header(asking->request, "Authorization");
-
-        if (http_request_param(asking->request, "token") != NULL)
-                return param_of(asking, "token");
-        if (header == NULL && authorization != NULL &&
-            strncmp(authorization, bearer, sizeof(bearer) - 1) == 0)
-                header = authorization + sizeof(bearer) - 1;
-        return header != NULL ? arena_text(&asking->arena, header, strlen(header)) : "";
-}
-
 static void set_name(struct asking *asking)
 {
         const struct upstream_read *read = asking->read;
@@ -107,15 +94,14 @@ static void fill_query(struct asking *asking)
         struct http_request *request = asking->request;
         struct consul_query *query = &asking->query;
         const char *near = param_of(asking, "near");
-        const char *datacenter = api_wanted_datacenter(request);
+        const char *datacenter = api_datacenter(asking->api, request);
+        const char *secret = api_secret(asking->api, request);
         struct text_list meta = params_of(asking, "node-meta");
 
         *query = (struct consul_query)CONSUL_QUERY_INIT;
         set_name(asking);
-        query->datacenter =
-            arena_text(&asking->arena, *datacenter != '\0' ? datacenter : config->datacenter,
-                       strlen(*datacenter != '\0' ? datacenter : config->datacenter));
-        query->token = token_of(asking);
+        query->datacenter = arena_text(&asking->arena, datacenter, strlen(datacenter));
+        query->token = arena_text(&asking->arena, secret, strlen(secret));
         query->filter = param_of(asking, "filter");
         query->peer = param_of(asking, "peer");
         query->tags = params_of(asking, "tag");
@@ -127,10 +113,10 @@ static void fill_query(struct asking *asking)
         query->limit = strtoll(param_of(asking, "limit"), NULL, 10);
         query->connect = asking->read->connect || strcmp(param_of(asking, "connect"), "true") == 0;
         query->agent =
-            (struct consul_source){query->datacenter, arena_text(&asking->arena, config->node_name,
-                                                                 strlen(config->node_name))};
+            (struct consul_source){config->datacenter, arena_text(&asking->arena, config->node_name,
+                                                                  strlen(config->node_name))};
         query->source = (struct consul_source){
-            query->datacenter, strcmp(near, "_agent") == 0 ? query->agent.node : near};
+            config->datacenter, strcmp(near, "_agent") == 0 ? query->agent.node : near};
         query->global = http_request_param(request, "global") != NULL;
         query->stale = api_allows_stale(request);
         query->consistent = http_request_param(request, "consistent") != NULL;
@@ -169,6 +155,14 @@ static bool is_too_old(const struct asking *asking, const struct consul_meta *me
                meta->last_contact_ms > (uint64_t)(asking->max_stale_ns / NS_PER_MS);
 }
 
+bool upstream_is_filtered(struct upstream_reply *reply)
+{
+        struct msgpack_reader r = wire_reader_of(upstream_member(reply, "ResultsFilteredByACLs"));
+        bool flag;
+
+        return pack_get_bool(&r, &flag) == 0 && flag;
+}
+
 static void print(struct asking *asking, struct pack_slice body)
 {
         struct upstream_reply reply = {.api = asking->api,
@@ -184,6 +178,9 @@ static void print(struct asking *asking, struct pack_slice body)
                         return;
                 }
                 reply_headers(asking->request, &meta);
+                if (upstream_is_filtered(&reply))
+                        http_reply_header(asking->request, "X-Consul-Results-Filtered-By-ACLs",
+                                          "true");
                 reply.meta = &meta;
         }
         asking->read->print(&reply);
@@ -213,7 +210,6 @@ static void on_answered(void *arg, const char *error, struct pack_slice body)
 // returns  false without memory.
 static bool start(struct asking *asking)
 {
-        struct upstream *upstream = consul_servers_upstream(asking->api->agent->consul_servers);
         const struct upstream_question question = {
             .method = asking->read->method,
             .repeatable = true,
@@ -221,7 +217,7 @@ static bool start(struct asking *asking)
             .done = on_answered,
             .arg = asking};
 
-        asking->call = upstream_query(upstream, &asking->query, &question);
+        asking->call = remote_read(asking->api->agent, &asking->query, &question);
         if (asking->call == NULL)
                 return false;
         http_request_on_cancel(asking->request, on_cancel, asking);

@@ -1,7 +1,7 @@
 #ifndef CONTROL_API_UPSTREAM_INTERNAL_H
 #define CONTROL_API_UPSTREAM_INTERNAL_H
 
-// Requests to a client agent of Consul's servers become calls of their RPC (upstream.c) by a table
+// Requests for Consul's servers become calls of their RPC (upstream.c) by a table
 // (upstream_table.c); the answers are printed by upstream_answer.c, upstream_rows.c and
 // upstream_state.c.
 
@@ -39,6 +39,8 @@ const struct upstream_read *upstream_find(const struct http_request *request);
 
 // A member of the body; empty when it is missing or nil.
 struct pack_slice upstream_member(struct upstream_reply *reply, const char *name);
+// Whether the servers have left out what the token may not see.
+bool upstream_is_filtered(struct upstream_reply *reply);
 // Reply that the answer cannot be read.
 void upstream_refuse(struct upstream_reply *reply, struct json_writer *take_json);
 // Write a msgpack value as JSON. returns  0 or -EBADMSG.

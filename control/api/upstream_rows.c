@@ -2,10 +2,26 @@
 #include <string.h>
 
 #include "control/api/read.h"
+#include "control/api/relay.h"
 #include "control/api/upstream_internal.h"
 #include "control/wire/consul/records.h"
 
 // Answers with rows of the catalog become records, and are printed as an agent's own.
+
+static void reply_rows(struct upstream_reply *reply, struct json_writer *take_json)
+{
+        json_t *value = NULL;
+
+        if (api_may_translate(reply->api, reply->request))
+                value = json_loadb(take_json->data, take_json->len, 0, NULL);
+        if (value == NULL) {
+                http_reply_json(reply->request, 200, take_json);
+                return;
+        }
+        json_writer_fini(take_json);
+        api_translate(reply->api, value);
+        api_reply_value(reply->request, value);
+}
 
 static int write_items(struct upstream_reply *reply, struct pack_slice list, upstream_item_fn item,
                        struct json_writer *w)
@@ -36,7 +52,7 @@ void upstream_print_items(struct upstream_reply *reply, struct pack_slice list,
         if (write_items(reply, list, item, &w) < 0)
                 upstream_refuse(reply, &w);
         else
-                http_reply_json(reply->request, 200, &w);
+                reply_rows(reply, &w);
 }
 
 bool upstream_is_empty(struct pack_slice list)
@@ -282,7 +298,7 @@ void upstream_print_node(struct upstream_reply *reply)
         if (ret < 0)
                 upstream_refuse(reply, &w);
         else
-                http_reply_json(reply->request, 200, &w);
+                reply_rows(reply, &w);
 }
 
 void upstream_print_node_services(struct upstream_reply *reply)
@@ -310,7 +326,7 @@ void upstream_print_node_services(struct upstream_reply *reply)
         if (ret < 0)
                 upstream_refuse(reply, &w);
         else
-                http_reply_json(reply->request, 200, &w);
+                reply_rows(reply, &w);
 }
 
 // --- The result of a prepared query.
@@ -336,30 +352,51 @@ static int put_value(struct upstream_reply *reply, struct json_writer *w, const 
         return 0;
 }
 
+static int write_executed(struct upstream_reply *reply, struct json_writer *w)
+{
+        json_writer_begin_object(w);
+        put_text(reply, w, "Service");
+        json_writer_key(w, "Nodes");
+        if (write_items(reply, upstream_member(reply, "Nodes"), write_instance, w) < 0 ||
+            put_value(reply, w, "DNS") < 0)
+                return -EBADMSG;
+        put_text(reply, w, "Datacenter");
+        if (put_value(reply, w, "Failovers") < 0)
+                return -EBADMSG;
+        put_text(reply, w, "PeerName");
+        json_writer_put_uint(w, "Index", reply->meta->index);
+        json_writer_put_uint(w, "LastContact", reply->meta->last_contact_ms * 1000000);
+        json_writer_put_bool(w, "KnownLeader", reply->meta->known_leader);
+        json_writer_put_string(w, "ConsistencyLevel", api_consistency(reply->request));
+        json_writer_put_bool(w, "NotModified", false);
+        json_writer_put_uint(w, "Backend", 0);
+        json_writer_put_bool(w, "ResultsFilteredByACLs", upstream_is_filtered(reply));
+        json_writer_end_object(w);
+        return 0;
+}
+
 void upstream_print_executed(struct upstream_reply *reply)
 {
-        struct pack_slice nodes = upstream_member(reply, "Nodes");
         struct json_writer w;
 
         json_writer_init(&w, http_request_pretty(reply->request));
-        json_writer_begin_object(&w);
-        put_text(reply, &w, "Service");
-        json_writer_key(&w, "Nodes");
-        if (write_items(reply, nodes, write_instance, &w) < 0 || put_value(reply, &w, "DNS") < 0) {
+        if (write_executed(reply, &w) < 0)
                 upstream_refuse(reply, &w);
-                return;
-        }
-        put_text(reply, &w, "Datacenter");
-        if (put_value(reply, &w, "Failovers") < 0) {
-                upstream_refuse(reply, &w);
-                return;
-        }
-        json_writer_put_uint(&w, "Index", reply->meta->index);
-        json_writer_put_uint(&w, "LastContact", reply->meta->last_contact_ms * 1000000);
-        json_writer_put_bool(&w, "KnownLeader", reply->meta->known_leader);
-        put_text(reply, &w, "ConsistencyLevel");
-        json_writer_put_bool(&w, "NotModified", false);
-        json_writer_put_uint(&w, "Backend", 0);
-        json_writer_end_object(&w);
-        http_reply_json(reply->request, 200, &w);
+        else
+                reply_rows(reply, &w);
+}
+
+json_t *api_shape_executed(struct api *api, struct http_request *request, struct pack_slice body)
+{
+        struct consul_meta meta;
+        struct upstream_reply reply = {.api = api, .request = request, .body = body, .meta = &meta};
+        struct json_writer w;
+        json_t *answer = NULL;
+
+        json_writer_init(&w, false);
+        if (consul_meta_get(body, &meta) == 0 && write_executed(&reply, &w) == 0)
+                answer = json_loadb(w.data, w.len, 0, NULL);
+        json_writer_fini(&w);
+        arena_fini(&reply.arena);
+        return answer;
 }

@@ -5,6 +5,9 @@
 #include <string.h>
 
 #include "control/api/context.h"
+#include "control/api/relay.h"
+#include "control/api/rights/rights.h"
+#include "control/cluster/upstream/upstream.h"
 #include "control/local/services/local.h"
 
 struct api_pending {
@@ -87,8 +90,21 @@ static const char *prefix_of(const struct command *command)
         }
 }
 
-static void propose(struct api *api, struct http_request *request, struct command *command,
-                    api_answer_fn answer, const char *id)
+// Consul's servers check the token themselves.
+static void propose_to_consul(struct api_pending *pending, const char *datacenter,
+                              struct command *command)
+{
+        const struct agent *agent = pending->api->agent;
+        struct upstream_route route = {.relay = agent->relay,
+                                       .via = agent->server != NULL ? datacenter : "",
+                                       .datacenter = datacenter,
+                                       .secret = api_secret(pending->api, pending->request)};
+
+        propose_command(upstream_route_proposer(&route), command, on_applied, pending);
+}
+
+static void propose(struct api *api, struct http_request *request, const char *datacenter,
+                    struct command *command, api_answer_fn answer, const char *id)
 {
         struct api_pending *pending = api_pending_create(api, request);
 
@@ -97,19 +113,31 @@ static void propose(struct api *api, struct http_request *request, struct comman
         pending->prefix = prefix_of(command);
         pending->answer = answer;
         snprintf(pending->id, sizeof(pending->id), "%s", id);
-        propose_command(api->agent->proposer, command, on_applied, pending);
+        if (agent_asks_consul(api->agent, datacenter))
+                propose_to_consul(pending, datacenter, command);
+        else
+                propose_command(api->agent->proposer, command, on_applied, pending);
 }
 
 void api_propose(struct api *api, struct http_request *request, struct command *command,
                  api_answer_fn answer)
 {
-        propose(api, request, command, answer, "");
+        propose(api, request, api_datacenter(api, request), command, answer, "");
+}
+
+void api_propose_for(struct api *api, struct http_request *request, const json_t *body,
+                     struct command *command, api_answer_fn answer)
+{
+        const char *datacenter = json_schema_string(body, "Datacenter");
+
+        propose(api, request, *datacenter != '\0' ? datacenter : api->agent->config->datacenter,
+                command, answer, "");
 }
 
 void api_propose_with_id(struct api *api, struct http_request *request, struct command *command,
                          const char *id)
 {
-        propose(api, request, command, api_answer_true, id);
+        propose(api, request, api_datacenter(api, request), command, api_answer_true, id);
 }
 
 void api_answer_true(const struct api *api, struct http_request *request,

@@ -25,6 +25,9 @@ typedef void (*api_answer_fn)(const struct api *api, struct http_request *reques
 // Propose a command; a refusal becomes 500 with its text.
 void api_propose(struct api *api, struct http_request *request, struct command *command,
                  api_answer_fn answer);
+// Likewise in the datacenter that the body names instead of ?dc.
+void api_propose_for(struct api *api, struct http_request *request, const json_t *body,
+                     struct command *command, api_answer_fn answer);
 // Likewise, answering {"ID": id}; 36 characters at most.
 void api_propose_with_id(struct api *api, struct http_request *request, struct command *command,
                          const char *id);

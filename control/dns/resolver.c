@@ -218,7 +218,11 @@ static void pass_on(struct dns_job *job, const uint8_t *answer, size_t len)
         job->message.length = (uint16_t)len;
         job->message.rcode = answer[3] & 15;
         job->message.verdict = DNS_ANSWERED;
-        finish(job);
+        // Rows of another datacenter may name hosts that nobody has looked up yet.
+        if (job->query.action == DNS_SAY_ELSEWHERE)
+                chase_hosts(job);
+        else
+                finish(job);
 }
 
 static void on_answer(void *arg, const uint8_t *answer, size_t len)

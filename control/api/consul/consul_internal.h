@@ -255,6 +255,7 @@ bool consul_leader_agreed(struct consul_call *call, const struct operator_answer
 
 void consul_query_apply(struct consul_call *call);
 void consul_query_execute(struct consul_call *call);
+void consul_query_execute_remote(struct consul_call *call);
 void consul_query_explain(struct consul_call *call);
 
 // --- absent.c: what this server does not have.

@@ -73,6 +73,7 @@ const struct consul_method consul_methods[] = {
     READ("PreparedQuery.Get", consul_query_get_kind, QUERY_READ),
     READ("PreparedQuery.List", consul_query_list, QUERY_READ),
     CALL("PreparedQuery.Execute", consul_query_execute, false, QUERY_READ),
+    CALL("PreparedQuery.ExecuteRemote", consul_query_execute_remote, false, BY_HANDLER),
     CALL("PreparedQuery.Explain", consul_query_explain, false, QUERY_READ),
 
     READ("Operator.Usage", consul_usage, OPERATOR_READ),

@@ -173,19 +173,8 @@ static void answer_settings(struct consul_call *call)
         struct autopilot_config config;
 
         server_autopilot_config(agent->server, &config);
-        pack_put_map(&body, 10);
-        wire_pair_bool(&body, "CleanupDeadServers", config.cleanup_dead_servers);
-        wire_put_name(&body, "LastContactThreshold");
-        pack_put_int(&body, config.last_contact_threshold_ns);
-        wire_pair_uint(&body, "MaxTrailingLogs", config.max_trailing_logs);
-        wire_pair_uint(&body, "MinQuorum", config.min_quorum);
-        wire_put_name(&body, "ServerStabilizationTime");
-        pack_put_int(&body, config.server_stabilization_time_ns);
-        wire_pair_text(&body, "RedundancyZoneTag", config.redundancy_zone_tag);
-        wire_pair_bool(&body, "DisableUpgradeMigration", config.disable_upgrade_migration);
-        wire_pair_text(&body, "UpgradeVersionTag", config.upgrade_version_tag);
-        wire_pair_uint(&body, "CreateIndex", row != NULL ? row->head.create_index : 0);
-        wire_pair_uint(&body, "ModifyIndex", row != NULL ? row->head.modify_index : 0);
+        autopilot_config_pack(&config, row != NULL ? row->head.create_index : 0,
+                              row != NULL ? row->head.modify_index : 0, &body);
         consul_call_answer(call, &body);
 }
 
@@ -247,10 +236,6 @@ static void on_keys(void *arg, const struct keyring_outcome *outcome)
 
 void consul_keyring(struct consul_call *call)
 {
-        static const char *const operations[] = {[KEY_LIST] = "list",
-                                                 [KEY_INSTALL] = "install",
-                                                 [KEY_USE] = "use",
-                                                 [KEY_REMOVE] = "remove"};
         struct consul_keyring_request request;
         struct keyring_wish wish = {.action = KEY_LIST};
         const char *wrong;
@@ -259,7 +244,8 @@ void consul_keyring(struct consul_call *call)
                 consul_call_refuse(call, CONSUL_UNREADABLE_TEXT);
                 return;
         }
-        while (wish.action <= KEY_REMOVE && strcmp(operations[wish.action], request.operation) != 0)
+        while (wish.action <= KEY_REMOVE &&
+               strcmp(keyring_operation(wish.action), request.operation) != 0)
                 wish.action++;
         if (wish.action > KEY_REMOVE) {
                 consul_call_refuse(call, "Unrecognized keyring operation: %.60s",
@@ -274,6 +260,8 @@ void consul_keyring(struct consul_call *call)
                 consul_call_refuse(call, "%s", wrong);
                 return;
         }
+        wish.token = request.token;
+        wish.local_only = request.local_only || request.forwarded;
         consul_call_hold(call);
         keyring_ask(call->service->agent, &wish, on_keys, call);
 }

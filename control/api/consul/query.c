@@ -129,10 +129,11 @@ static void on_elsewhere(void *arg, json_t *take_answer, unsigned asked)
 
 // Has other datacenters carry out a query that selects nothing here. returns  whether one is asked.
 static bool fail_over(struct consul_call *call, const struct query_plan *plan, const char *origin,
-                      size_t limit)
+                      const char *secret, size_t limit)
 {
         const struct remote_query_wish wish = {.definition = plan->definition,
                                                .origin = origin,
+                                               .token = secret,
                                                .connect = plan->connect,
                                                .limit = limit};
         struct remote_query *query =
@@ -210,7 +211,7 @@ static void execute(struct consul_call *call)
         if (query.source.node[0] != '\0')
                 plan.query.near = query.source.node;
         query_select(agent->store, &plan, origin, random_next(&call->service->random), &found);
-        if (found.count > 0 || !fail_over(call, &plan, origin, limit))
+        if (found.count > 0 || !fail_over(call, &plan, origin, query.token, limit))
                 answer_nodes(call, &query, &plan, &found, limit);
         nearest_fini(&found);
         query_plan_fini(&plan);
@@ -219,6 +220,38 @@ static void execute(struct consul_call *call)
 void consul_query_execute(struct consul_call *call)
 {
         consul_call_when_fresh(call, execute);
+}
+
+// A query of another datacenter has failed over: it comes with its definition, and goes no further.
+static void execute_remote(struct consul_call *call)
+{
+        struct consul_query_change sent;
+        struct query_plan plan = {0};
+        struct consul_query query;
+        struct nearest found;
+
+        if (!consul_call_query(call, &query))
+                return;
+        if (consul_query_change_get(call->args, call->arena, &sent) < 0) {
+                consul_call_refuse(call, CONSUL_UNREADABLE_TEXT);
+                return;
+        }
+        plan.definition = sent.query;
+        plan.connect =
+            query.connect ||
+            json_is_true(json_object_get(json_object_get(sent.query, "Service"), "Connect"));
+        query_definition_read(plan.definition, &plan.arena, &plan.query);
+        plan.query.near = ""; // a node of the datacenter that asks
+        query_select(call->service->agent->store, &plan, "", random_next(&call->service->random),
+                     &found);
+        answer_nodes(call, &query, &plan, &found, query.limit > 0 ? (size_t)query.limit : SIZE_MAX);
+        nearest_fini(&found);
+        query_plan_fini(&plan);
+}
+
+void consul_query_execute_remote(struct consul_call *call)
+{
+        consul_call_when_fresh(call, execute_remote);
 }
 
 static void explain(struct consul_call *call)

@@ -1,6 +1,7 @@
 #include "control/cluster/server/member_row.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #define CONSUL_SERVICE "consul"
@@ -15,6 +16,11 @@ static const char *meta_value(const struct text_map *meta, const char *key)
         return "";
 }
 
+static bool has_port(const struct service_record *service, const char *key, uint16_t port)
+{
+        return strtoul(meta_value(&service->service.meta, key), NULL, 10) == port;
+}
+
 static bool has_service(const struct store *store, const struct member_row *row)
 {
         const struct service_record *service;
@@ -25,6 +31,8 @@ static bool has_service(const struct store *store, const struct member_row *row)
         service = store_service_get(store, row->name, CONSUL_SERVICE);
         member_build_version(row->info, version, sizeof(version));
         return service != NULL && service->service.port == row->info->port &&
+               has_port(service, "grpc_port", row->info->grpc_port) &&
+               has_port(service, "grpc_tls_port", row->info->grpc_tls_port) &&
                strcmp(meta_value(&service->service.meta, "version"), version) == 0;
 }
 
@@ -78,6 +86,7 @@ static void fill_service(const struct member_row *row, struct arena *arena,
         const uint8_t *versions = row->member->versions;
         char version[VERSION_MAX];
         struct text_pair *pairs;
+        uint32_t count = 0;
 
         member_build_version(row->info, version, sizeof(version));
         const struct text_pair meta[] = {
@@ -89,13 +98,19 @@ static void fill_service(const struct member_row *row, struct arena *arena,
             {"serf_protocol_min", number_text(arena, versions[0])},
             {"version", arena_text(arena, version, strlen(version))},
         };
-        pairs = arena_get(arena, sizeof(meta));
-        memcpy(pairs, meta, sizeof(meta));
+        pairs = arena_get(arena, sizeof(meta) + 2 * sizeof(*pairs));
+        if (row->info->grpc_port > 0)
+                pairs[count++] =
+                    (struct text_pair){"grpc_port", number_text(arena, row->info->grpc_port)};
+        if (row->info->grpc_tls_port > 0)
+                pairs[count++] = (struct text_pair){"grpc_tls_port",
+                                                    number_text(arena, row->info->grpc_tls_port)};
+        memcpy(pairs + count, meta, sizeof(meta));
         *out = (struct catalog_service)CATALOG_SERVICE_INIT;
         out->id = out->name = CONSUL_SERVICE;
         out->port = row->info->port;
         out->weight_passing = out->weight_warning = 1;
-        out->meta = (struct text_map){pairs, sizeof(meta) / sizeof(meta[0])};
+        out->meta = (struct text_map){pairs, count + (uint32_t)(sizeof(meta) / sizeof(meta[0]))};
 }
 
 // The node's tagged addresses, which its agent registers, with the old address replaced: they are

@@ -4,6 +4,8 @@
 #include <jansson.h>
 #include <string.h>
 
+#include "control/cluster/server/autopilot_json.h"
+
 // --- Arguments.
 
 static const char *put_kv(struct byte_buffer *args, const char *datacenter, const struct txn_op *op,
@@ -83,6 +85,23 @@ static const char *put_coordinates(struct byte_buffer *args, const char *datacen
         return "Coordinate.Update";
 }
 
+static const char *put_autopilot(struct byte_buffer *args, const char *datacenter,
+                                 const struct command_setting *change)
+{
+        const char *text = change->setting.value;
+        char error[JSON_SCHEMA_ERROR_MAX];
+        struct autopilot_config config;
+
+        if (autopilot_config_parse(text, strlen(text), &config, error) < 0)
+                return NULL;
+        pack_put_map(args, 3);
+        wire_pair_text(args, "Datacenter", datacenter);
+        wire_pair_bool(args, "CAS", change->cas);
+        wire_put_name(args, "Config");
+        autopilot_config_pack(&config, 0, change->index, args);
+        return "Operator.AutopilotSetConfiguration";
+}
+
 const char *upstream_change_put(struct byte_buffer *args, const char *datacenter,
                                 const struct command *command, enum upstream_answer *answer)
 {
@@ -108,6 +127,9 @@ const char *upstream_change_put(struct byte_buffer *args, const char *datacenter
                                  json_pack("{s:s}", "ID", command->query_delete.id));
         case COMMAND_COORDINATES:
                 return put_coordinates(args, datacenter, &command->coordinates);
+        case COMMAND_SETTING:
+                *answer = command->setting.cas ? UPSTREAM_APPLIED : UPSTREAM_NOTHING;
+                return put_autopilot(args, datacenter, &command->setting);
         case COMMAND_TXN:
                 *answer = UPSTREAM_TXN;
                 consul_txn_put(args, datacenter, &command->txn);
@@ -115,6 +137,22 @@ const char *upstream_change_put(struct byte_buffer *args, const char *datacenter
         default:
                 return NULL;
         }
+}
+
+void upstream_change_sign(struct byte_buffer *args, const char *secret)
+{
+        struct msgpack_reader r =
+            wire_reader_of((struct pack_slice){args->bytes, (uint32_t)args->len});
+        struct byte_buffer longer = BYTE_BUFFER_INIT;
+        uint32_t count;
+
+        if (*secret == '\0' || pack_get_map(&r, &count) < 0)
+                return;
+        pack_put_map(&longer, count + 1);
+        byte_buffer_append(&longer, r.at, (size_t)(r.end - r.at));
+        wire_pair_text(&longer, "Token", secret);
+        byte_buffer_fini(args);
+        *args = longer;
 }
 
 // --- Answers.

@@ -24,6 +24,9 @@ enum upstream_answer {
 const char *upstream_change_put(struct byte_buffer *args, const char *datacenter,
                                 const struct command *command, enum upstream_answer *answer);
 
+/** Add a token to the arguments that fill a buffer. @secret  "" adds nothing. */
+void upstream_change_sign(struct byte_buffer *args, const char *secret);
+
 /** Read an answer into an initialised result. returns  0 or -EBADMSG. */
 int upstream_change_get(enum upstream_answer answer, struct pack_slice body,
                         struct fsm_result *result);

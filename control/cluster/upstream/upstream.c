@@ -15,7 +15,7 @@
 #define UNREADABLE_TEXT "the server's answer cannot be read"
 
 struct upstream {
-        struct log_proposer proposer;
+        struct upstream_route own;
         struct relay *relay;
         char datacenter[];
 };
@@ -141,8 +141,7 @@ static void on_proposed(void *arg, const char *error, struct pack_slice body)
 static int propose(struct log_proposer *self, const struct command *command, propose_done_fn done,
                    void *arg)
 {
-        struct upstream *upstream =
-            (struct upstream *)((char *)self - offsetof(struct upstream, proposer));
+        const struct upstream_route *route = (const struct upstream_route *)self;
         struct proposal *proposal = malloc(sizeof(*proposal));
         struct byte_buffer args = BYTE_BUFFER_INIT;
         struct upstream_question question = {
@@ -152,12 +151,12 @@ static int propose(struct log_proposer *self, const struct command *command, pro
         if (proposal == NULL)
                 return ret;
         *proposal = (struct proposal){.done = done, .arg = arg};
-        question.method =
-            upstream_change_put(&args, upstream->datacenter, command, &proposal->answer);
+        question.method = upstream_change_put(&args, route->datacenter, command, &proposal->answer);
+        upstream_change_sign(&args, route->secret);
         question.args = (struct pack_slice){args.bytes, (uint32_t)args.len};
         if (question.method == NULL)
                 ret = -ENOTSUP;
-        else if (upstream_start(upstream, &question) != NULL)
+        else if (upstream_start_by(route->relay, route->via, &question) != NULL)
                 ret = 0;
         byte_buffer_fini(&args);
         if (ret < 0)
@@ -168,7 +167,13 @@ static int propose(struct log_proposer *self, const struct command *command, pro
 
 struct log_proposer *upstream_proposer(struct upstream *upstream)
 {
-        return &upstream->proposer;
+        return upstream_route_proposer(&upstream->own);
+}
+
+struct log_proposer *upstream_route_proposer(struct upstream_route *route)
+{
+        route->proposer.take = propose;
+        return &route->proposer;
 }
 
 // --- Life.
@@ -184,8 +189,9 @@ struct upstream *upstream_create(const struct relay_options *options, const char
         own.transport = &upstream_transport;
         own.divert = NULL;
         memcpy(upstream->datacenter, datacenter, size);
-        upstream->proposer.take = propose;
         upstream->relay = relay_create(&own);
+        upstream->own = (struct upstream_route){
+            .relay = upstream->relay, .via = "", .datacenter = upstream->datacenter, .secret = ""};
         if (upstream->relay != NULL)
                 return upstream;
         free(upstream);

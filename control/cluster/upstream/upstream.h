@@ -75,4 +75,16 @@ struct upstream_call *upstream_query(struct upstream *upstream, const struct con
 /** A proposer that turns commands into calls (change.h); others give -ENOTSUP. */
 struct log_proposer *upstream_proposer(struct upstream *upstream);
 
+/* A proposer like it for any datacenter and token. All is borrowed while a command is proposed. */
+struct upstream_route {
+        struct log_proposer proposer;
+        struct relay *relay;
+        const char *via;        /* the datacenter whose servers are called; "": this agent's */
+        const char *datacenter; /* where commands are applied */
+        const char *secret;
+};
+
+/** The proposer of a route whose other members are set. */
+struct log_proposer *upstream_route_proposer(struct upstream_route *route);
+
 #endif

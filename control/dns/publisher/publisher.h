@@ -111,6 +111,13 @@ struct svc_entry *publisher_compile(struct publisher *p, const struct publisher_
 struct svc_entry *publisher_compile_answer(struct publisher *p, const char *name,
                                            const struct json_t *answer);
 
+/**
+ * Likewise for any name, from the answer of Consul's RPC that has its rows.
+ * @rows  with "Datacenter"; of a service they have the tag, but may be unhealthy.
+ */
+struct svc_entry *publisher_compile_rows(struct publisher *p, const struct publisher_name *name,
+                                         const struct json_t *rows, bool wan);
+
 /** Counters since the publisher was created. */
 void publisher_stats(const struct publisher *p, struct publisher_stats *out);
 

@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-// Reads the fields that DNS needs of the API's answer to an executed query.
+// Reads the fields that DNS needs of another datacenter's answers.
 
 #define NS_PER_S INT64_C(1000000000)
 
@@ -68,8 +68,8 @@ static void read_service(const json_t *json, struct instance *out)
         service->name = json_text(json, "Service");
         service->address = json_text(json, "Address");
         service->port = number(json, "Port");
-        service->weight_passing = weights != NULL ? number(weights, "Passing") : 1;
-        service->weight_warning = weights != NULL ? number(weights, "Warning") : 1;
+        service->weight_passing = json_is_object(weights) ? number(weights, "Passing") : 1;
+        service->weight_warning = json_is_object(weights) ? number(weights, "Warning") : 1;
         for (size_t i = 0; i < ADDRESS_TAGS; i++) {
                 const json_t *own = json_object_get(tagged, address_tags[i]);
                 const char *address = json_text(own, "Address");
@@ -81,7 +81,8 @@ static void read_service(const json_t *json, struct instance *out)
         service->tagged_addresses = (struct service_address_map){out->service_addresses, count};
 }
 
-static enum store_health read_health(const json_t *checks)
+// @selected  by a query, which has ignored the critical checks that are left.
+static enum store_health read_health(const json_t *checks, bool selected)
 {
         enum store_health health = STORE_PASSING;
         const json_t *check;
@@ -89,7 +90,11 @@ static enum store_health read_health(const json_t *checks)
 
         json_array_foreach(checks, i, check)
         {
-                if (store_health_of(json_text(check, "Status")) == STORE_WARNING)
+                enum store_health own = store_health_of(json_text(check, "Status"));
+
+                if (own == STORE_CRITICAL && !selected)
+                        return own;
+                if (own == STORE_WARNING)
                         health = STORE_WARNING;
         }
         return health;
@@ -115,36 +120,78 @@ static size_t count_meta(const json_t *nodes)
         return count;
 }
 
-struct svc_entry *publisher_compile_answer(struct publisher *p, const char *name,
-                                           const json_t *answer)
+static struct svc_entry *compile_instances(struct publisher *p, struct lictor_service set,
+                                           const json_t *answer, bool translate)
 {
         const json_t *nodes = json_object_get(answer, "Nodes"), *item;
         const char *datacenter = json_text(answer, "Datacenter");
         struct text_pair *meta = memory_get((count_meta(nodes) + 1) * sizeof(*meta));
-        struct lictor_service set = {.kind = LICTOR_QUERY, .name = name, .tag = ""};
-        bool wan = p->config.translate_wan && strcmp(datacenter, p->config.zone.datacenter) != 0;
+        bool selected = set.kind == LICTOR_QUERY;
+        bool wan = translate && strcmp(datacenter, p->config.zone.datacenter) != 0;
         struct svc_entry *entry;
         size_t meta_count = 0, i;
 
         p->instances.count = 0;
         json_array_foreach(nodes, i, item)
         {
+                enum store_health health = read_health(json_object_get(item, "Checks"), selected);
                 struct instance instance;
 
+                if (!selected && !publisher_serves(health, p->config.only_passing))
+                        continue;
                 read_node(json_object_get(item, "Node"), &instance, meta + meta_count);
                 read_service(json_object_get(item, "Service"), &instance);
                 meta_count += instance.node.node.meta.count;
                 publisher_instance_fill(
-                    &instance.service, &instance.node, read_health(json_object_get(item, "Checks")),
-                    wan, dirty_list_add(&p->instances, sizeof(struct lictor_instance)));
+                    &instance.service, &instance.node, health, wan,
+                    dirty_list_add(&p->instances, sizeof(struct lictor_instance)));
         }
-        set.ttl_s = ttl_of(p, answer);
+        set.ttl_s =
+            selected ? ttl_of(p, answer) : publisher_service_ttl_s(&p->config, set.name, true);
         set.instances = p->instances.items;
         set.instance_count = p->instances.count;
         set.datacenter = *datacenter ? datacenter : NULL;
         entry = plane_compile_service(p->dp, &set);
         free(meta);
         return entry;
+}
+
+struct svc_entry *publisher_compile_answer(struct publisher *p, const char *name,
+                                           const json_t *answer)
+{
+        const struct lictor_service set = {.kind = LICTOR_QUERY, .name = name, .tag = ""};
+
+        return compile_instances(p, set, answer, p->config.translate_wan);
+}
+
+static struct svc_entry *compile_node(struct publisher *p, const json_t *json, bool wan)
+{
+        struct instance instance;
+        struct lictor_node node;
+        struct svc_entry *entry;
+        struct text_pair *meta;
+
+        if (!json_is_object(json))
+                return NULL;
+        meta = memory_get((json_object_size(json_object_get(json, "Meta")) + 1) * sizeof(*meta));
+        read_node(json, &instance, meta);
+        publisher_node_fill(&instance.node, wan, &node);
+        entry = plane_compile_node(p->dp, &node);
+        free(meta);
+        return entry;
+}
+
+struct svc_entry *publisher_compile_rows(struct publisher *p, const struct publisher_name *name,
+                                         const json_t *rows, bool wan)
+{
+        const struct lictor_service set = {.kind = name->kind == PUBLISHER_QUERY ? LICTOR_QUERY
+                                                                                 : LICTOR_SERVICE,
+                                           .name = name->name,
+                                           .tag = name->kind == PUBLISHER_SERVICE ? name->tag : ""};
+
+        if (name->kind != PUBLISHER_NODE)
+                return compile_instances(p, set, rows, wan);
+        return compile_node(p, json_object_get(json_object_get(rows, "NodeServices"), "Node"), wan);
 }
 
 bool publisher_query_fails_over(const struct query_record *query)

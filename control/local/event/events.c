@@ -193,7 +193,7 @@ static int refuse(char error[EVENT_ERROR_MAX], const char *text)
         return -EINVAL;
 }
 
-static int check_event(const struct event *event, char error[EVENT_ERROR_MAX])
+int events_check(const struct event *event, char error[EVENT_ERROR_MAX])
 {
         struct event_filter filters[3];
         size_t name_len = strlen("consul:event:") + strlen(event->name);
@@ -219,7 +219,7 @@ int events_fire(struct events *events, const struct event *event, char error[EVE
 {
         struct event timed = *event;
 
-        if (check_event(event, error) < 0)
+        if (events_check(event, error) < 0)
                 return -EINVAL;
         timed.lamport_time = events->clock + 1;
         if (events->send != NULL)

@@ -62,6 +62,9 @@ void events_set_orders(struct events *events, const char *name,
  */
 int events_fire(struct events *events, const struct event *event, char error[EVENT_ERROR_MAX]);
 
+/** Only check an event. returns  as events_fire(). */
+int events_check(const struct event *event, char error[EVENT_ERROR_MAX]);
+
 /** Deliver an event, which is copied if its filters match this agent. */
 void events_receive(struct events *events, const struct event *event);
 

@@ -343,6 +343,8 @@ int consul_keyring_get(struct pack_slice args, struct arena *arena,
             WIRE_FIELD(struct consul_keyring_request, key, "Key", WIRE_TEXT),
             WIRE_FIELD(struct consul_keyring_request, relay_factor, "RelayFactor", WIRE_I64),
             WIRE_FIELD(struct consul_keyring_request, local_only, "LocalOnly", WIRE_BOOL),
+            WIRE_FIELD(struct consul_keyring_request, forwarded, "Forwarded", WIRE_BOOL),
+            WIRE_FIELD(struct consul_keyring_request, token, "Token", WIRE_TEXT),
         };
 
         *out = (struct consul_keyring_request){.operation = "", .key = ""};

@@ -94,9 +94,10 @@ int consul_query_change_get(struct pack_slice args, struct arena *arena,
 
 /* KeyringRequest. */
 struct consul_keyring_request {
-        const char *operation, *key;
+        const char *operation, *key, *token;
         int64_t relay_factor;
         bool local_only;
+        bool forwarded; /* by another datacenter, which asks all the others itself */
 };
 int consul_keyring_get(struct pack_slice args, struct arena *arena,
                        struct consul_keyring_request *out);
