@@ -115,7 +115,7 @@ int runtime_threads_start(struct runtime *rt, const struct port_error *error)
                         return port_fail(error, ret, "dataplane: no thread for worker %s: %s",
                                          rw->name, strerror(-ret));
                 rw->is_running = true;
-                snprintf(name, sizeof(name), "%s", rw->name);
+                snprintf(name, sizeof(name), "%.*s", (int)sizeof(name) - 1, rw->name);
                 pthread_setname_np(rw->thread, name);
                 while (sem_wait(&rw->ready) < 0 && errno == EINTR)
                         ;
