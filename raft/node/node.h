@@ -17,6 +17,7 @@
 
 #include "raft/core/raft.h"
 #include "raft/files/files.h"
+#include "raft/transport/streams.h"
 
 #define RAFT_PROPOSAL_MAX (8u << 20)  /* bytes of one command */
 #define RAFT_WAITING_MAX  (64u << 20) /* bytes of commands that wait for a majority */
@@ -119,6 +120,7 @@ struct raft_node_options {
 
         struct raft_state_machine machine;
         struct raft_node_events events;
+        struct raft_streams streams;
 };
 
 /**

@@ -103,6 +103,7 @@ int peers_open(struct raft_node *node)
             .receive = receive,
             .cluster_id = cluster_id,
             .warn = warn,
+            .streams = node->options.streams,
         };
         int ret = raft_transport_create(&options, &node->transport);
 

@@ -32,7 +32,7 @@ void inbound_end(struct inbound *in)
         if (in->next != NULL)
                 in->next->link = in->link;
         in->transport->inbound_count--;
-        uv_close((uv_handle_t *)in->tcp, on_closed);
+        in->transport->options.streams.close((uv_handle_t *)in->tcp, on_closed);
 }
 
 static void refuse(struct inbound *in, const char *why)
@@ -194,7 +194,7 @@ void inbound_accept(struct raft_transport *t, uv_tcp_t *take_connection)
                 free(in);
                 t->counters.refused++;
                 transport_warn(t, take_connection, "is one too many");
-                uv_close((uv_handle_t *)take_connection, (uv_close_cb)free);
+                t->options.streams.close((uv_handle_t *)take_connection, (uv_close_cb)free);
                 return;
         }
         in->transport = t;
@@ -211,7 +211,7 @@ void inbound_accept(struct raft_transport *t, uv_tcp_t *take_connection)
         t->handles_open++;
         uv_tcp_nodelay(in->tcp, 1);
         uv_tcp_keepalive(in->tcp, 1, 30);
-        if (uv_read_start((uv_stream_t *)in->tcp, on_allocate, on_read) != 0)
+        if (t->options.streams.read_start((uv_stream_t *)in->tcp, on_allocate, on_read) != 0)
                 inbound_end(in);
 }
 

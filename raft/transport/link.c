@@ -21,6 +21,11 @@ static struct raft_transport *transport_of(const struct link *link)
         return link->peer->transport;
 }
 
+static const struct raft_streams *streams_of(const struct connection *c)
+{
+        return &c->transport->options.streams;
+}
+
 static uint64_t now_ms(void)
 {
         return uv_hrtime() / 1000000u;
@@ -65,7 +70,7 @@ static void on_closed(uv_handle_t *handle)
 static void close_connection(struct connection *c)
 {
         c->link = NULL;
-        uv_close((uv_handle_t *)&c->tcp, on_closed);
+        streams_of(c)->close((uv_handle_t *)&c->tcp, on_closed);
 }
 
 void link_end(struct link *link)
@@ -145,7 +150,8 @@ static unsigned gather(const struct link *link, uv_buf_t buffers[LINK_WRITE_MAX]
 // Write without waiting. Returns whether the socket took everything.
 static bool write_now(struct link *link, uv_buf_t buffers[LINK_WRITE_MAX], unsigned n)
 {
-        int ret = uv_try_write((uv_stream_t *)&link->connection->tcp, buffers, n);
+        struct connection *c = link->connection;
+        int ret = streams_of(c)->try_write((uv_stream_t *)&c->tcp, buffers, n);
         size_t taken = ret > 0 ? (size_t)ret : 0;
 
         if (ret < 0)
@@ -183,7 +189,8 @@ void link_flush(struct link *link)
                 }
                 transport_of(link)->counters.sent += n;
                 c->write.data = c;
-                if (uv_write(&c->write, (uv_stream_t *)&c->tcp, buffers, n, on_written) != 0)
+                if (streams_of(c)->write(&c->write, (uv_stream_t *)&c->tcp, buffers, n,
+                                         on_written) != 0)
                         fail(link);
                 return;
         }
@@ -208,17 +215,13 @@ static struct frame *hello_frame(const struct link *link)
         return frame;
 }
 
-static void on_connected(uv_connect_t *request, int status)
+static void greet(struct connection *c)
 {
-        struct connection *c = request->data;
         struct link *link = c->link;
         unsigned dead_after_ms = c->transport->options.dead_after_ms;
-        struct frame *hello;
+        struct frame *hello = hello_frame(link);
         uv_os_fd_t fd;
 
-        if (link == NULL)
-                return;
-        hello = status == 0 ? hello_frame(link) : NULL;
         if (hello == NULL) {
                 fail(link);
                 return;
@@ -226,7 +229,6 @@ static void on_connected(uv_connect_t *request, int status)
         link->state = LINK_UP;
         link->since_ms = now_ms();
         c->transport->counters.connected++;
-        uv_tcp_nodelay(&c->tcp, 1);
         // A peer that vanished must not hold what is sent for as long as TCP would try.
         if (uv_fileno((uv_handle_t *)&c->tcp, &fd) == 0)
                 setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &dead_after_ms,
@@ -237,8 +239,38 @@ static void on_connected(uv_connect_t *request, int status)
         link->queue = hello;
         link->queue_count++;
         link->queue_bytes += hello->length;
-        uv_read_start((uv_stream_t *)&c->tcp, on_trash, on_read);
+        streams_of(c)->read_start((uv_stream_t *)&c->tcp, on_trash, on_read);
         link_flush(link);
+}
+
+static void on_secured(void *arg, const char *error)
+{
+        struct connection *c = arg;
+        char what[160];
+
+        if (error == NULL) {
+                greet(c);
+                return;
+        }
+        snprintf(what, sizeof(what), "failed its handshake (%s)", error);
+        transport_warn(c->transport, &c->tcp, what);
+        fail(c->link);
+}
+
+static void on_connected(uv_connect_t *request, int status)
+{
+        struct connection *c = request->data;
+        const struct raft_streams *streams = streams_of(c);
+
+        if (c->link == NULL)
+                return;
+        uv_tcp_nodelay(&c->tcp, 1);
+        if (status == 0 && streams->secure != NULL)
+                status = streams->secure(streams->arg, request->handle, on_secured, c);
+        if (status < 0)
+                fail(c->link);
+        else if (status == 0)
+                greet(c);
 }
 
 // "1.2.3.4:5" or "[1::2]:3".

@@ -152,7 +152,7 @@ void raft_transport_flush(struct raft_transport *transport)
 void raft_transport_accept(struct raft_transport *transport, uv_tcp_t *take_connection)
 {
         if (transport->closing)
-                uv_close((uv_handle_t *)take_connection, (uv_close_cb)free);
+                transport->options.streams.close((uv_handle_t *)take_connection, (uv_close_cb)free);
         else
                 inbound_accept(transport, take_connection);
 }
@@ -191,6 +191,11 @@ int raft_transport_create(const struct raft_transport_options *options, struct r
         if (t == NULL)
                 return -ENOMEM;
         t->options = *options;
+        if (options->streams.secure == NULL)
+                t->options.streams = (struct raft_streams){.read_start = uv_read_start,
+                                                           .try_write = uv_try_write,
+                                                           .write = uv_write,
+                                                           .close = uv_close};
         snprintf(t->address, sizeof(t->address), "%s", options->address);
         t->options.address = t->address;
         t->random_state = options->seed;

@@ -13,6 +13,7 @@
 #include <uv.h>
 
 #include "raft/transport/codec.h"
+#include "raft/transport/streams.h"
 
 struct raft_transport;
 
@@ -33,6 +34,7 @@ struct raft_transport_options {
         uint64_t (*cluster_id)(void *arg);
         /* A warning for the log, at a bounded rate. */
         void (*warn)(void *arg, const char *text);
+        struct raft_streams streams;
 };
 
 /** Create it; nothing is opened before there is something to send. returns 0 or -ENOMEM. */

@@ -11,6 +11,7 @@
 #include "control/wire/http/http.h"
 #include "control/wire/http/spool.h"
 #include "control/wire/rpc/demux.h"
+#include "control/wire/tls/stream.h"
 
 // Snapshots: a connection saves or restores one. The request is msgpack, followed by the archive to
 // be restored until the client ends its side. The answer is msgpack, followed by the saved archive
@@ -82,7 +83,7 @@ static void close_link(struct snapshot_link *take_link)
         take_link->service->snapshot_count--;
         take_link->service = NULL;
         uv_close((uv_handle_t *)&take_link->timer, on_closed);
-        uv_close((uv_handle_t *)take_link->tcp, on_closed);
+        tls_stream_close((uv_handle_t *)take_link->tcp, on_closed);
 }
 
 static void on_time_over(uv_timer_t *timer)
@@ -123,7 +124,7 @@ static void finish(struct snapshot_link *link)
 {
         link->is_answered = true;
         if (link->is_finished ||
-            uv_shutdown(&link->shutdown, (uv_stream_t *)link->tcp, on_shut_down) < 0)
+            tls_stream_shutdown(&link->shutdown, (uv_stream_t *)link->tcp, on_shut_down) < 0)
                 close_link(link);
 }
 
@@ -139,7 +140,7 @@ static void write_next(struct snapshot_link *link)
         be_patient(link);
         if (len == 0)
                 finish(link);
-        else if (uv_write(&link->write, (uv_stream_t *)link->tcp, &buf, 1, on_written) < 0)
+        else if (tls_stream_write(&link->write, (uv_stream_t *)link->tcp, &buf, 1, on_written) < 0)
                 close_link(link);
 }
 
@@ -247,7 +248,7 @@ static void on_spooled(void *arg)
                 finish_archive(link);
         } else if (link->is_paused) {
                 link->is_paused = false;
-                if (uv_read_start((uv_stream_t *)link->tcp, on_alloc, on_read) < 0)
+                if (tls_stream_read_start((uv_stream_t *)link->tcp, on_alloc, on_read) < 0)
                         close_link(link);
         }
 }
@@ -298,7 +299,7 @@ static void take_archive(struct snapshot_link *link, const uint8_t *bytes, size_
                 refuse_archive(link);
         } else if (spool_is_backed_up(&link->archive)) {
                 link->is_paused = true;
-                uv_read_stop((uv_stream_t *)link->tcp);
+                tls_stream_read_stop((uv_stream_t *)link->tcp);
         }
 }
 
@@ -346,7 +347,7 @@ static void on_read(uv_stream_t *tcp, ssize_t count, const uv_buf_t *buf)
                 take_bytes(link, (const uint8_t *)buf->base, (size_t)count);
         } else if (count == UV_EOF && link->is_asked && !link->is_answered) {
                 link->is_finished = true;
-                uv_read_stop(tcp);
+                tls_stream_read_stop(tcp);
                 if (link->is_spooling)
                         finish_archive(link);
         } else if (count < 0) {
@@ -370,7 +371,7 @@ static void on_connection(void *arg, uv_tcp_t *take_connection, const char *peer
         if (link == NULL) {
                 log_warn(service->agent->log, "agent.server.snapshot",
                          "closed a connection: there are too many snapshots: from=%s", peer);
-                uv_close((uv_handle_t *)take_connection, free_handle);
+                tls_stream_close((uv_handle_t *)take_connection, free_handle);
                 return;
         }
         link->service = service;
@@ -383,7 +384,7 @@ static void on_connection(void *arg, uv_tcp_t *take_connection, const char *peer
         LIST_INSERT_HEAD(&service->snapshots, link, entry);
         service->snapshot_count++;
         be_patient(link);
-        if (uv_read_start((uv_stream_t *)link->tcp, on_alloc, on_read) < 0)
+        if (tls_stream_read_start((uv_stream_t *)link->tcp, on_alloc, on_read) < 0)
                 close_link(link);
 }
 

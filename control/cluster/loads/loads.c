@@ -89,8 +89,10 @@ static void on_timer(uv_timer_t *timer)
 
 struct loads *loads_create(const struct loads_options *options)
 {
-        const struct relay_options calls = {
-            .loop = options->loop, .arg = options->arg, .servers = options->parents};
+        const struct relay_options calls = {.loop = options->loop,
+                                            .arg = options->arg,
+                                            .servers = options->parents,
+                                            .tls = options->tls};
         struct loads *loads = malloc(sizeof(*loads));
         uv_timeval64_t now = {0};
 

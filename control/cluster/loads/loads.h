@@ -24,6 +24,7 @@ struct loads_options {
         bool (*leads)(void *arg);
         /* Have loads_wake() called on all agents. */
         void (*announce)(void *arg);
+        struct tls_context *tls; /* NULL: plain text */
 };
 
 /** returns  NULL without memory. */

@@ -219,8 +219,10 @@ struct forward *forward_create(const struct forward_options *options)
 {
         struct forward *forward = memory_get_zeroed(1, sizeof(*forward));
         // A server that cannot be reached is reported by those who ask it.
-        const struct relay_options asking = {
-            .loop = options->loop, .transport = &transport, .servers = tell_server};
+        const struct relay_options asking = {.loop = options->loop,
+                                             .transport = &transport,
+                                             .servers = tell_server,
+                                             .tls = options->tls};
         const struct relay_server_options answering = {.loop = options->loop,
                                                        .log = options->log,
                                                        .framing = &framing,

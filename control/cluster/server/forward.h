@@ -36,6 +36,7 @@ struct forward_options {
            return. */
         void (*handle)(void *arg, struct forward_incoming *incoming,
                        const struct forward_head *head, const uint8_t *payload);
+        struct tls_context *tls; /* NULL: plain text */
 };
 
 /** returns  NULL without memory. */

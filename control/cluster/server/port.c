@@ -3,6 +3,7 @@
 
 #include "control/cluster/server/raft_log.h"
 #include "control/cluster/server/server_internal.h"
+#include "control/wire/tls/context.h"
 
 static void on_raft_connection(void *arg, uv_tcp_t *take_connection, const char *peer)
 {
@@ -19,12 +20,28 @@ static void on_forward_connection(void *arg, uv_tcp_t *take_connection, const ch
         forward_accept(server->forward, take_connection, peer);
 }
 
+static int secure_raft(void *tls, uv_stream_t *stream, raft_secured_fn done, void *done_arg)
+{
+        return tls_context_connect(tls, stream, "", TLS_RPC_BYTE, done, done_arg);
+}
+
+struct raft_streams server_raft_streams(const struct server *server)
+{
+        return (struct raft_streams){.arg = server->options.tls,
+                                     .secure = secure_raft,
+                                     .read_start = tls_stream_read_start,
+                                     .try_write = tls_stream_try_write,
+                                     .write = tls_stream_write,
+                                     .close = tls_stream_close};
+}
+
 static int make_port(struct server *server)
 {
         const struct config_cluster *cluster = &server->options.config->cluster;
         struct demux_options options = {.loop = server->options.loop,
                                         .log = server->options.log,
-                                        .timeout_ms = cluster->rpc_handshake_timeout_ms};
+                                        .timeout_ms = cluster->rpc_handshake_timeout_ms,
+                                        .tls = server->options.tls};
         struct consul_rpc_options calling = {.loop = server->options.loop,
                                              .log = server->options.log,
                                              .per_source_max =

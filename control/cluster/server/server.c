@@ -245,6 +245,7 @@ static int open_log(struct server *server, char *error, size_t error_size)
 
         raft_node_options_init(&options.node, cluster->raft_multiplier);
         options.node.loop = server->options.loop;
+        options.node.streams = server_raft_streams(server);
         snprintf(dir, sizeof(dir), "%s/raft", config->data_dir);
         options.node.dir = config->dev_mode || config->data_dir[0] == '\0' ? NULL : dir;
         options.node.node_id = server->options.node_id;
@@ -279,6 +280,7 @@ static int make_parts(struct server *server)
             .arg = server,
             .cluster_id = cluster_id,
             .handle = on_request,
+            .tls = options->tls,
         };
         struct leader_calls_options calling = {
             .loop = options->loop,

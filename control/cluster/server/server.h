@@ -38,6 +38,7 @@ struct server_options {
         void (*renew_session)(void *arg, const char *id);
         /* The process must end: a disk failed. May be NULL. */
         void (*failed)(void *arg, const char *text);
+        struct tls_context *tls; /* NULL: plain text */
 };
 
 /**

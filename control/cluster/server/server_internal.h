@@ -6,6 +6,7 @@
 #include "control/cluster/server/server.h"
 #include "control/wire/rpc/consul_rpc.h"
 #include "control/wire/rpc/demux.h"
+#include "raft/transport/streams.h"
 
 struct duties;
 
@@ -41,6 +42,9 @@ struct server {
 
 /** Make the server port and listen on it. @error  as server_create's. */
 int server_listen(struct server *server, char *error, size_t error_size);
+
+/** The TLS of the server port, for Raft's connections. */
+struct raft_streams server_raft_streams(const struct server *server);
 
 /** Serve Consul's "Status" calls. returns  0 or -ENOMEM. */
 int server_add_status_calls(struct server *server);

@@ -6,6 +6,7 @@
 
 #include "control/cluster/upstream/session.h"
 #include "control/wire/rpc/demux.h"
+#include "control/wire/tls/stream.h"
 
 #define TICK_MS      500u
 #define KEEPALIVE_MS 2000u
@@ -128,8 +129,8 @@ static void write_output(struct session *session)
         bytes = malloc(SESSION_CHUNK_SIZE);
         buf = uv_buf_init((char *)bytes, bytes != NULL ? (unsigned)take_output(session, bytes) : 0);
         session->write.data = session;
-        if (bytes != NULL &&
-            uv_write(&session->write, (uv_stream_t *)session->tcp, &buf, 1, on_written) == 0) {
+        if (bytes != NULL && tls_stream_write(&session->write, (uv_stream_t *)session->tcp, &buf, 1,
+                                              on_written) == 0) {
                 session->writing = bytes;
                 return;
         }
@@ -150,7 +151,7 @@ static void on_flush(uv_prepare_t *prepare)
                 return;
         session->is_ended = true;
         uv_prepare_stop(prepare);
-        uv_read_stop((uv_stream_t *)session->tcp);
+        tls_stream_read_stop((uv_stream_t *)session->tcp);
         session->events.ended(session->events.arg, session->broken);
 }
 
@@ -213,7 +214,7 @@ static void close_session(void *take_stream)
         if (session->is_closing)
                 return;
         session->is_closing = true;
-        uv_close((uv_handle_t *)session->tcp, on_closed);
+        tls_stream_close((uv_handle_t *)session->tcp, on_closed);
         uv_close((uv_handle_t *)&session->flush, on_closed);
         uv_close((uv_handle_t *)&session->tick, on_closed);
 }
@@ -241,7 +242,7 @@ static void *create_session(uv_tcp_t *take_tcp, const struct relay_stream_events
         uv_loop_t *loop = take_tcp->loop;
 
         if (session == NULL) {
-                uv_close((uv_handle_t *)take_tcp, free_tcp);
+                tls_stream_close((uv_handle_t *)take_tcp, free_tcp);
                 return NULL;
         }
         id_table_init(&session->calls);
@@ -256,7 +257,7 @@ static void *create_session(uv_tcp_t *take_tcp, const struct relay_stream_events
         session->handles_open = 3;
         uv_tcp_nodelay(take_tcp, 1);
         if (make_yamux(session, uv_now(loop)) < 0 ||
-            uv_read_start((uv_stream_t *)take_tcp, on_alloc, on_read) < 0) {
+            tls_stream_read_start((uv_stream_t *)take_tcp, on_alloc, on_read) < 0) {
                 close_session(session);
                 return NULL;
         }

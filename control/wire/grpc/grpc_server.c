@@ -8,6 +8,7 @@
 
 #include "control/wire/grpc/grpc_session.h"
 #include "control/wire/rpc/chunk_writer.h"
+#include "control/wire/tls/stream.h"
 #include "lictor/address.h"
 
 #define CONNECTIONS_MAX 4096u
@@ -114,7 +115,7 @@ static void close_link(struct grpc_link *take_link)
         server->stats.connections_open--;
         grpc_session_destroy(take_link->session);
         take_link->server = NULL;
-        uv_close((uv_handle_t *)take_link->tcp, on_closed);
+        tls_stream_close((uv_handle_t *)take_link->tcp, on_closed);
 }
 
 // --- Output.
@@ -272,7 +273,7 @@ void grpc_server_accept(void *arg, uv_tcp_t *take_connection, const char *peer)
                 server->stats.refused++;
                 complain(server, peer, why);
                 free(link);
-                uv_close((uv_handle_t *)take_connection, free_handle);
+                tls_stream_close((uv_handle_t *)take_connection, free_handle);
                 return;
         }
         link->server = server;
@@ -293,7 +294,7 @@ void grpc_server_accept(void *arg, uv_tcp_t *take_connection, const char *peer)
         uv_tcp_nodelay(take_connection, 1);
         if (!uv_is_active((uv_handle_t *)&server->timer))
                 uv_timer_start(&server->timer, on_tick, TICK_MS, TICK_MS);
-        if (uv_read_start((uv_stream_t *)take_connection, on_alloc, on_read) < 0)
+        if (tls_stream_read_start((uv_stream_t *)take_connection, on_alloc, on_read) < 0)
                 break_link(link, "");
         touch(link);
 }

@@ -23,6 +23,7 @@
 
 struct relay;
 struct relay_call;
+struct tls_context;
 struct relay_question;
 
 /** Reports a server. @address  "ip:port" of its server port. */
@@ -51,6 +52,9 @@ struct relay_options {
         /* The relay that takes a question instead, as its servers speak another protocol, or NULL.
          * May be NULL. */
         struct relay *(*divert)(void *arg, const struct relay_question *question);
+        struct tls_context *tls;  /* NULL: plain text */
+        bool crosses_datacenters; /* else all servers must have this datacenter's certificates */
+        bool is_anonymous;        /* see dial_security */
 };
 
 /** returns  NULL without memory. */

@@ -6,6 +6,7 @@
 #include "control/base/bytes/deadlines.h"
 #include "control/base/bytes/id_table.h"
 #include "control/wire/relay/relay.h"
+#include "control/wire/tls/credentials.h"
 
 struct relay_link;
 
@@ -50,6 +51,8 @@ struct relay_link {
         uint64_t active_ms;       /* of the last message received, or when it was made */
         uint64_t used_ms;         /* when it last had a call */
         bool pinged;
+        char error[TLS_ERROR_MAX]; /* of its handshake */
+        char datacenter[];         /* that the server's certificate is checked for */
 };
 
 struct relay {

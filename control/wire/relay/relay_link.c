@@ -94,21 +94,27 @@ static void on_connected(void *arg, uv_tcp_t *take_tcp, int error)
         if (take_tcp != NULL)
                 open_link(link, take_tcp);
         else
-                relay_link_drop(link, uv_strerror(error));
+                relay_link_drop(link, link->error[0] != '\0' ? link->error : uv_strerror(error));
 }
 
-static struct relay_link *find_link(struct relay *relay, const char *address)
+static struct relay_link *find_link(struct relay *relay, const char *address,
+                                    const char *datacenter)
 {
         struct relay_link *link = relay->links;
 
-        while (link != NULL && strcmp(link->address, address) != 0)
+        while (link != NULL &&
+               (strcmp(link->address, address) != 0 || strcmp(link->datacenter, datacenter) != 0))
                 link = link->next;
         return link;
 }
 
-static struct relay_link *make_link(struct relay *relay, const char *address)
+static struct relay_link *make_link(struct relay *relay, const char *address,
+                                    const char *datacenter)
 {
-        struct relay_link *link = calloc(1, sizeof(*link));
+        const size_t size = strlen(datacenter) + 1;
+        struct relay_link *link = calloc(1, sizeof(*link) + size);
+        struct dial_security security = {.tls = relay->options.tls,
+                                         .is_anonymous = relay->options.is_anonymous};
 
         if (link == NULL)
                 return NULL;
@@ -116,7 +122,10 @@ static struct relay_link *make_link(struct relay *relay, const char *address)
         snprintf(link->address, sizeof(link->address), "%s", address);
         TAILQ_INIT(&link->calls);
         link->active_ms = link->used_ms = uv_now(relay->options.loop);
-        link->connecting = dial_start(relay->options.loop, address, on_connected, link);
+        security.datacenter = memcpy(link->datacenter, datacenter, size);
+        security.error = link->error;
+        link->connecting =
+            dial_start_secure(relay->options.loop, address, &security, on_connected, link);
         if (link->connecting == NULL) {
                 free(link);
                 return NULL;
@@ -128,11 +137,12 @@ static struct relay_link *make_link(struct relay *relay, const char *address)
 
 int relay_link_put(struct relay *relay, const char *address, struct relay_call *call)
 {
-        struct relay_link *link = find_link(relay, address);
+        const char *datacenter = relay->options.crosses_datacenters ? call->area->datacenter : "";
+        struct relay_link *link = find_link(relay, address, datacenter);
         int ret;
 
         if (link == NULL)
-                link = make_link(relay, address);
+                link = make_link(relay, address, datacenter);
         if (link == NULL)
                 return -ENOTCONN;
         ret = link->stream != NULL ? send_call(link, call) : 0;
@@ -145,7 +155,7 @@ int relay_link_put(struct relay *relay, const char *address, struct relay_call *
 
 void relay_hurry(struct relay *relay, const char *address, uint64_t within_ms)
 {
-        const struct relay_link *link = find_link(relay, address);
+        const struct relay_link *link = find_link(relay, address, "");
         uint64_t until_ms = uv_now(relay->options.loop) + within_ms;
         struct relay_call *call;
 

@@ -5,6 +5,7 @@
 
 #include "control/base/bytes/id_table.h"
 #include "control/wire/relay/relay_stream.h"
+#include "control/wire/tls/stream.h"
 
 #define CONNECTION_MAX 16384u
 /* Unanswered calls of a connection, beyond which it is not read. */
@@ -209,7 +210,7 @@ void relay_server_accept(struct relay_server *server, uv_tcp_t *take_tcp, const 
         if (connection == NULL || server->stats.connections >= CONNECTION_MAX) {
                 server->stats.refused++;
                 free(connection);
-                uv_close((uv_handle_t *)take_tcp, free_tcp);
+                tls_stream_close((uv_handle_t *)take_tcp, free_tcp);
                 return;
         }
         id_table_init(&connection->calls);

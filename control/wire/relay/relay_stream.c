@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "control/wire/relay/relay_assembly.h"
+#include "control/wire/tls/stream.h"
 
 #define INPUT_SIZE (2 * (RELAY_PIECE_MAX + RELAY_HEAD_SIZE))
 /* Bytes handed to the kernel at a time; queued messages beyond it take turns. */
@@ -52,7 +53,7 @@ static void end(struct relay_stream *stream, const char *what)
         if (stream->closing || stream->ended)
                 return;
         stream->ended = true;
-        uv_read_stop((uv_stream_t *)stream->tcp);
+        tls_stream_read_stop((uv_stream_t *)stream->tcp);
         stream->events.ended(stream->events.arg, what);
 }
 
@@ -166,8 +167,8 @@ void relay_stream_pause(struct relay_stream *stream, bool paused)
                 return;
         stream->paused = paused;
         if (paused)
-                uv_read_stop((uv_stream_t *)stream->tcp);
-        else if (uv_read_start((uv_stream_t *)stream->tcp, on_alloc, on_read) < 0)
+                tls_stream_read_stop((uv_stream_t *)stream->tcp);
+        else if (tls_stream_read_start((uv_stream_t *)stream->tcp, on_alloc, on_read) < 0)
                 end(stream, "");
         // Messages read before the pause must not wait for more input.
         else if (stream->input_len > 0)
@@ -220,7 +221,7 @@ static void flush(struct relay_stream *stream)
         stream->batch = (struct byte_buffer)BYTE_BUFFER_INIT;
         stream->in_flight += write->len;
         buf = uv_buf_init((char *)write->bytes, (unsigned)write->len);
-        if (uv_write(&write->request, (uv_stream_t *)stream->tcp, &buf, 1, on_written) == 0)
+        if (tls_stream_write(&write->request, (uv_stream_t *)stream->tcp, &buf, 1, on_written) == 0)
                 return;
         stream->in_flight -= write->len;
         free(write->bytes);
@@ -438,7 +439,7 @@ struct relay_stream *relay_stream_create(uv_tcp_t *take_tcp, const struct relay_
 
         take_tcp->data = stream;
         if (stream == NULL) {
-                uv_close((uv_handle_t *)take_tcp, on_closed);
+                tls_stream_close((uv_handle_t *)take_tcp, on_closed);
                 return NULL;
         }
         stream->tcp = take_tcp;
@@ -450,7 +451,7 @@ struct relay_stream *relay_stream_create(uv_tcp_t *take_tcp, const struct relay_
         uv_prepare_init(take_tcp->loop, &stream->flush);
         stream->flush.data = stream;
         uv_tcp_nodelay(take_tcp, 1);
-        if (uv_read_start((uv_stream_t *)take_tcp, on_alloc, on_read) < 0) {
+        if (tls_stream_read_start((uv_stream_t *)take_tcp, on_alloc, on_read) < 0) {
                 relay_stream_close(stream);
                 return NULL;
         }
@@ -466,9 +467,9 @@ void relay_stream_close(struct relay_stream *take_stream)
                 const uv_buf_t buf =
                     uv_buf_init((char *)take_stream->batch.bytes, (unsigned)take_stream->batch.len);
 
-                uv_try_write((uv_stream_t *)take_stream->tcp, &buf, 1);
+                tls_stream_try_write((uv_stream_t *)take_stream->tcp, &buf, 1);
         }
         take_stream->closing = true;
-        uv_close((uv_handle_t *)take_stream->tcp, on_closed);
+        tls_stream_close((uv_handle_t *)take_stream->tcp, on_closed);
         uv_close((uv_handle_t *)&take_stream->flush, on_closed);
 }

@@ -4,6 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "control/wire/tls/stream.h"
+
 #define ROUNDS 8u
 
 static void on_written(uv_write_t *request, int status)
@@ -27,7 +29,7 @@ static int write_later(struct chunk_writer *w, const uint8_t *bytes, size_t len)
         memcpy(w->waiting, bytes, len);
         buf = uv_buf_init((char *)w->waiting, (unsigned)len);
         w->request.data = w;
-        ret = uv_write(&w->request, w->stream, &buf, 1, on_written);
+        ret = tls_stream_write(&w->request, w->stream, &buf, 1, on_written);
         if (ret < 0) {
                 free(w->waiting);
                 w->waiting = NULL;
@@ -45,7 +47,7 @@ int chunk_writer_flush(struct chunk_writer *w, uint8_t *chunk, size_t size)
                 if (len == 0)
                         return 0;
                 // After some rounds the rest waits for the loop, so that others get a turn.
-                written = i < ROUNDS ? uv_try_write(w->stream, &buf, 1) : 0;
+                written = i < ROUNDS ? tls_stream_try_write(w->stream, &buf, 1) : 0;
                 if (written < 0 && written != UV_EAGAIN)
                         return written;
                 if (written < 0)
@@ -69,5 +71,5 @@ void chunk_writer_say_good_bye(struct chunk_writer *w, uint8_t *chunk, size_t si
         len = w->take(w->arg, chunk, size);
         buf = uv_buf_init((char *)chunk, (unsigned)len);
         if (len > 0)
-                uv_try_write(w->stream, &buf, 1);
+                tls_stream_try_write(w->stream, &buf, 1);
 }

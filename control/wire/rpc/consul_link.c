@@ -6,6 +6,8 @@
 #include <string.h>
 #include <sys/random.h>
 
+#include "control/wire/tls/stream.h"
+
 /* With more bytes of answers waiting no more calls are read. */
 #define BACKLOG_FULL ((size_t)16 << 20)
 /* The most bytes of answers on a connection without a yamux session, which has its own limit. */
@@ -29,8 +31,8 @@ static void set_reading(struct consul_link *link, bool reads)
                 return;
         link->is_reading = reads;
         if (!reads)
-                uv_read_stop((uv_stream_t *)link->tcp);
-        else if (uv_read_start((uv_stream_t *)link->tcp, on_alloc, on_read) < 0)
+                tls_stream_read_stop((uv_stream_t *)link->tcp);
+        else if (tls_stream_read_start((uv_stream_t *)link->tcp, on_alloc, on_read) < 0)
                 consul_link_break(link, "");
 }
 
@@ -286,7 +288,7 @@ void consul_link_start(struct consul_rpc *rpc, uv_tcp_t *take_tcp, const char *p
         int length = sizeof(link->source);
 
         if (link == NULL) {
-                uv_close((uv_handle_t *)take_tcp, free_tcp);
+                tls_stream_close((uv_handle_t *)take_tcp, free_tcp);
                 return;
         }
         link->rpc = rpc;
@@ -335,5 +337,5 @@ void consul_link_close(struct consul_link *take_link)
                 call_stream_destroy(LIST_FIRST(&take_link->streams));
         yamux_destroy(take_link->yamux);
         take_link->yamux = NULL;
-        uv_close((uv_handle_t *)take_link->tcp, on_closed);
+        tls_stream_close((uv_handle_t *)take_link->tcp, on_closed);
 }

@@ -4,6 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "control/wire/tls/stream.h"
+
 #define CONNECTIONS_MAX 16384u
 #define PER_SOURCE_MAX  100u
 #define CALLS_MAX       32768u
@@ -139,7 +141,7 @@ static void take_connection(struct consul_rpc *rpc, uv_tcp_t *take_tcp, const ch
         if (refusal != NULL) {
                 rpc->counters.refused++;
                 consul_complain(rpc, peer, refusal);
-                uv_close((uv_handle_t *)take_tcp, free_tcp);
+                tls_stream_close((uv_handle_t *)take_tcp, free_tcp);
                 return;
         }
         if (!uv_is_active((uv_handle_t *)&rpc->timer))

@@ -7,6 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "control/wire/tls/context.h"
+
 #define PENDING_MAX     128u
 #define TIMEOUT_MS      5000u
 #define LISTEN_MAX      8u
@@ -26,6 +28,7 @@ struct pending {
         uv_tcp_t *connection;
         uv_timer_t timer;
         uint8_t byte;
+        bool is_in_handshake; /* not in pending_count: handshakes have a bound of their own */
 };
 
 struct demux {
@@ -100,7 +103,7 @@ static uv_tcp_t *release(struct pending *p)
         *p->link = p->next;
         if (p->next != NULL)
                 p->next->link = p->link;
-        p->demux->pending_count--;
+        p->demux->pending_count -= !p->is_in_handshake;
         p->demux->closing_count++;
         uv_close((uv_handle_t *)&p->timer, on_timer_closed);
         return p->connection;
@@ -109,7 +112,7 @@ static uv_tcp_t *release(struct pending *p)
 static void refuse(struct pending *p, const char *what)
 {
         complain(p->demux, p->connection, what);
-        uv_close((uv_handle_t *)release(p), on_connection_closed);
+        tls_stream_close((uv_handle_t *)release(p), on_connection_closed);
 }
 
 static void on_timeout(uv_timer_t *timer)
@@ -129,13 +132,75 @@ static void on_allocate(uv_handle_t *handle, size_t suggested, uv_buf_t *out)
         *out = uv_buf_init((char *)&p->byte, 1);
 }
 
+static void distrust(struct pending *p, const char *what)
+{
+        p->demux->counters.untrusted++;
+        refuse(p, what);
+}
+
+static void hand_over(struct pending *p)
+{
+        const struct protocol *protocol = &p->demux->protocols[p->byte];
+        char peer[ADDRESS_TEXT_MAX];
+        uv_tcp_t *connection;
+
+        if (protocol->accept == NULL) {
+                p->demux->counters.unknown++;
+                refuse(p, "began with a byte no protocol has");
+                return;
+        }
+        connection = release(p);
+        connection->data = NULL;
+        p->demux->counters.accepted++;
+        peer_text(connection, peer);
+        protocol->accept(protocol->arg, connection, peer);
+}
+
+static void on_read(uv_stream_t *stream, ssize_t count, const uv_buf_t *buffer);
+
+static void on_secured(void *arg, const char *error)
+{
+        struct pending *p = arg;
+        char what[2 * TLS_ERROR_MAX];
+
+        p->is_in_handshake = false;
+        p->demux->pending_count++;
+        if (error != NULL) {
+                snprintf(what, sizeof(what), "failed its TLS handshake (%s)", error);
+                distrust(p, what);
+        } else if (p->byte == TLS_RPC_ANONYMOUS_BYTE) {
+                hand_over(p);
+        } else if (tls_stream_read_start((uv_stream_t *)p->connection, on_allocate, on_read) < 0) {
+                refuse(p, "cannot be read");
+        }
+}
+
+// returns  NULL, or why the connection is refused.
+static const char *secure(struct pending *p)
+{
+        const struct demux_options *options = &p->demux->options;
+        uv_stream_t *stream = (uv_stream_t *)p->connection;
+        struct tls_terms terms;
+
+        if (tls_stream_session(stream) != NULL)
+                return "began TLS inside TLS";
+        if (!tls_context_terms(options->tls, TLS_RPC, &terms))
+                return "wants TLS, for which this server has no certificate";
+        terms.verifies = terms.verifies && p->byte == TLS_RPC_BYTE;
+        terms.timeout_ms = options->timeout_ms;
+        if (tls_stream_secure(stream, tls_context_handshaker(options->tls), &terms, on_secured, p) <
+            0)
+                return "was one handshake too many";
+        p->is_in_handshake = true;
+        p->demux->pending_count--;
+        return NULL;
+}
+
 static void on_read(uv_stream_t *stream, ssize_t count, const uv_buf_t *buffer)
 {
         struct pending *p = stream->data;
-        const struct protocol *protocol;
-        char peer[ADDRESS_TEXT_MAX];
-        uv_tcp_t *connection;
-        uint8_t byte = p->byte;
+        struct tls_context *tls = p->demux->options.tls;
+        const char *objection;
 
         (void)buffer;
         if (count == 0)
@@ -145,18 +210,16 @@ static void on_read(uv_stream_t *stream, ssize_t count, const uv_buf_t *buffer)
                 refuse(p, "ended before it began");
                 return;
         }
-        protocol = &p->demux->protocols[byte];
-        if (protocol->accept == NULL) {
-                p->demux->counters.unknown++;
-                refuse(p, "began with a byte no protocol has");
-                return;
-        }
-        uv_read_stop(stream);
-        connection = release(p);
-        connection->data = NULL;
-        p->demux->counters.accepted++;
-        peer_text(connection, peer);
-        protocol->accept(protocol->arg, connection, peer);
+        tls_stream_read_stop(stream);
+        if (tls != NULL && (p->byte == TLS_RPC_BYTE || p->byte == TLS_RPC_ANONYMOUS_BYTE))
+                objection = secure(p);
+        else
+                objection = tls_context_admit(tls, stream,
+                                              p->byte == DEMUX_RAFT || p->byte == DEMUX_FORWARD);
+        if (objection != NULL)
+                distrust(p, objection);
+        else if (!p->is_in_handshake)
+                hand_over(p);
 }
 
 static int start_pending(struct demux *demux, uv_tcp_t *connection)
@@ -177,7 +240,7 @@ static int start_pending(struct demux *demux, uv_tcp_t *connection)
                 p->next->link = &p->next;
         demux->pending = p;
         demux->pending_count++;
-        return uv_read_start((uv_stream_t *)connection, on_allocate, on_read);
+        return tls_stream_read_start((uv_stream_t *)connection, on_allocate, on_read);
 }
 
 static void on_connection(uv_stream_t *listener, int status)
@@ -192,20 +255,20 @@ static void on_connection(uv_stream_t *listener, int status)
                 return;
         uv_tcp_init(demux->options.loop, connection);
         if (uv_accept(listener, (uv_stream_t *)connection) != 0) {
-                uv_close((uv_handle_t *)connection, on_connection_closed);
+                tls_stream_close((uv_handle_t *)connection, on_connection_closed);
                 return;
         }
         if (demux->pending_count >= demux->options.pending_max) {
                 demux->counters.too_many++;
                 complain(demux, connection, "was one too many");
-                uv_close((uv_handle_t *)connection, on_connection_closed);
+                tls_stream_close((uv_handle_t *)connection, on_connection_closed);
                 return;
         }
         uv_tcp_nodelay(connection, 1);
         if (start_pending(demux, connection) != 0) {
                 if (connection->data != NULL)
                         release(connection->data);
-                uv_close((uv_handle_t *)connection, on_connection_closed);
+                tls_stream_close((uv_handle_t *)connection, on_connection_closed);
         }
 }
 
@@ -280,7 +343,7 @@ void demux_close(struct demux *take_demux, void (*closed)(void *arg), void *arg)
         demux->closed = closed;
         demux->closed_arg = arg;
         while (demux->pending != NULL)
-                uv_close((uv_handle_t *)release(demux->pending), on_connection_closed);
+                tls_stream_close((uv_handle_t *)release(demux->pending), on_connection_closed);
         for (unsigned i = 0; i < demux->listener_count; i++) {
                 demux->closing_count++;
                 uv_close((uv_handle_t *)&demux->listeners[i], on_listener_closed);

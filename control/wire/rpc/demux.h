@@ -6,6 +6,9 @@
  * is closed and counted, with one log line a while, when nobody has registered its byte, when the
  * byte does not come in time, or when there are too many.
  *
+ * After TLS_RPC_BYTE and a handshake comes another first byte. A protocol that is registered for
+ * TLS_RPC_ANONYMOUS_BYTE gets its connections after a handshake that asks for no certificate.
+ *
  * context  the loop's thread.
  */
 
@@ -16,6 +19,7 @@
 #include "control/base/log/log.h"
 
 struct demux;
+struct tls_context;
 
 /* First bytes; Consul's own are 0 RPC, 1 Raft, 2 multiplexed RPC, 3 TLS, 4 multiplexed RPC v2,
    5 snapshot, 6 gossip, 7 TLS for auto-encryption and 8 gRPC. */
@@ -29,16 +33,18 @@ struct demux;
 
 /**
  * @take_connection  from malloc; its first byte has been read, nothing more, and it is not being
- *                   read. End with uv_close and free in its callback. Its loop is the demux's.
+ *                   read. It may carry TLS: use wire/tls/stream.h, end it with tls_stream_close
+ *                   and free in its callback. Its loop is the demux's.
  * @peer             "ip:port" of the other end; borrowed until return.
  */
 typedef void (*demux_accept_fn)(void *arg, uv_tcp_t *take_connection, const char *peer);
 
 struct demux_options {
-        uv_loop_t *loop;       /* borrowed */
-        const struct log *log; /* borrowed; may be NULL */
-        unsigned pending_max;  /* connections whose byte has not come; 0: 128 */
-        uint64_t timeout_ms;   /* for the byte; 0: 5000 */
+        uv_loop_t *loop;         /* borrowed */
+        const struct log *log;   /* borrowed; may be NULL */
+        unsigned pending_max;    /* connections whose byte has not come; 0: 128 */
+        uint64_t timeout_ms;     /* for the byte; 0: 5000 */
+        struct tls_context *tls; /* borrowed; NULL: plain text only */
 };
 
 /** Create it, without a port yet. returns 0 or -ENOMEM. */
@@ -58,9 +64,10 @@ uint16_t demux_port(const struct demux *demux);
 
 struct demux_counters {
         uint64_t accepted;
-        uint64_t unknown;  /* a byte nobody registered */
-        uint64_t silent;   /* closed or timed out before the byte */
-        uint64_t too_many; /* over pending_max */
+        uint64_t unknown;   /* a byte nobody registered */
+        uint64_t silent;    /* closed or timed out before the byte */
+        uint64_t too_many;  /* over pending_max */
+        uint64_t untrusted; /* its handshake failed, or the TLS settings refuse it */
 };
 
 /** Since the start. */

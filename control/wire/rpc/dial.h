@@ -9,11 +9,14 @@
 
 #include <uv.h>
 
+#include "control/wire/tls/context.h"
+
 struct dial;
 
 /**
  * The attempt has ended; not called after dial_cancel.
- * @take_tcp  connected, and nothing reads it; end with uv_close and free in its callback. Or NULL.
+ * @take_tcp  connected, and nothing reads it; end with tls_stream_close and free in its callback.
+ *            Or NULL.
  * @error     0, or a negative errno that says why there is no connection.
  */
 typedef void (*dial_done_fn)(void *arg, uv_tcp_t *take_tcp, int error);
@@ -25,6 +28,17 @@ typedef void (*dial_done_fn)(void *arg, uv_tcp_t *take_tcp, int error);
  * returns   NULL without memory or for no such address; @done is not called then.
  */
 struct dial *dial_start(uv_loop_t *loop, const char *address, dial_done_fn done, void *arg);
+
+struct dial_security {
+        struct tls_context *tls; /* borrowed; NULL: plain text */
+        const char *datacenter;  /* the server's, borrowed until the end; "": this agent's own */
+        bool is_anonymous;       /* opens with TLS_RPC_ANONYMOUS_BYTE */
+        char *error;             /* TLS_ERROR_MAX bytes, for the reason of a -EPROTO; may be NULL */
+};
+
+/** As dial_start, followed by a handshake if the agent's settings ask for TLS. */
+struct dial *dial_start_secure(uv_loop_t *loop, const char *address,
+                               const struct dial_security *security, dial_done_fn done, void *arg);
 
 /** Give up; NULL is allowed. */
 void dial_cancel(struct dial *take_dial);
