@@ -87,8 +87,11 @@ struct agent {
         struct config_input input;
         struct config *config; /* the settings in force; replaced by a reload */
         struct log *log;
-        struct names *names;   /* host names to addresses */
-        struct probes *probes; /* checks that lcores run */
+        struct names *names;         /* host names to addresses */
+        struct tls_files *tls_files; /* read before the loop exists, then handed to tls */
+        struct tls_context *tls;
+        struct request_limiter *limiter; /* NULL unless this server limits requests */
+        struct probes *probes;           /* checks that lcores run */
 
         struct store *store;
         struct fsm *fsm;

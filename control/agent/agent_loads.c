@@ -63,7 +63,8 @@ static bool start(struct agent *agent)
                                               .flush = flush,
                                               .parents = tell_parents,
                                               .leads = leads,
-                                              .announce = announce};
+                                              .announce = announce,
+                                              .tls = agent->tls};
 
         if (agent->loads == NULL && !agent->stopping)
                 agent->loads = loads_create(&options);

@@ -287,6 +287,8 @@ int remote_start(struct agent *agent)
             .burst = config->cluster.rpc_max_burst,
             .arg = agent,
             .servers = remote_tell_servers,
+            .tls = agent->tls,
+            .crosses_datacenters = config->server,
             .divert = divert,
         };
 

@@ -13,6 +13,9 @@
 #include "control/api/read.h"
 #include "control/api/request_log.h"
 #include "control/api/routes.h"
+#include "lictor/address.h"
+
+#define COMPLAINT_INTERVAL_MS 10000
 
 // The configuration in the HTTP server's form.
 struct settings {
@@ -154,6 +157,19 @@ static void free_api(struct api *api)
         free(api);
 }
 
+static void on_handshake_failed(void *app, const struct sockaddr *peer, const char *error)
+{
+        struct api *api = app;
+        char from[ADDRESS_TEXT_MAX];
+        uint64_t suppressed;
+
+        if (log_limit_allow(&api->handshake_complaints, uv_now(&api->agent->loop), &suppressed))
+                log_warn(api->agent->log, "agent.http",
+                         "TLS handshake error: from=%s error=\"%s\" suppressed=%llu",
+                         address_text(peer, from, sizeof(from)), error,
+                         (unsigned long long)suppressed);
+}
+
 static int configure(struct api *api, struct settings *settings, char *error, size_t error_size)
 {
         const struct config *config = api->agent->config;
@@ -162,6 +178,11 @@ static int configure(struct api *api, struct settings *settings, char *error, si
         settings->http = (struct http_server_config){
             .addresses = config->http_listen.addresses,
             .address_count = config->http_listen.count,
+            .tls_addresses = config->https_listen.addresses,
+            .tls_address_count = config->https_listen.count,
+            .tls = api->agent->tls,
+            .handshake_timeout_ms = config->https_handshake_timeout_ms,
+            .handshake_failed = on_handshake_failed,
             .unix_permissions = {config->unix_user, config->unix_group, config->unix_mode},
             .connections_per_client = config->http_max_connections_per_client,
             .header_limit = config->http_max_header_bytes,
@@ -192,6 +213,7 @@ int api_create(struct api **out, struct agent *agent, char *error, size_t error_
         if (api == NULL)
                 return -ENOMEM;
         api->agent = agent;
+        api->handshake_complaints.interval_ms = COMPLAINT_INTERVAL_MS;
         ret = configure(api, &settings, error, error_size);
         api->times = api_request_times_create();
         if (ret == 0)
@@ -217,6 +239,19 @@ void api_destroy(struct api *take_api)
                 return;
         http_server_destroy(take_api->http);
         free_api(take_api);
+}
+
+void api_set_limits(struct api *api)
+{
+        const struct config *config = api->agent->config;
+
+        http_server_set_limits(api->http, config->http_max_connections_per_client,
+                               config->https_handshake_timeout_ms);
+}
+
+int api_connect(struct api *api)
+{
+        return http_server_connect(api->http);
 }
 
 uint16_t api_port(const struct api *api, size_t i)

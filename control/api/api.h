@@ -47,4 +47,10 @@ struct api_request_time {
 /** The next endpoint that was asked. @cursor  begins at 0. returns  false after the last. */
 bool api_next_request_time(const struct api *api, size_t *cursor, struct api_request_time *out);
 
+/** Take up the limits of connections after a reload. */
+void api_set_limits(struct api *api);
+
+/** As http_server_connect(). */
+int api_connect(struct api *api);
+
 #endif

@@ -22,6 +22,7 @@ struct api {
         struct api_cache *cache;
         struct api_request_times *times;
         uint64_t random; // for the jitter of waits
+        struct log_limit handshake_complaints;
 };
 
 #endif

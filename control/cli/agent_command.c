@@ -32,14 +32,18 @@ static void print_banner(const struct log *log, const struct agent *agent)
                      "            Server: %s (Bootstrap: %s)\n"
                      "       Client Addr: %s (HTTP: %d, HTTPS: %d, gRPC: %d, DNS: %d)\n"
                      "      Cluster Addr: %s (LAN: %d, WAN: %d)\n"
-                     "           Encrypt: Gossip: false, TLS-Outgoing: false, TLS-Incoming: false, "
-                     "Auto-Encrypt-TLS: false\n\n"
+                     "           Encrypt: Gossip: %s, TLS-Outgoing: %s, TLS-Incoming: %s, "
+                     "Auto-Encrypt-TLS: %s\n\n"
                      "==> Log data will now stream in as it occurs:\n\n",
                      LICTOR_VERSION, LICTOR_CONSUL_API_VERSION, agent->node_id, config->node_name,
                      config->datacenter, config->server ? "<all>" : "", yes_no(config->server),
                      yes_no(config->bootstrap), config->client_text, config->ports.http,
                      config->ports.https, config->ports.grpc, config->ports.dns,
-                     config->advertise_address, config->ports.serf_lan, config->ports.serf_wan) < 0)
+                     config->advertise_address, config->ports.serf_lan, config->ports.serf_wan,
+                     yes_no(config->gossip.key[0] != '\0'),
+                     yes_no(config->tls.listeners[TLS_RPC].verify_outgoing),
+                     yes_no(config->tls.listeners[TLS_RPC].verify_incoming),
+                     yes_no(config->tls.is_automatic)) < 0)
                 return;
         log_print(log, false, text);
         free(text);

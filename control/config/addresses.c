@@ -192,7 +192,8 @@ static int add_listen(struct build *build, const char *key, const char *list, in
         return ret;
 }
 
-static int add_grpc(struct build *build, const char *key, int port, struct config_listen *listen)
+static int add_optional(struct build *build, const char *key, int port,
+                        struct config_listen *listen)
 {
         const char *client = setting_string(build->merged, "client_addr", "127.0.0.1");
         // A wrong client_addr has been reported, and a Unix socket in it is HTTP's.
@@ -209,11 +210,11 @@ static int set_grpc(struct build *build)
 
         if (config->dev_mode && setting_get(build->merged, "ports.grpc") == NULL)
                 config->ports.grpc = 8502;
-        ret = add_grpc(build, "addresses.grpc", config->ports.grpc, &config->grpc_listen);
+        ret = add_optional(build, "addresses.grpc", config->ports.grpc, &config->grpc_listen);
         if (ret < 0)
                 return ret;
-        return add_grpc(build, "addresses.grpc_tls", config->ports.grpc_tls,
-                        &config->grpc_tls_listen);
+        return add_optional(build, "addresses.grpc_tls", config->ports.grpc_tls,
+                            &config->grpc_tls_listen);
 }
 
 static int set_client(struct build *build)
@@ -223,8 +224,6 @@ static int set_client(struct build *build)
         const char *client = setting_string(merged, "client_addr", "127.0.0.1");
         const char *dns = setting_string(merged, "addresses.dns", NULL);
         const char *http = setting_string(merged, "addresses.http", NULL);
-        static const char *const unserved[] = {"addresses.https"};
-        struct config_listen none = {0};
         size_t errors = build->errors.count;
         int ret;
 
@@ -244,9 +243,9 @@ static int set_client(struct build *build)
         ret = add_listen(build, http != NULL ? "addresses.http" : "client_addr",
                          http != NULL ? http : client, config->ports.http, true,
                          &config->http_listen);
-        for (size_t i = 0; ret == 0 && i < ARRAY_LEN(unserved); i++)
-                ret = add_listen(build, unserved[i], setting_string(merged, unserved[i], ""), -1,
-                                 true, &none);
+        if (ret == 0)
+                ret = add_optional(build, "addresses.https", config->ports.https,
+                                   &config->https_listen);
         return ret == 0 ? set_grpc(build) : ret;
 }
 
@@ -428,8 +427,9 @@ static int set_tagged(struct build *build)
 
 int build_addresses(struct build *build)
 {
-        static int (*const steps[])(struct build *) = {
-            set_ports, set_bind, set_client, set_beat, set_health, set_advertise, set_tagged};
+        static int (*const steps[])(struct build *) = {set_ports,     build_tls_ports, set_bind,
+                                                       set_client,    set_beat,        set_health,
+                                                       set_advertise, set_tagged};
 
         for (size_t i = 0; i < ARRAY_LEN(steps); i++) {
                 int ret = steps[i](build);

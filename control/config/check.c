@@ -170,21 +170,6 @@ int config_base64_length(const char *text, size_t *bad_at)
         return (int)length;
 }
 
-static int check_tls(struct build *build)
-{
-        static const char *const versions[] = {"", "tls10", "tls11", "tls12", "tls13"};
-        const char *version = setting_string(build->merged, "tls_min_version", "");
-
-        for (size_t i = 0; i < ARRAY_LEN(versions); i++) {
-                if (strcmp(version, versions[i]) == 0)
-                        return 0;
-        }
-        return lines_add(&build->errors,
-                         "tls_min_version: value %s not supported, please specify one of "
-                         "[tls10,tls11,tls12,tls13]",
-                         version);
-}
-
 static int check_encrypt(struct build *build)
 {
         size_t bad_at = 0;
@@ -218,14 +203,12 @@ static int report_taken(struct build *build, const struct taken_port *mine,
 static int check_unique_ports(struct build *build)
 {
         const struct config *config = build->config;
-        struct sockaddr_storage own[4];
-        struct taken_port taken[2 * CONFIG_LISTEN_MAX + 4];
+        struct sockaddr_storage own[3];
+        struct taken_port taken[3 * CONFIG_LISTEN_MAX + 3];
         const struct {
                 const char *name, *address;
                 int port;
         } others[] = {
-            {"HTTPS", setting_string(build->merged, "client_addr", "127.0.0.1"),
-             config->ports.https},
             {"RPC Advertise", config->advertise_address, config->ports.server},
             {"Serf Advertise LAN", config->advertise_address, config->ports.serf_lan},
             {"Serf Advertise WAN", config->advertise_address_wan, config->ports.serf_wan},
@@ -236,6 +219,8 @@ static int check_unique_ports(struct build *build)
                 taken[count++] = (struct taken_port){"DNS", &config->dns_listen.addresses[i]};
         for (size_t i = 0; i < config->http_listen.count; i++)
                 taken[count++] = (struct taken_port){"HTTP", &config->http_listen.addresses[i]};
+        for (size_t i = 0; i < config->https_listen.count; i++)
+                taken[count++] = (struct taken_port){"HTTPS", &config->https_listen.addresses[i]};
         for (size_t i = 0; i < ARRAY_LEN(others); i++) {
                 if (others[i].port > 0 &&
                     socket_address_parse(others[i].address, (uint16_t)others[i].port, &own[i]) == 0)
@@ -253,8 +238,8 @@ static int check_unique_ports(struct build *build)
 int build_check(struct build *build)
 {
         static int (*const checks[])(struct build *) = {
-            check_datacenter, check_data_dir,  check_node_name, check_role,    check_meta,
-            check_alt_domain, check_protocols, check_tls,       check_encrypt, check_unique_ports};
+            check_datacenter, check_data_dir,  check_node_name, check_role,        check_meta,
+            check_alt_domain, check_protocols, check_encrypt,   check_unique_ports};
 
         for (size_t i = 0; i < ARRAY_LEN(checks); i++) {
                 int ret = checks[i](build);

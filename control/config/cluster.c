@@ -1,4 +1,7 @@
+#include <string.h>
+
 #include "control/config/internal.h"
+#include "lictor/bytes.h"
 
 #define NS_PER_MS INT64_C(1000000)
 #define NS_PER_S  INT64_C(1000000000)
@@ -36,6 +39,8 @@ static void set_raft(struct config_cluster *cluster, const json_t *merged, bool 
         cluster->rpc_max_burst = real_of(merged, "limits.rpc_max_burst", 1000);
         cluster->rpc_handshake_timeout_ms =
             duration_ms(merged, "limits.rpc_handshake_timeout", 5 * NS_PER_S);
+        cluster->rpc_client_timeout_ms =
+            duration_ms(merged, "limits.rpc_client_timeout", 60 * NS_PER_S);
         cluster->rpc_max_conns_per_client =
             (unsigned)count_of(merged, "limits.rpc_max_conns_per_client", 100);
         cluster->rpc_hold_timeout_ms =
@@ -56,6 +61,29 @@ static void set_autopilot(struct config_autopilot *autopilot, const json_t *merg
             duration_ms(merged, "autopilot.server_stabilization_time", 10 * NS_PER_S);
 }
 
+static int set_request_limits(struct build *build)
+{
+        static const char *const modes[] = {[CONFIG_LIMITS_DISABLED] = "disabled",
+                                            [CONFIG_LIMITS_PERMISSIVE] = "permissive",
+                                            [CONFIG_LIMITS_ENFORCING] = "enforcing"};
+        const json_t *block = setting_get(build->merged, "limits.request_limits");
+        struct config_request_limits *limits = &build->config->request_limits;
+        const char *mode = setting_string(block, "mode", "");
+
+        limits->read_rate = real_of(block, "read_rate", -1);
+        limits->write_rate = real_of(block, "write_rate", -1);
+        limits->read_rate_per_client = real_of(block, "read_rate_per_client", -1);
+        limits->write_rate_per_client = real_of(block, "write_rate_per_client", -1);
+        for (unsigned i = 0; i < ARRAY_LEN(modes); i++) {
+                if (mode[0] == '\0' || strcmp(mode, modes[i]) == 0) {
+                        limits->mode = i;
+                        return 0;
+                }
+        }
+        build->gathered = true;
+        return lines_add(&build->errors, "limits.request_limits.mode: invalid mode: \"%s\"", mode);
+}
+
 int build_cluster(struct build *build)
 {
         struct config_cluster *cluster = &build->config->cluster;
@@ -64,5 +92,7 @@ int build_cluster(struct build *build)
         set_raft(cluster, merged, build->config->dev_mode);
         cluster->consul_rpc = setting_bool(merged, "consul_rpc", false);
         set_autopilot(&cluster->autopilot, merged);
-        return 0;
+        build->config->https_handshake_timeout_ms =
+            duration_ms(merged, "limits.https_handshake_timeout", 5 * NS_PER_S);
+        return set_request_limits(build);
 }

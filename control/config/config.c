@@ -137,12 +137,12 @@ static int build_all(struct build *build)
         static const struct {
                 int (*run)(struct build *);
                 bool listed;
-        } steps[] = {{build_templates, true}, {build_general, true},    {build_definitions, true},
-                     {build_process, false},  {build_dns, false},       {build_addresses, false},
-                     {build_check, false},    {build_limits, false},    {build_cluster, false},
-                     {build_gossip, false},   {build_dataplane, false}, {build_features, false},
-                     {build_reflect, false},  {build_probes, false},    {build_connect, false},
-                     {build_guard, false}};
+        } steps[] = {{build_templates, true},  {build_general, true},  {build_definitions, true},
+                     {build_process, false},   {build_dns, false},     {build_tls, false},
+                     {build_addresses, false}, {build_check, false},   {build_limits, false},
+                     {build_cluster, false},   {build_gossip, false},  {build_dataplane, false},
+                     {build_features, false},  {build_reflect, false}, {build_probes, false},
+                     {build_connect, false},   {build_guard, false}};
         int ret = schema_check_durations(config_schema, build->merged, &build->errors);
 
         build->listed = true;
@@ -342,6 +342,12 @@ void config_swap_reloadable(struct config *running, struct config *fresh)
         SWAP(running->check_update_interval_ms, fresh->check_update_interval_ms);
         SWAP(running->cluster.rpc_rate, fresh->cluster.rpc_rate);
         SWAP(running->cluster.rpc_max_burst, fresh->cluster.rpc_max_burst);
+        SWAP(running->cluster.rpc_client_timeout_ms, fresh->cluster.rpc_client_timeout_ms);
+        SWAP(running->cluster.rpc_max_conns_per_client, fresh->cluster.rpc_max_conns_per_client);
+        SWAP(running->cluster.rpc_handshake_timeout_ms, fresh->cluster.rpc_handshake_timeout_ms);
+        SWAP(running->http_max_connections_per_client, fresh->http_max_connections_per_client);
+        SWAP(running->https_handshake_timeout_ms, fresh->https_handshake_timeout_ms);
+        SWAP(running->request_limits, fresh->request_limits);
         SWAP(running->log_level, fresh->log_level);
         SWAP(running->log_level_text, fresh->log_level_text);
 }

@@ -16,6 +16,7 @@
 #include <sys/socket.h>
 
 #include "control/base/log/log.h"
+#include "control/config/tls.h"
 #include "dataplane/port/net_address.h"
 #include "dataplane/runtime/runtime.h"
 #include "lictor/dataplane.h"
@@ -96,10 +97,18 @@ struct config_cluster {
         double rpc_max_burst;
         uint64_t rpc_handshake_timeout_ms; /* for the first byte of a connection */
         unsigned rpc_max_conns_per_client;
-        uint64_t rpc_hold_timeout_ms; /* how long a request waits for a leader */
+        uint64_t rpc_client_timeout_ms; /* of a client's calls, beyond their wait; 0: none */
+        uint64_t rpc_hold_timeout_ms;   /* how long a request waits for a leader */
         uint64_t leave_drain_time_ms;
         bool consul_rpc; /* Lictor's servers and datacenters are asked by Consul's RPC, too */
         struct config_autopilot autopilot;
+};
+
+/* limits.request_limits. Rates are calls a second; negative: no limit. */
+struct config_request_limits {
+        enum { CONFIG_LIMITS_DISABLED, CONFIG_LIMITS_PERMISSIVE, CONFIG_LIMITS_ENFORCING } mode;
+        double read_rate, write_rate;
+        double read_rate_per_client, write_rate_per_client;
 };
 
 /* One gossip pool; ports and advertised addresses are in struct config. */
@@ -156,9 +165,9 @@ struct config {
         struct config_listen dns_listen;
         struct config_listen grpc_listen, grpc_tls_listen; /* may hold AF_UNIX addresses */
         struct config_listen health_listen;
-        struct config_listen http_listen; /* may hold AF_UNIX addresses */
-        char *ui_path;                    /* "/ui/", or "" when it is off */
-        char *client_text;                /* "[127.0.0.1]", for the banner */
+        struct config_listen http_listen, https_listen; /* may hold AF_UNIX addresses */
+        char *ui_path;                                  /* "/ui/", or "" when it is off */
+        char *client_text;                              /* "[127.0.0.1]", for the banner */
 
         char *data_dir;       /* "" with dev_mode */
         char *pid_file;       /* "" when there is none */
@@ -189,6 +198,7 @@ struct config {
         uint64_t kv_max_value_bytes;
         int64_t session_ttl_min_ns;
         unsigned http_max_connections_per_client;
+        uint64_t https_handshake_timeout_ms;
         bool http_use_cache;
         json_t *http_response_headers;    /* object of strings; never NULL */
         json_t *http_block_endpoints;     /* array of path prefixes; never NULL */
@@ -198,6 +208,8 @@ struct config {
 
         struct config_cluster cluster;
         struct config_gossip gossip;
+        struct config_tls tls; /* as at the start; strings borrowed from `merged` */
+        struct config_request_limits request_limits;
         struct config_reflect reflect;
         double panic_share; /* dataplane.panic_share; 0: off */
         struct config_dns dns;

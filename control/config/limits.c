@@ -157,25 +157,6 @@ static int check_ranges(struct build *build)
         return 0;
 }
 
-static int warn_ports(struct build *build)
-{
-        const struct {
-                const char *name;
-                int port;
-        } unserved[] = {{"https", build->config->ports.https},
-
-                        {"grpc_tls", build->config->ports.grpc_tls}};
-
-        for (size_t i = 0; i < ARRAY_LEN(unserved); i++) {
-                if (unserved[i].port > 0 &&
-                    lines_add(&build->warnings,
-                              "ports.%s: accepted, but nothing is served there in this version",
-                              unserved[i].name) < 0)
-                        return -ENOMEM;
-        }
-        return 0;
-}
-
 // Settings of Consul Enterprise have no effect, as in Consul's free edition.
 static int warn_enterprise(struct build *build)
 {
@@ -229,9 +210,8 @@ static int set_panic_share(struct build *build)
 int build_limits(struct build *build)
 {
         static int (*const steps[])(struct build *) = {
-            check_cidrs,    check_counts,     check_cache,     check_ui,
-            check_features, check_ranges,     set_panic_share, warn_risks,
-            warn_ports,     build_deprecated, warn_enterprise};
+            check_cidrs,  check_counts,    check_cache, check_ui,         check_features,
+            check_ranges, set_panic_share, warn_risks,  build_deprecated, warn_enterprise};
 
         for (size_t i = 0; i < ARRAY_LEN(steps); i++) {
                 int ret = steps[i](build);

@@ -22,6 +22,7 @@ lictor_shell(ct_start
     metrics_process.c
     notify.c
     own_client.c
+    pid_file.c
     pool.c
     port_report.c
     registry.c
@@ -30,4 +31,5 @@ lictor_shell(ct_start
     remote_serve.c
     signals.c
     start.c
+    tls.c
   DEPENDS PkgConfig::JANSSON PkgConfig::DPDK PkgConfig::URCU PkgConfig::UV PkgConfig::XXHASH PkgConfig::CURL)

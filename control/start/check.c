@@ -60,38 +60,6 @@ static int check_rates(const json_t *merged, char *error, size_t error_size)
             "rate of requests; set the mode to \"disabled\" to run without limits");
 }
 
-// The keys of Consul 1.12 and later. Those before, as verify_incoming at the top, have always been
-// accepted with a warning, and agents in use have them.
-static int check_tls(const json_t *merged, char *error, size_t error_size)
-{
-        static const char *const blocks[] = {"defaults", "internal_rpc", "https", "grpc"};
-        static const char *const keys[] = {"ca_file",
-                                           "ca_path",
-                                           "cert_file",
-                                           "key_file",
-                                           "verify_incoming",
-                                           "verify_outgoing",
-                                           "verify_server_hostname",
-                                           "use_auto_cert"};
-
-        for (size_t i = 0; i < ARRAY_LEN(blocks) * ARRAY_LEN(keys); i++) {
-                const json_t *value;
-                char path[48];
-
-                snprintf(path, sizeof(path), "tls.%s.%s", blocks[i / ARRAY_LEN(keys)],
-                         keys[i % ARRAY_LEN(keys)]);
-                value = setting_get(merged, path);
-                if (json_is_true(value) || json_string_length(value) > 0)
-                        return error_set(
-                            error, error_size,
-                            "%s is set: this version does not speak TLS and will not run "
-                            "where it is expected; remove the setting to run an agent "
-                            "that talks in plain text",
-                            path);
-        }
-        return 0;
-}
-
 static int check_encrypt(const json_t *merged, char *error, size_t error_size)
 {
         const char *key = setting_string(merged, "encrypt", "");
@@ -138,12 +106,11 @@ int start_check(const struct config *config, char *error, size_t error_size)
         if (ret == 0)
                 ret = check_rates(config->merged, error, error_size);
         if (ret == 0)
-                ret = check_tls(config->merged, error, error_size);
-        if (ret == 0)
                 ret = check_sockets(config, error, error_size);
         if (ret == 0)
                 ret = check_encrypt(config->merged, error, error_size);
-        if (ret == 0 && json_array_size(watches) > 0 && config->http_listen.count == 0)
+        if (ret == 0 && json_array_size(watches) > 0 &&
+            config->http_listen.count + config->https_listen.count == 0)
                 ret = error_set(error, error_size, "watch plans require an HTTP or HTTPS endpoint");
         for (size_t i = 0; ret == 0 && i < json_array_size(watches); i++)
                 ret = check_watch(json_array_get(watches, i), error, error_size);

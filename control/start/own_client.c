@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "control/api/api.h"
 #include "control/local/event/events.h"
 #include "control/local/exec/job.h"
 #include "control/local/exec/remote_exec.h"
@@ -23,11 +24,29 @@ static void on_order(void *arg, const struct event *event)
                                   event->payload_len);
 }
 
+static int connect_inside(void *arg)
+{
+        const struct agent *agent = arg;
+
+        return api_connect(agent->api);
+}
+
+static bool find_own_api(struct agent *agent)
+{
+        const struct config *config = agent->config;
+
+        if (config->http_listen.count > 0)
+                return ask_target_of(&config->http_listen.addresses[0], &agent->own_api) == 0;
+        // HTTPS may ask for a client certificate that the agent does not have.
+        if (config->https_listen.count > 0)
+                agent->own_api = (struct ask_target){
+                    .url = "http://127.0.0.1", .connect = connect_inside, .arg = agent};
+        return config->https_listen.count > 0;
+}
+
 int agent_start_own(struct agent *agent, char *error, size_t error_size)
 {
-        const struct config_listen *listen = &agent->config->http_listen;
-        bool served =
-            listen->count > 0 && ask_target_of(&listen->addresses[0], &agent->own_api) == 0;
+        bool served = find_own_api(agent);
         struct watches_options watching = {
             .loop = &agent->loop, .log = agent->log, .own = served ? &agent->own_api : NULL};
         struct remote_exec_options executing = {.loop = &agent->loop,

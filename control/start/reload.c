@@ -8,6 +8,7 @@
 #include "control/agent/health/health_answers.h"
 #include "control/agent/remote.h"
 #include "control/agent/settings.h"
+#include "control/api/api.h"
 #include "control/config/reflect.h"
 #include "control/dns/resolver.h"
 #include "control/dns/shared_failover.h"
@@ -15,6 +16,7 @@
 #include "control/start/check.h"
 #include "control/start/notify.h"
 #include "control/start/start_internal.h"
+#include "control/wire/tls/context.h"
 
 // Reads files, which may lie on a disk that hangs, and parses what may be thousands of services.
 static int build_again(const struct config_input *input, struct config **out, char *error,
@@ -70,6 +72,8 @@ static int apply_again(struct agent *agent, char *error, size_t error_size)
                 remote_set_limit(agent);
         if (ret == 0 && agent->started)
                 ret = health_answers_configure(agent, error, error_size);
+        if (ret == 0 && agent->api != NULL)
+                api_set_limits(agent->api);
         // Last, since it restarts all watches even if none has changed.
         if (ret == 0 && agent->watches != NULL)
                 ret = agent_watch(agent, error, error_size);
@@ -82,6 +86,7 @@ struct reloading {
         struct agent *agent;
         struct reloading *next;
         struct config *fresh;
+        struct tls_files *tls_files;
         int result;
         char error[1024];
         void (*done)(void *arg, const char *error);
@@ -94,6 +99,12 @@ static void build_in_pool(uv_work_t *work)
 
         reloading->result = build_again(&reloading->agent->input, &reloading->fresh,
                                         reloading->error, sizeof(reloading->error));
+        if (reloading->result < 0)
+                return;
+        reloading->result = tls_files_read(&reloading->fresh->tls, &reloading->tls_files,
+                                           reloading->error, sizeof(reloading->error));
+        if (reloading->result < 0)
+                config_destroy(reloading->fresh);
 }
 
 static void take_over(struct reloading *reloading)
@@ -103,6 +114,11 @@ static void take_over(struct reloading *reloading)
         log_info(agent->log, "agent", "Reloading configuration...");
         config_swap_reloadable(agent->config, reloading->fresh);
         reloading->result = apply_again(agent, reloading->error, sizeof(reloading->error));
+        if (reloading->result == 0) {
+                reloading->result = tls_context_reload(agent->tls, reloading->tls_files,
+                                                       reloading->error, sizeof(reloading->error));
+                reloading->tls_files = NULL;
+        }
         if (reloading->result < 0)
                 config_swap_reloadable(agent->config, reloading->fresh);
         else
@@ -126,6 +142,7 @@ static void on_built(uv_work_t *work, int status)
                 }
                 config_destroy(reloading->fresh);
         }
+        tls_files_free(reloading->tls_files);
         agent_tell_ready(agent);
         agent->reloading = reloading->next;
         if (agent->reloading != NULL)

@@ -44,6 +44,7 @@
 #include "control/start/remote_serve.h"
 #include "control/start/start_internal.h"
 #include "control/state/store/store.h"
+#include "control/wire/tls/context.h"
 #include "lictor/bytes.h"
 #include "raft/node/short_slice.h"
 
@@ -71,6 +72,8 @@ int agent_prepare(struct agent *agent, const struct agent_options *options, char
         if (ret == 0)
                 ret = data_dir_node_id(config->data_dir, config->node_id, agent->node_id, error,
                                        error_size);
+        if (ret == 0)
+                ret = tls_files_read(&config->tls, &agent->tls_files, error, error_size);
         if (ret < 0) {
                 if (agent->data_dir_lock >= 0)
                         close(agent->data_dir_lock);
@@ -111,6 +114,7 @@ static int start_log(struct agent *agent, char *error, size_t error_size)
             .leadership = on_leadership,
             .renew_session = on_renew_session,
             .failed = agent_on_failed,
+            .tls = agent->tls,
         };
         int ret;
 
@@ -294,6 +298,7 @@ static int start_api(struct agent *agent, char *error, size_t error_size)
                 return ret;
         }
         log_addresses(agent, &agent->config->http_listen, "Started HTTP server", "tcp");
+        log_addresses(agent, &agent->config->https_listen, "Started HTTPS server", "tcp");
         snprintf(error, error_size, "out of memory");
         ret = connect_create(agent, consul_service_call, consul_service_cancel);
         if (ret == 0)
@@ -307,43 +312,34 @@ static int check_settings(struct agent *agent, char *error, size_t error_size)
         return start_check(agent->config, error, error_size);
 }
 
-static int write_pid_file(struct agent *agent, char *error, size_t error_size)
-{
-        const char *path = agent->config->pid_file;
-        FILE *file;
-        int ret = 0;
-
-        if (*path == '\0')
-                return 0;
-        file = fopen(path, "we");
-        if (file != NULL) {
-                agent->pid_file_written = true;
-                fprintf(file, "%d", getpid());
-                if (fclose(file) == 0)
-                        return 0;
-        }
-        ret = errno != 0 ? -errno : -EIO;
-        snprintf(error, error_size, "could not write pid_file %s: %s", path,
-                 ret == -ENOENT ? "no such file or directory" : strerror(-ret));
-        return ret;
-}
-
 // Parts start in the order of their dependencies; agent_stop goes the other way. DNS comes before
 // HTTP, so that both answer as soon as the API does.
 int agent_start(struct agent *agent, char *error, size_t error_size)
 {
         static int (*const parts[])(struct agent *, char *, size_t) = {
-            check_settings,       write_pid_file,
-            agent_start_registry, agent_start_publisher,
-            agent_start_handles,  watch_loop,
-            start_names,          grpc_ports_open,
-            agent_start_members,  start_log,
-            start_leader,         start_local,
-            agent_restore_beats,  start_events,
-            agent_await_registry, agent_publish,
-            start_resolver,       start_dns,
-            agent_start_beats,    start_api,
-            agent_start_own,      health_answers_configure,
+            agent_start_tls,
+            check_settings,
+            agent_write_pid_file,
+            agent_start_registry,
+            agent_start_publisher,
+            agent_start_handles,
+            watch_loop,
+            start_names,
+            grpc_ports_open,
+            agent_start_members,
+            start_log,
+            start_leader,
+            start_local,
+            agent_restore_beats,
+            start_events,
+            agent_await_registry,
+            agent_publish,
+            start_resolver,
+            start_dns,
+            agent_start_beats,
+            start_api,
+            agent_start_own,
+            health_answers_configure,
             measure_turns,
         };
         int ret = uv_loop_init(&agent->loop);
@@ -417,6 +413,8 @@ static bool close_loop(struct agent *agent)
                          "ending without what a disk that hangs has not taken");
                 return false;
         }
+        // Only now: Raft may connect until it has closed.
+        tls_context_close(agent->tls);
         uv_close((uv_handle_t *)&late, NULL);
         uv_run(&agent->loop, UV_RUN_DEFAULT);
         uv_loop_close(&agent->loop);

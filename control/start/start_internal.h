@@ -49,4 +49,10 @@ int agent_publish(struct agent *agent, char *error, size_t error_size);
 int agent_restore_beats(struct agent *agent, char *error, size_t error_size);
 int agent_start_beats(struct agent *agent, char *error, size_t error_size);
 
+/** Write pid_file, if it is set. */
+int agent_write_pid_file(struct agent *agent, char *error, size_t error_size);
+
+/** Make agent->tls of the files that agent_prepare() has read. */
+int agent_start_tls(struct agent *agent, char *error, size_t error_size);
+
 #endif

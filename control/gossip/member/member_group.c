@@ -36,6 +36,8 @@ static void describe(const struct member_group *group, struct member_info *info)
             .grpc_port = (uint16_t)(config->ports.grpc > 0 ? config->ports.grpc : 0),
             .grpc_tls_port = (uint16_t)(config->ports.grpc_tls > 0 ? config->ports.grpc_tls : 0),
             .bootstrap = config->bootstrap || config->dev_mode || config->bootstrap_expect == 1,
+            .use_tls = config->server && (config->tls.listeners[TLS_RPC].ca_file != NULL ||
+                                          config->tls.listeners[TLS_RPC].ca_path != NULL),
             .command_version = config->server ? COMMAND_VERSION : 0,
         };
         if (!config->server)

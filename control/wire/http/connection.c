@@ -95,6 +95,10 @@ static void end(struct http_connection *connection)
         http_peers_release(&server->peers, connection->peer);
         free(connection->in);
         free(connection->out);
+        tls_handshake_cancel(connection->handshake);
+        if (connection->tls != NULL)
+                tls_socket_end(connection->tls, connection->fd);
+        tls_session_destroy(connection->tls);
         server->connection_count--;
         uv_close((uv_handle_t *)&connection->poll, on_closed);
         close(connection->fd);
@@ -241,8 +245,43 @@ static void on_idle_timer(uv_timer_t *timer)
                                0);
 }
 
+static void on_handshake(void *arg, struct tls_session *take_session, const char *error)
+{
+        struct http_connection *connection = arg;
+        const struct http_server_config *config = &connection->server->config;
+
+        connection->handshake = NULL;
+        connection->tls = take_session;
+        if (take_session != NULL) {
+                run(connection);
+                return;
+        }
+        if (config->handshake_failed != NULL)
+                config->handshake_failed(config->app, (struct sockaddr *)&connection->address,
+                                         error);
+        end(connection);
+}
+
+static void begin_handshake(struct http_connection *connection)
+{
+        const struct http_server_config *config = &connection->server->config;
+        struct tls_terms terms;
+
+        if (!tls_context_terms(config->tls, TLS_HTTPS, &terms)) {
+                on_handshake(connection, NULL, "tls: no certificates configured");
+                return;
+        }
+        terms.timeout_ms = config->handshake_timeout_ms;
+        terms.plain_answer =
+            "HTTP/1.0 400 Bad Request\r\n\r\nClient sent an HTTP request to an HTTPS server.\n";
+        connection->handshake = tls_handshake_start(
+            tls_context_handshaker(config->tls), connection->fd, &terms, on_handshake, connection);
+        if (connection->handshake == NULL)
+                on_handshake(connection, NULL, "tls: too many handshakes");
+}
+
 int http_connection_take(struct http_server *server, int fd, const struct sockaddr *address,
-                         socklen_t len, struct http_peer *take_peer)
+                         socklen_t len, struct http_peer *take_peer, bool is_tls)
 {
         struct http_connection *connection = calloc(1, sizeof(*connection));
         int on = 1, ret;
@@ -269,7 +308,10 @@ int http_connection_take(struct http_server *server, int fd, const struct sockad
                                (uint64_t)server->config.idle_timeout_s * 1000, 0);
         // Most clients have sent their request by now.
         connection->may_read = true;
-        run(connection);
+        if (is_tls)
+                begin_handshake(connection);
+        else
+                run(connection);
         return 0;
 }
 

@@ -16,6 +16,7 @@ struct http_server;
 struct http_request;
 struct http_answer;
 struct spool;
+struct tls_context;
 
 // Bodies that may be larger are kept in files.
 #define HTTP_MEMORY_BODY_MAX ((size_t)128 << 20)
@@ -81,6 +82,13 @@ struct http_server_config {
         // An answer kept for this target, borrowed, or NULL. Asked before anything else is looked
         // at, for plain requests only; NULL: nothing is kept.
         struct http_answer *(*recall)(void *app, const char *target, bool gzip);
+
+        const struct sockaddr_storage *tls_addresses; // for HTTPS; numbered after the others
+        size_t tls_address_count;
+        struct tls_context *tls; // borrowed for the server's life
+        uint64_t handshake_timeout_ms;
+        // Told why a handshake has failed. May be NULL.
+        void (*handshake_failed)(void *app, const struct sockaddr *peer, const char *error);
 };
 
 struct http_stats {
@@ -105,6 +113,16 @@ int http_server_create(struct http_server **out, uv_loop_t *loop,
  * freed by the loop's next turns; the server must not be used any more.
  */
 void http_server_destroy(struct http_server *take_server);
+
+/** Change connections_per_client and handshake_timeout_ms, for new connections. */
+void http_server_set_limits(struct http_server *server, unsigned connections_per_client,
+                            uint64_t handshake_timeout_ms);
+
+/**
+ * Connect from within the process, in plain text and without a listener, as a client on loopback.
+ * returns  a non-blocking socket for the caller to close, or a negative errno.
+ */
+int http_server_connect(struct http_server *server);
 
 /** Port of the i-th address, in host order. */
 uint16_t http_server_port(const struct http_server *server, size_t i);

@@ -6,8 +6,10 @@
 #include "control/wire/http/http.h"
 #include "control/wire/http/peers.h"
 #include "control/wire/http/spool.h"
+#include "control/wire/tls/context.h"
+#include "control/wire/tls/socket.h"
 
-#define HTTP_LISTEN_MAX 16
+#define HTTP_LISTEN_MAX 32
 // Bytes of all headers a handler may add to an answer.
 #define HTTP_HEADERS_MAX 4096
 // Bodies up to this size are read and dropped when they are refused, so that the client gets to
@@ -22,6 +24,7 @@ struct http_listener {
         uv_poll_t poll;
         int fd;
         uint16_t port;
+        bool is_tls;
 };
 
 enum http_phase {
@@ -35,8 +38,10 @@ enum http_phase {
 
 struct http_connection {
         struct http_server *server;
-        struct http_request *request; // being read or answered
-        struct http_peer *peer;       // NULL: not counted
+        struct http_request *request;    // being read or answered
+        struct http_peer *peer;          // NULL: not counted
+        struct tls_handshake *handshake; // under way
+        struct tls_session *tls;         // NULL: plain text
         uv_poll_t poll;
         int events; // that it asks for
         int fd;
@@ -166,7 +171,7 @@ void http_server_release_handle(struct http_server *server);
 // connection.c
 // Takes the descriptor and, on success, the peer. returns  0 or a negative errno.
 int http_connection_take(struct http_server *server, int fd, const struct sockaddr *address,
-                         socklen_t len, struct http_peer *take_peer);
+                         socklen_t len, struct http_peer *take_peer, bool is_tls);
 // Have it go on soon.
 void http_connection_wake(struct http_connection *connection);
 // Put off its end by the idle time.

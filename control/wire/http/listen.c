@@ -34,8 +34,9 @@ void http_listen_pause(struct http_server *server)
         uv_timer_start(&server->accept_timer, on_pause_over, ACCEPT_PAUSE_MS, 0);
 }
 
-// Tells a client why its connection is closed, if that works at once.
-static void turn_away(int fd, const char *status, const char *text)
+// Tells a client why its connection is closed, if that works at once and needs no handshake.
+static void turn_away(const struct http_listener *listener, int fd, const char *status,
+                      const char *text)
 {
         char answer[512], rest[1024];
         int len = snprintf(answer, sizeof(answer),
@@ -43,30 +44,32 @@ static void turn_away(int fd, const char *status, const char *text)
                            "Connection: close\r\n\r\n%s",
                            status, strlen(text), text);
 
-        (void)!send(fd, answer, (size_t)len, MSG_DONTWAIT | MSG_NOSIGNAL);
+        if (!listener->is_tls)
+                (void)!send(fd, answer, (size_t)len, MSG_DONTWAIT | MSG_NOSIGNAL);
         shutdown(fd, SHUT_WR);
         // With unread bytes the kernel would reset the connection, and the answer might be lost.
         (void)!recv(fd, rest, sizeof(rest), MSG_DONTWAIT);
         close(fd);
 }
 
-static void refuse(struct http_server *server, int fd)
+static void refuse(const struct http_listener *listener, int fd)
 {
-        server->stats.out_of_descriptors++;
-        turn_away(fd, "503 Service Unavailable",
+        listener->server->stats.out_of_descriptors++;
+        turn_away(listener, fd, "503 Service Unavailable",
                   "The agent has as many connections as its limit of open files allows\n");
 }
 
 // Takes the descriptor.
-static void take_connection(struct http_server *server, int fd, const struct sockaddr *address,
-                            socklen_t len)
+static void take_connection(const struct http_listener *listener, int fd,
+                            const struct sockaddr *address, socklen_t len)
 {
+        struct http_server *server = listener->server;
         const unsigned limit = server->config.connections_per_client;
         struct http_peer *peer = NULL;
         int ret = limit > 0 ? http_peers_take(&server->peers, address, limit, &peer) : 0;
 
         if (ret == 0)
-                ret = http_connection_take(server, fd, address, len, peer);
+                ret = http_connection_take(server, fd, address, len, peer, listener->is_tls);
         if (ret == 0) {
                 server->stats.accepted++;
                 return;
@@ -74,7 +77,7 @@ static void take_connection(struct http_server *server, int fd, const struct soc
         http_peers_release(&server->peers, peer);
         server->stats.refused++;
         if (ret == -EUSERS)
-                turn_away(fd, "429 Too Many Requests",
+                turn_away(listener, fd, "429 Too Many Requests",
                           "Your IP is issuing too many concurrent connections, please rate limit "
                           "your calls\n");
         else
@@ -93,7 +96,7 @@ static bool refuse_by_reserve(struct http_listener *listener)
                 fd = accept4(listener->fd, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
         }
         if (fd >= 0)
-                refuse(server, fd);
+                refuse(listener, fd);
         server->reserve_fd = open("/dev/null", O_RDONLY | O_CLOEXEC);
         return fd >= 0;
 }
@@ -121,9 +124,9 @@ static void on_connection(uv_poll_t *poll, int status, int events)
                         break;
                 }
                 if (server->connection_count < server->config.connection_limit)
-                        take_connection(server, fd, (struct sockaddr *)&peer, len);
+                        take_connection(listener, fd, (struct sockaddr *)&peer, len);
                 else
-                        refuse(server, fd);
+                        refuse(listener, fd);
         }
 }
 
@@ -226,15 +229,18 @@ static uint16_t bound_port(int fd)
 
 int http_listen_open(struct http_server *server, char *error, size_t error_size)
 {
+        const struct http_server_config *config = &server->config;
         int ret;
 
-        for (size_t i = 0; i < server->config.address_count; i++) {
+        for (size_t i = 0; i < config->address_count + config->tls_address_count; i++) {
                 struct http_listener *listener = &server->listeners[i];
 
                 listener->server = server;
-                listener->address = server->config.addresses[i];
-                listener->fd =
-                    open_socket(&server->config.addresses[i], &server->config.unix_permissions);
+                listener->is_tls = i >= config->address_count;
+                listener->address = listener->is_tls
+                                        ? config->tls_addresses[i - config->address_count]
+                                        : config->addresses[i];
+                listener->fd = open_socket(&listener->address, &server->config.unix_permissions);
                 ret = listener->fd;
                 if (ret >= 0) {
                         ret = uv_poll_init(server->loop, &listener->poll, listener->fd);
@@ -245,7 +251,7 @@ int http_listen_open(struct http_server *server, char *error, size_t error_size)
                         char text[ADDRESS_TEXT_MAX];
 
                         snprintf(error, error_size, "HTTP cannot listen on %s: %s",
-                                 describe(&server->config.addresses[i], text, sizeof(text)),
+                                 describe(&listener->address, text, sizeof(text)),
                                  ret == -EADDRINUSE ? "address already in use" : strerror(-ret));
                         return ret;
                 }

@@ -46,7 +46,11 @@ static bool receive(struct http_connection *connection)
                 return false;
         }
         room = connection->in_capacity - connection->in_len;
-        len = recv(connection->fd, connection->in + connection->in_len, room, MSG_DONTWAIT);
+        if (connection->tls != NULL)
+                len = tls_socket_receive(connection->tls, connection->fd,
+                                         connection->in + connection->in_len, room);
+        else
+                len = recv(connection->fd, connection->in + connection->in_len, room, MSG_DONTWAIT);
         if (len < 0 && (errno == EAGAIN || errno == EINTR)) {
                 connection->may_read = false;
                 return false;
@@ -56,7 +60,8 @@ static bool receive(struct http_connection *connection)
                 return false;
         }
         connection->in_len += (size_t)len;
-        connection->may_read = (size_t)len == room;
+        connection->may_read =
+            connection->tls != NULL ? tls_session_has_input(connection->tls) : (size_t)len == room;
         http_connection_touch(connection);
         return true;
 }

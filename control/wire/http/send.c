@@ -172,7 +172,10 @@ void http_send_continue(const struct http_connection *connection)
         static const char text[] = "HTTP/1.1 100 Continue\r\n\r\n";
 
         // Clients go on without it after a while.
-        (void)!send(connection->fd, text, sizeof(text) - 1, MSG_DONTWAIT | MSG_NOSIGNAL);
+        if (connection->tls == NULL)
+                (void)!send(connection->fd, text, sizeof(text) - 1, MSG_DONTWAIT | MSG_NOSIGNAL);
+        else if (tls_session_write(connection->tls, text, sizeof(text) - 1) == 0)
+                (void)tls_socket_flush(connection->tls, connection->fd);
 }
 
 // Reads the next part of a body that is made while it is sent. returns  false when it must be
@@ -221,6 +224,8 @@ static void finish(struct http_connection *connection)
         if (!connection->closes) {
                 connection->phase = HTTP_READS_HEAD;
         } else if (connection->has_unread || has_more) {
+                if (connection->tls != NULL)
+                        tls_socket_end(connection->tls, connection->fd);
                 // With unread bytes the kernel would reset the connection, and the answer be lost.
                 shutdown(connection->fd, SHUT_WR);
                 connection->phase = HTTP_DROPS;
@@ -264,7 +269,8 @@ bool http_send_more(struct http_connection *connection)
         }
         if (body_left > 0)
                 parts[1] = (struct iovec){answer->body + connection->body_at, body_left};
-        sent = send_parts(connection->fd, parts);
+        sent = connection->tls != NULL ? tls_socket_send(connection->tls, connection->fd, parts, 2)
+                                       : send_parts(connection->fd, parts);
         if (sent < 0) {
                 if (errno != EAGAIN && errno != EINTR)
                         connection->phase = HTTP_ENDED;

@@ -90,7 +90,7 @@ int http_server_create(struct http_server **out, uv_loop_t *loop,
         if (server == NULL)
                 return ret;
         server->reserve_fd = -1;
-        if (config->address_count > HTTP_LISTEN_MAX) {
+        if (config->address_count + config->tls_address_count > HTTP_LISTEN_MAX) {
                 snprintf(error, error_size, "HTTP server: more than %d addresses", HTTP_LISTEN_MAX);
                 free(server);
                 return -EINVAL;
@@ -111,7 +111,7 @@ int http_server_create(struct http_server **out, uv_loop_t *loop,
         }
         server->reserve_fd = open("/dev/null", O_RDONLY | O_CLOEXEC);
         // Addresses are the caller's and no longer needed.
-        server->config.addresses = NULL;
+        server->config.addresses = server->config.tls_addresses = NULL;
         error[0] = '\0';
         *out = server;
         return 0;
@@ -158,6 +158,30 @@ void http_server_destroy(struct http_server *take_server)
         }
         if (server->open_handle_count == 0)
                 free_server(server);
+}
+
+void http_server_set_limits(struct http_server *server, unsigned connections_per_client,
+                            uint64_t handshake_timeout_ms)
+{
+        server->config.connections_per_client = connections_per_client;
+        server->config.handshake_timeout_ms = handshake_timeout_ms;
+}
+
+int http_server_connect(struct http_server *server)
+{
+        const struct sockaddr_in from = {.sin_family = AF_INET,
+                                         .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+        int pair[2], ret;
+
+        if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, pair) < 0)
+                return -errno;
+        ret = http_connection_take(server, pair[0], (const struct sockaddr *)&from, sizeof(from),
+                                   NULL, false);
+        if (ret == 0)
+                return pair[1];
+        close(pair[0]);
+        close(pair[1]);
+        return ret;
 }
 
 uint16_t http_server_port(const struct http_server *server, size_t i)
