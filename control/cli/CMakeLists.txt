@@ -15,6 +15,13 @@ lictor_shell(ct_cli
     commands.c
     completion.c
     completion_install.c
+    connect/ca.c
+    connect/listeners.c
+    connect/proxy.c
+    connect/proxy_command.c
+    connect/pump.c
+    connect/requests.c
+    connect/tunnel.c
     debug.c
     debug_archive.c
     environment.c

@@ -85,6 +85,7 @@ int command_peering_token(int argc, char *const argv[]);
 int command_refuse_acl(int argc, char *const argv[]);
 int command_refuse_config(int argc, char *const argv[]);
 int command_refuse_connect(int argc, char *const argv[]);
+int command_refuse_envoy(int argc, char *const argv[]);
 int command_reload(int argc, char *const argv[]);
 int command_rtt(int argc, char *const argv[]);
 int command_services_deregister(int argc, char *const argv[]);

@@ -2,6 +2,8 @@
 
 #include <string.h>
 
+#include "control/cli/connect/connect.h"
+
 #define COMMAND(name, about, id)                                                                   \
         {                                                                                          \
                 name, about, command_##id, &id##_flag_set, NULL                                    \
@@ -23,6 +25,23 @@ static const struct command catalog_commands[] = {
     COMMAND("datacenters", "Lists all known datacenters", catalog_datacenters),
     COMMAND("nodes", "Lists all nodes in the given datacenter", catalog_nodes),
     COMMAND("services", "Lists all registered services in a datacenter", catalog_services),
+    END,
+};
+
+static const struct command connect_ca_commands[] = {
+    COMMAND("get-config", "Display the configuration of the certificate authority",
+            connect_get_config),
+    COMMAND("set-config", "Modify the configuration of the certificate authority",
+            connect_set_config),
+    END,
+};
+
+static const struct command connect_commands[] = {
+    GROUP("ca", "Interact with the certificate authority", connect_ca),
+    REFUSED("envoy", "Runs or configures Envoy as a proxy", refuse_envoy),
+    REFUSED("expose", "Expose a service through an ingress gateway", refuse_envoy),
+    COMMAND("proxy", "Runs the built-in proxy", connect_proxy),
+    REFUSED("redirect-traffic", "Redirects traffic to a transparent Envoy", refuse_envoy),
     END,
 };
 
@@ -123,7 +142,7 @@ const struct command commands[] = {
     COMMAND("beat", "Renews TTL checks by UDP heartbeats", beat),
     GROUP("catalog", "Interact with the catalog", catalog),
     REFUSED("config", "Interact with central configurations", refuse_config),
-    REFUSED("connect", "Interact with the service mesh", refuse_connect),
+    GROUP("connect", "Interact with the service mesh", connect),
     COMMAND("debug", "Records a debugging archive for operators", debug),
     COMMAND("event", "Fire a new event", event),
     COMMAND("exec", "Executes a command on nodes whose agents allow it", exec),

@@ -31,3 +31,10 @@ int command_refuse_config(int argc, char *const argv[])
                       "Central configurations (config entries) are not part of this version: they "
                       "serve the service mesh, which is not either.");
 }
+
+int command_refuse_envoy(int argc, char *const argv[])
+{
+        return refuse(argc, argv,
+                      "Envoy (xDS), gateways and transparent proxies are not part of Lictor. Run "
+                      "sidecars with `lictor connect proxy`.");
+}

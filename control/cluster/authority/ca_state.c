@@ -39,6 +39,16 @@ int ca_append_pem(json_t *text, const char *pem)
         return ret < 0 ? -ENOMEM : 0;
 }
 
+json_t *ca_trusted_pem(const json_t *state)
+{
+        const json_t *roots = json_object_get(state, "Roots");
+        json_t *text = json_string("");
+
+        for (size_t i = 0; i < json_array_size(roots); i++)
+                ca_append_pem(text, json_schema_string(json_array_get(roots, i), "RootCert"));
+        return text;
+}
+
 int ca_settings_of(const json_t *state, struct ca_settings *out, struct store_error *error)
 {
         struct store_error why;

@@ -67,6 +67,9 @@ json_t *ca_sign_leaf(const json_t *state, const struct ca_request *request,
 json_t *ca_sign_intermediate(const json_t *state, const struct ca_request *request,
                              struct store_error *error);
 
+/** The certificates of the member Roots as one text. returns  a new reference. */
+json_t *ca_trusted_pem(const json_t *state);
+
 /** Append a PEM text to a JSON string, with a line end. returns  0 or -ENOMEM. */
 int ca_append_pem(json_t *text, const char *pem);
 

@@ -12,6 +12,8 @@ enum watch_kind {
         WATCH_CHECKS,
         WATCH_EVENT,
         WATCH_AGENT_SERVICE,
+        WATCH_CONNECT_ROOTS,
+        WATCH_CONNECT_LEAF,
 };
 
 struct watch_plan {

@@ -29,6 +29,8 @@ static const struct {
     [WATCH_AGENT_SERVICE] = {"agent_service",
                              {"service_id"},
                              "Must specify a single service ID to watch"},
+    [WATCH_CONNECT_ROOTS] = {"connect_roots", {NULL}, NULL},
+    [WATCH_CONNECT_LEAF] = {"connect_leaf", {"service"}, "Must specify a single service to watch"},
 };
 
 const char *watch_param(const struct watch_plan *plan, const char *name)

@@ -116,6 +116,13 @@ static void append_endpoint(struct path *path, const struct watch_plan *plan)
                 append_text(path, "/v1/event/list");
                 append_given(path, plan, "name", "name");
                 break;
+        case WATCH_CONNECT_ROOTS:
+                append_text(path, "/v1/agent/connect/ca/roots");
+                break;
+        case WATCH_CONNECT_LEAF:
+                append_text(path, "/v1/agent/connect/ca/leaf/");
+                append_escaped(path, watch_param(plan, "service"));
+                break;
         case WATCH_AGENT_SERVICE:
                 append_text(path, "/v1/agent/service/");
                 append_escaped(path, watch_param(plan, "service_id"));

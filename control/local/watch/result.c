@@ -98,7 +98,8 @@ static int literal(const char *words, char **text, size_t *length)
 int watch_result_text(const struct watch_plan *plan, long status, const json_t *answer,
                       uint64_t seen, bool pretty, char **text, size_t *length)
 {
-        bool is_map = plan->kind == WATCH_SERVICES || plan->kind == WATCH_AGENT_SERVICE;
+        bool is_map = plan->kind == WATCH_SERVICES || plan->kind == WATCH_AGENT_SERVICE ||
+                      plan->kind == WATCH_CONNECT_ROOTS || plan->kind == WATCH_CONNECT_LEAF;
         json_t *events;
         int ret;
 
