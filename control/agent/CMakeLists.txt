@@ -11,5 +11,8 @@ lictor_shell(ct_agent
     remote.c
     remote_dns.c
     remote_query.c
+    rights/checked_log.c
+    rights/own_rights.c
+    rights/rights.c
     settings.c
   DEPENDS PkgConfig::JANSSON PkgConfig::UV PkgConfig::URCU PkgConfig::DPDK PkgConfig::XXHASH PkgConfig::CURL)

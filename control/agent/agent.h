@@ -18,6 +18,7 @@
 
 struct store;
 struct tokens;
+struct own_rights;
 struct fsm;
 struct relay;
 struct remote_serving;
@@ -96,6 +97,7 @@ struct agent {
         struct store *store;
         struct fsm *fsm;
         struct tokens *tokens;                 /* secrets to identities */
+        struct own_rights *own_rights;         /* NULL with ACLs off */
         struct members *members;               /* gossip */
         struct server *server;                 /* NULL for a client */
         struct follower *follower;             /* the copy of the catalog; NULL for a server */

@@ -1,8 +1,12 @@
 #include "control/agent/agent_loads.h"
 
+#include <gnutls/gnutls.h>
+#include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "control/agent/remote.h"
+#include "control/agent/rights/rights.h"
 #include "control/cluster/loads/loads.h"
 #include "control/cluster/server/server.h"
 #include "control/dns/publisher/publisher.h"
@@ -55,6 +59,34 @@ static void announce(void *arg)
         (void)members_fire(agent->members, &event);
 }
 
+// Servers have no ACL token for each other. They show the number that admits them to Raft.
+static const char *server_token(const struct agent *agent, char out[LOADS_TOKEN_SIZE])
+{
+        struct raft_node_status status;
+
+        raft_node_status(server_raft_node(agent->server), &status);
+        snprintf(out, LOADS_TOKEN_SIZE, "server:%016" PRIx64, status.cluster_id);
+        return status.cluster_id != 0 ? out : "";
+}
+
+bool agent_loads_is_server_token(const struct agent *agent, const char *token)
+{
+        char room[LOADS_TOKEN_SIZE];
+        const char *own = server_token(agent, room);
+
+        return *own != '\0' && strlen(token) == strlen(own) &&
+               gnutls_memcmp(token, own, strlen(own)) == 0;
+}
+
+static const char *token_for_parent(void *arg, char room[LOADS_TOKEN_SIZE])
+{
+        const struct agent *agent = arg;
+
+        return agent->server != NULL && rights_enforced(agent)
+                   ? server_token(agent, room)
+                   : rights_relay_secret(agent, OWN_TOKEN_AGENT);
+}
+
 static bool start(struct agent *agent)
 {
         const struct loads_options options = {.loop = &agent->loop,
@@ -64,6 +96,7 @@ static bool start(struct agent *agent)
                                               .parents = tell_parents,
                                               .leads = leads,
                                               .announce = announce,
+                                              .token = token_for_parent,
                                               .tls = agent->tls};
 
         if (agent->loads == NULL && !agent->stopping)
@@ -88,12 +121,32 @@ bool agent_loads_hear(struct agent *agent, const struct event *event)
         return true;
 }
 
-void agent_loads_serve(struct agent *agent, struct relay_incoming *take_incoming,
-                       const uint8_t *bytes, size_t len)
+struct child {
+        const struct store *store;
+        const struct acl_identity *identity;
+};
+
+// A node identity, the usual agent token, writes its node and reads all services.
+static bool allows_child(const void *arg, bool is_write, const char *node, const char *service_id)
 {
+        const struct child *child = arg;
+        const struct service_record *record = store_service_get(child->store, node, service_id);
+
+        if (is_write)
+                return acl_allows(child->identity, ACL_NODE, ACL_WRITE,
+                                  record != NULL ? record->service.node : node);
+        return record != NULL &&
+               acl_allows(child->identity, ACL_SERVICE, ACL_READ, record->service.name);
+}
+
+void agent_loads_serve(struct agent *agent, struct relay_incoming *take_incoming,
+                       const uint8_t *bytes, size_t len, const struct acl_identity *identity)
+{
+        const struct child child = {agent->store, identity};
+        const struct load_guard guard = {allows_child, &child};
         struct byte_buffer answer = BYTE_BUFFER_INIT;
 
         if (start(agent))
-                loads_serve(agent->loads, bytes, len, &answer);
+                loads_serve(agent->loads, bytes, len, identity != NULL ? &guard : NULL, &answer);
         relay_incoming_answer(take_incoming, &answer);
 }

@@ -8,6 +8,7 @@
 
 #include "control/agent/agent.h"
 #include "control/local/event/events.h"
+#include "control/state/acl/identity.h"
 #include "control/wire/relay/relay_server.h"
 
 /** Take the load of a local instance, as local_options.on_load. @arg  the agent. */
@@ -18,6 +19,9 @@ bool agent_loads_hear(struct agent *agent, const struct event *event);
 
 /** Answer a LOADS call. */
 void agent_loads_serve(struct agent *agent, struct relay_incoming *take_incoming,
-                       const uint8_t *bytes, size_t len);
+                       const uint8_t *bytes, size_t len, const struct acl_identity *identity);
+
+/** Whether a token is the one with which servers pass loads to their leader. */
+bool agent_loads_is_server_token(const struct agent *agent, const char *token);
 
 #endif

@@ -104,6 +104,7 @@ static bool fetch(struct consul_dns *lookup)
         const char *tag = lookup->name.tag;
 
         query.datacenter = lookup->datacenter;
+        query.token = lookup->question.token;
         query.stale = lookup->stale;
         if (!lookup->has_rows) {
                 // The name needs no rows, but its datacenter has to be there.
@@ -143,12 +144,15 @@ static bool parse(struct consul_dns *lookup)
 struct consul_dns *consul_dns_ask(struct agent *agent, const struct consul_dns_question *question)
 {
         const struct dns_message *message = question->message;
-        struct consul_dns *lookup = calloc(1, sizeof(*lookup) + message->capacity);
+        size_t token_size = strlen(question->token) + 1;
+        struct consul_dns *lookup = calloc(1, sizeof(*lookup) + message->capacity + token_size);
 
         if (lookup == NULL)
                 return NULL;
         lookup->agent = agent;
         lookup->question = *question;
+        lookup->question.token =
+            memcpy(lookup->data + message->capacity, question->token, token_size);
         lookup->stale = agent->config->dns.allow_stale;
         lookup->message = (struct dns_message){
             .data = lookup->data, .length = message->length, .capacity = message->capacity};

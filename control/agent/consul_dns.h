@@ -15,6 +15,7 @@ struct consul_dns;
 
 struct consul_dns_question {
         const char *datacenter;
+        const char *token;
         const struct dns_message *message; /* copied */
         enum dns_transport transport;
         bool for_wan; /* answer with the addresses tagged for the WAN */

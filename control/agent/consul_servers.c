@@ -6,6 +6,8 @@
 #include <string.h>
 #include <strings.h>
 
+#include "control/agent/remote.h"
+#include "control/agent/rights/rights.h"
 #include "control/cluster/follow/follower.h"
 #include "control/cluster/upstream/dump.h"
 #include "control/cluster/upstream/replica.h"
@@ -87,6 +89,8 @@ static int propose(struct log_proposer *self, const struct command *command, pro
         struct log_proposer *to = servers->in_use ? upstream_proposer(servers->upstream)
                                                   : relay_proposer(servers->agent->relay);
 
+        if (!servers->in_use && rights_enforced(servers->agent))
+                return relay_propose_with_token(servers->agent->relay, command, done, arg);
         return propose_prepared(to, command, done, arg);
 }
 
@@ -111,6 +115,7 @@ static void on_coordinate(uv_timer_t *timer)
         if (!servers->in_use || disabled || serf == NULL)
                 return;
         update.at = *serf_coordinate(serf);
+        command.token = rights_own_secret(agent, OWN_TOKEN_AGENT);
         // A failure does not matter, as the next update follows soon.
         propose_command(&servers->proposer, &command, NULL, NULL);
 }
@@ -166,11 +171,15 @@ static void on_node(void *arg, const char *error, struct pack_slice body)
         free(reading);
 }
 
-static void read_node(struct local_catalog *self, const char *node, local_catalog_fn done,
-                      void *arg)
+static struct consul_servers *servers_of(struct local_catalog *self)
 {
-        struct consul_servers *servers =
-            (struct consul_servers *)((char *)self - offsetof(struct consul_servers, catalog));
+        return (struct consul_servers *)((char *)self - offsetof(struct consul_servers, catalog));
+}
+
+static void read_node_as(struct local_catalog *self, const char *token, const char *node,
+                         local_catalog_fn done, void *arg)
+{
+        struct consul_servers *servers = servers_of(self);
         struct local_catalog *own = &servers->agent->local_catalog.catalog;
         struct consul_query query = CONSUL_QUERY_INIT;
         struct upstream_question question = {.method = "Internal.NodeInfo",
@@ -179,7 +188,8 @@ static void read_node(struct local_catalog *self, const char *node, local_catalo
                                              .done = on_node};
         struct reading *reading;
 
-        if (!servers->in_use) {
+        // With ACLs the copy has only what the DNS token may read.
+        if (!servers->in_use && !rights_enforced(servers->agent)) {
                 own->read_node(own, node, done, arg);
                 return;
         }
@@ -189,17 +199,24 @@ static void read_node(struct local_catalog *self, const char *node, local_catalo
                 question.arg = reading;
                 query.datacenter = reading->datacenter;
                 query.node = node;
-                if (upstream_query(servers->upstream, &query, &question) != NULL)
+                query.token = token;
+                if (remote_read(servers->agent, &query, &question) != NULL)
                         return;
         }
         free(reading);
         done(arg, -ENOMEM, NULL);
 }
 
+static void read_node(struct local_catalog *self, const char *node, local_catalog_fn done,
+                      void *arg)
+{
+        read_node_as(self, rights_own_secret(servers_of(self)->agent, OWN_TOKEN_AGENT), node, done,
+                     arg);
+}
+
 static void listen_store(struct local_catalog *self, local_catalog_change_fn fn, void *arg)
 {
-        struct consul_servers *servers =
-            (struct consul_servers *)((char *)self - offsetof(struct consul_servers, catalog));
+        struct consul_servers *servers = servers_of(self);
         struct local_catalog *own = &servers->agent->local_catalog.catalog;
 
         own->listen(own, fn, arg);
@@ -240,7 +257,8 @@ struct consul_servers *consul_servers_create(struct agent *agent, const struct r
                 return NULL;
         servers->agent = agent;
         servers->proposer.take = propose;
-        servers->catalog = (struct local_catalog){.read_node = read_node, .listen = listen_store};
+        servers->catalog = (struct local_catalog){
+            .read_node = read_node, .listen = listen_store, .read_node_as = read_node_as};
         servers->upstream = upstream_create(calls, agent->config->datacenter);
         options.upstream = servers->upstream;
         if (servers->upstream != NULL)

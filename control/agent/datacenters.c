@@ -6,6 +6,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "control/agent/rights/rights.h"
 #include "control/agent/settings.h"
 #include "control/cluster/follow/feed.h"
 #include "control/cluster/follow/follower.h"
@@ -212,9 +213,11 @@ static bool may_follow(const struct datacenters *all, const char *name)
 {
         const struct agent *agent = all->agent;
 
-        return *name != '\0' && agent->config->dns.datacenter_idle_ms > 0 &&
-               agent->config->dns.allow_stale && agent->relay != NULL &&
-               strcasecmp(name, agent->config->datacenter) != 0 &&
+        // With ACLs the other datacenter decides on each question, by the token of the agent that
+        // asks.
+        return *name != '\0' && !rights_enforced(agent) &&
+               agent->config->dns.datacenter_idle_ms > 0 && agent->config->dns.allow_stale &&
+               agent->relay != NULL && strcasecmp(name, agent->config->datacenter) != 0 &&
                !agent_asks_consul(agent, name) &&
                (agent->server == NULL || agent_knows_datacenter(agent, name));
 }
@@ -316,7 +319,7 @@ void datacenters_serve(struct datacenters *datacenters, const char *name,
             !make_feed(datacenter))
                 relay_incoming_answer(take_incoming, &nothing);
         else
-                feed_serve(datacenter->copy->feed, take_incoming, bytes, len);
+                feed_serve(datacenter->copy->feed, take_incoming, bytes, len, NULL);
 }
 
 // --- Start and end.

@@ -6,6 +6,7 @@
 
 #include "control/agent/consul_servers.h"
 #include "control/agent/dns_freshness.h"
+#include "control/agent/rights/rights.h"
 #include "control/cluster/follow/follower.h"
 #include "control/cluster/loads/loads.h"
 #include "control/cluster/server/discovery.h"
@@ -199,10 +200,16 @@ static void on_synced(void *arg)
         dns_freshness_check(agent->dns_freshness);
 }
 
+static const char *feed_token(void *agent)
+{
+        return rights_relay_secret(agent, OWN_TOKEN_DNS);
+}
+
 static int follow_servers(struct agent *agent, struct relay_options calls,
                           struct follower_options options)
 {
         options.relay = agent->relay;
+        options.token = feed_token;
         agent->follower = follower_create(&options);
         if (agent->follower == NULL)
                 return -ENOMEM;

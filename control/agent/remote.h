@@ -11,6 +11,8 @@
 #include "control/cluster/upstream/upstream.h"
 #include "control/wire/relay/relay.h"
 
+struct rights_hold;
+
 /**
  * Make agent->relay, and a client's agent->follower and agent->consul_servers.
  * returns  0 or a negative errno.
@@ -58,9 +60,9 @@ struct dns_elsewhere;
 void remote_dns(struct agent *agent, struct dns_elsewhere *out);
 
 struct relay_incoming;
-/** Answer another agent's DNS call. */
+/** Answer another agent's DNS call. @asker  NULL with ACLs off. */
 void remote_dns_serve(struct agent *agent, struct relay_incoming *take_incoming,
-                      const uint8_t *bytes, size_t len);
+                      const uint8_t *bytes, size_t len, const struct rights_hold *asker);
 
 /** List Lictor's servers of a datacenter, as relay_options.servers. @arg  the agent. */
 void remote_tell_servers(void *arg, const char *datacenter, relay_server_fn tell, void *tell_arg);

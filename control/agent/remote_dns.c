@@ -5,6 +5,7 @@
 #include "control/agent/consul_dns.h"
 #include "control/agent/datacenters.h"
 #include "control/agent/remote.h"
+#include "control/agent/rights/own_rights.h"
 #include "control/dns/question.h"
 #include "control/dns/resolver.h"
 #include "control/wire/relay/relay.h"
@@ -23,6 +24,7 @@ struct asking {
         struct relay_call *call;   // to Lictor's servers, or
         struct consul_dns *lookup; // at Consul's
         char datacenter[64];
+        const char *secret; // borrowed until the question is sent
         void (*done)(void *arg, const uint8_t *answer, size_t len);
         void *arg;
 };
@@ -48,7 +50,8 @@ static void ask_lictor(struct asking *asking, uint8_t options, const struct dns_
         struct relay_question question = {.kind = RELAY_DNS,
                                           .datacenter =
                                               agent->server != NULL ? asking->datacenter : "",
-                                          .repeatable = true};
+                                          .repeatable = true,
+                                          .token = rights_enforced(agent) ? asking->secret : NULL};
         struct byte_buffer bytes = BYTE_BUFFER_INIT;
         uint8_t head[HEAD] = {options};
 
@@ -73,6 +76,7 @@ static void on_looked_up(void *arg, const uint8_t *answer, size_t len)
 static void ask_consul(struct asking *asking, uint8_t options, const struct dns_message *message)
 {
         const struct consul_dns_question question = {.datacenter = asking->datacenter,
+                                                     .token = asking->secret,
                                                      .message = message,
                                                      .transport =
                                                          options & OVER_TCP ? DNS_TCP : DNS_UDP,
@@ -83,8 +87,8 @@ static void ask_consul(struct asking *asking, uint8_t options, const struct dns_
         asking->lookup = consul_dns_ask(asking->agent, &question);
 }
 
-static struct asking *start_asking(struct agent *agent, const char *datacenter, uint8_t options,
-                                   const struct dns_message *message,
+static struct asking *start_asking(struct agent *agent, const char *secret, const char *datacenter,
+                                   uint8_t options, const struct dns_message *message,
                                    void (*done)(void *, const uint8_t *, size_t), void *done_arg)
 {
         struct asking *asking;
@@ -94,7 +98,7 @@ static struct asking *start_asking(struct agent *agent, const char *datacenter, 
         asking = calloc(1, sizeof(*asking));
         if (asking == NULL)
                 return NULL;
-        *asking = (struct asking){.agent = agent, .done = done, .arg = done_arg};
+        *asking = (struct asking){.agent = agent, .secret = secret, .done = done, .arg = done_arg};
         snprintf(asking->datacenter, sizeof(asking->datacenter), "%s", datacenter);
         if (agent_asks_consul(agent, datacenter))
                 ask_consul(asking, options, message);
@@ -114,7 +118,8 @@ static void *ask(void *arg, const char *datacenter, enum dns_transport transport
         unsigned options = (transport == DNS_TCP ? OVER_TCP : 0) |
                            (agent->config->translate_wan_addresses ? FOR_WAN : 0);
 
-        return start_asking(agent, datacenter, (uint8_t)options, message, done, done_arg);
+        return start_asking(agent, rights_own_secret(agent, OWN_TOKEN_DNS), datacenter,
+                            (uint8_t)options, message, done, done_arg);
 }
 
 static void cancel(void *take_call)
@@ -158,6 +163,7 @@ static void send_answer(void *take_answering, const uint8_t *answer, size_t len)
                 byte_buffer_append(&bytes, answer, len);
                 relay_incoming_answer(answering->incoming, &bytes);
         }
+        acl_identity_release(answering->job.identity);
         free(answering);
 }
 
@@ -188,7 +194,7 @@ static struct answering *make_answering(const uint8_t *bytes, size_t len)
 }
 
 void remote_dns_serve(struct agent *agent, struct relay_incoming *take_incoming,
-                      const uint8_t *bytes, size_t len)
+                      const uint8_t *bytes, size_t len, const struct rights_hold *asker)
 {
         struct answering *answering = make_answering(bytes, len);
         struct byte_buffer nothing = BYTE_BUFFER_INIT;
@@ -200,14 +206,17 @@ void remote_dns_serve(struct agent *agent, struct relay_incoming *take_incoming,
                 return;
         }
         job = &answering->job;
+        if (asker != NULL && !acl_same_rights(asker->identity, own_rights_of_dns(agent)))
+                job->identity = acl_identity_hold(asker->identity);
         answering->incoming = take_incoming;
         relay_incoming_on_cancel(take_incoming, forget, answering);
         dns_resolver_parse(agent->dns_resolver, job);
         // The client's translate_wan_addrs counts, so relay what this server's tables translate
-        // otherwise.
-        if (job->for_wan != agent->config->translate_wan_addresses &&
+        // otherwise. So does its token.
+        if ((asker != NULL || job->for_wan != agent->config->translate_wan_addresses) &&
             dns_question_datacenter(&job->query, datacenter) &&
-            start_asking(agent, datacenter, bytes[0], &job->message, send_answer, answering))
+            start_asking(agent, asker != NULL ? asker->secret : "", datacenter, bytes[0],
+                         &job->message, send_answer, answering))
                 return;
         if (dns_resolver_answer(job))
                 on_resolved(job);

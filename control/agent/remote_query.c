@@ -7,6 +7,7 @@
 
 #include "control/agent/agent.h"
 #include "control/agent/remote.h"
+#include "control/agent/rights/rights.h"
 #include "control/base/text/json_schema.h"
 #include "control/base/text/uri.h"
 #include "control/dns/resolver.h"
@@ -211,10 +212,7 @@ static struct remote_query *make(struct agent *agent, const char *secret, remote
 
 static void encode_request(struct remote_query *query, struct relay_request *message)
 {
-        static const char name[] = "X-Consul-Token";
-
-        message->headers[message->header_count++] =
-            (struct relay_header){{name, sizeof(name) - 1}, {query->secret, strlen(query->secret)}};
+        relay_request_add_token(message, query->secret);
         relay_request_encode(message, &query->message);
 }
 
@@ -308,7 +306,7 @@ static struct remote_query *ask_own_server(struct agent *agent, const char *name
                 return NULL;
         end = uri_put_escaped(target + strlen(target), name, URI_WORD);
         snprintf(end, sizeof(target) - (size_t)(end - target), "/execute?stale");
-        query = make(agent, "", on_dns_done, arg);
+        query = make(agent, rights_own_secret(agent, OWN_TOKEN_DNS), on_dns_done, arg);
         if (query == NULL)
                 return NULL;
         query->datacenters[0] = strdup("");
@@ -321,38 +319,51 @@ static struct remote_query *ask_own_server(struct agent *agent, const char *name
         return start(query);
 }
 
+// returns  NULL unless the query names other datacenters, and one can be asked.
+static struct remote_query *fail_over(struct agent *agent, const struct query_record *record,
+                                      const char *name, struct dns_asking *asking)
+{
+        struct remote_query *query = NULL;
+        char error[QUERY_ERROR_MAX];
+        struct query_plan plan;
+
+        if (query_plan_init(record, name, "", &plan, error) < 0)
+                return NULL;
+        if (query_fails_over(plan.definition)) {
+                const struct remote_query_wish wish = {.definition = plan.definition,
+                                                       .origin = agent->config->node_name,
+                                                       .token =
+                                                           rights_own_secret(agent, OWN_TOKEN_DNS),
+                                                       .connect = plan.connect};
+
+                query = agent->server != NULL
+                            ? remote_query_start(agent, &wish, on_dns_done, asking)
+                            : ask_own_server(agent, name, asking);
+        }
+        query_plan_fini(&plan);
+        return query;
+}
+
 static void *dns_ask(void *arg, const char *name, void (*done)(void *, const json_t *),
                      void *done_arg)
 {
         struct agent *agent = arg;
         const struct query_record *record = query_find(agent->store, name);
-        char error[QUERY_ERROR_MAX];
-        struct dns_asking *asking;
-        struct query_plan plan;
+        struct dns_asking *asking = agent->relay != NULL ? malloc(sizeof(*asking)) : NULL;
 
-        if (record == NULL || agent->relay == NULL ||
-            query_plan_init(record, name, "", &plan, error) < 0)
+        if (asking == NULL)
                 return NULL;
-        asking = calloc(1, sizeof(*asking));
-        if (asking != NULL && query_fails_over(plan.definition)) {
-                const struct remote_query_wish wish = {
-                    .definition = plan.definition,
-                    .token = "",
-                    .origin = agent->config->node_name,
-                    .connect =
-                        json_schema_bool(json_object_get(plan.definition, "Service"), "Connect")};
-
-                *asking = (struct dns_asking){.done = done, .arg = done_arg};
-                asking->query = agent->server != NULL
-                                    ? remote_query_start(agent, &wish, on_dns_done, asking)
-                                    : ask_own_server(agent, name, asking);
-        }
-        query_plan_fini(&plan);
-        if (asking != NULL && asking->query == NULL) {
-                free(asking);
-                return NULL;
-        }
-        return asking;
+        *asking = (struct dns_asking){.done = done, .arg = done_arg};
+        // With ACLs a client may lack the query, or the instances that the query's token can read.
+        if (agent->server == NULL && rights_enforced(agent) &&
+            (record == NULL || *record->query.token != '\0'))
+                asking->query = ask_own_server(agent, name, asking);
+        else if (record != NULL)
+                asking->query = fail_over(agent, record, name, asking);
+        if (asking->query != NULL)
+                return asking;
+        free(asking);
+        return NULL;
 }
 
 static void dns_cancel(void *take_call)

@@ -46,6 +46,8 @@ lictor_shell(ct_api
     reports/raft.c
     reports/usage.c
     request_log.c
+    rights/admit.c
+    rights/local_rights.c
     rights/permission.c
     rights/rights.c
     routes.c

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "control/api/handlers.h"
+#include "control/api/rights/local_rights.h"
 #include "control/api/write.h"
 #include "control/base/text/json_schema.h"
 #include "control/local/beats/beats.h"
@@ -22,15 +23,34 @@ static bool is_loopback(const struct sockaddr *peer)
                (IN6_IS_ADDR_V4MAPPED(v6) && v6->s6_addr[12] == IN_LOOPBACKNET);
 }
 
-// A grant holds a secret, and there are no ACLs to say who may have it.
+// A grant holds a secret, so without ACLs it is given over loopback only.
 static struct api_pending *admit(struct api *api, struct http_request *request)
 {
         const struct sockaddr *peer = http_request_peer(request);
 
-        if (peer != NULL && is_loopback(peer))
+        if (api_identity(request) != NULL || (peer != NULL && is_loopback(peer)))
                 return api_pending_create(api, request);
         http_reply_text(request, 403, "Heartbeat keys are managed over loopback only");
         return NULL;
+}
+
+static struct api_pending *admit_check(struct api *api, struct http_request *request)
+{
+        return api_may_change_check(api, request, http_request_rest(request)) ? admit(api, request)
+                                                                              : NULL;
+}
+
+// The names of hosts belong to the node: a new list under a name ends the grant that had it.
+static struct api_pending *admit_host(struct api *api, struct http_request *request,
+                                      const json_t *check_ids)
+{
+        for (size_t i = 0; i < json_array_size(check_ids); i++) {
+                const char *id = json_string_value(json_array_get(check_ids, i));
+
+                if (id != NULL && !api_may_change_check(api, request, id))
+                        return NULL;
+        }
+        return api_may_change_service(api, request, "") ? admit(api, request) : NULL;
 }
 
 static void answer(void *pending, const struct local_result *result, const json_t *grant)
@@ -60,7 +80,7 @@ static void answer(void *pending, const struct local_result *result, const json_
 void api_agent_beat_check(struct http_request *request, void *app)
 {
         struct api *api = app;
-        struct api_pending *pending = admit(api, request);
+        struct api_pending *pending = admit_check(api, request);
 
         if (pending != NULL)
                 beats_grant_check(api->agent->beats, http_request_rest(request), answer, pending);
@@ -69,7 +89,7 @@ void api_agent_beat_check(struct http_request *request, void *app)
 void api_agent_beat_check_revoke(struct http_request *request, void *app)
 {
         struct api *api = app;
-        struct api_pending *pending = admit(api, request);
+        struct api_pending *pending = admit_check(api, request);
 
         if (pending != NULL)
                 beats_revoke_check(api->agent->beats, http_request_rest(request), answer, pending);
@@ -85,7 +105,7 @@ void api_agent_beat_host(struct http_request *request, void *app)
 
         if (!api_parse_body(request, &schema, 0, false, &body))
                 return;
-        pending = admit(api, request);
+        pending = admit_host(api, request, json_object_get(body, "Checks"));
         if (pending != NULL)
                 beats_grant_host(api->agent->beats, http_request_rest(request),
                                  json_object_get(body, "Checks"), answer, pending);
@@ -95,7 +115,7 @@ void api_agent_beat_host(struct http_request *request, void *app)
 void api_agent_beat_host_revoke(struct http_request *request, void *app)
 {
         struct api *api = app;
-        struct api_pending *pending = admit(api, request);
+        struct api_pending *pending = admit_host(api, request, NULL);
 
         if (pending != NULL)
                 beats_revoke_host(api->agent->beats, http_request_rest(request), answer, pending);

@@ -2,6 +2,7 @@
 
 #include "control/api/handlers.h"
 #include "control/api/read.h"
+#include "control/api/rights/local_rights.h"
 #include "control/api/write.h"
 #include "control/base/text/filter.h"
 #include "control/local/services/definition.h"
@@ -14,6 +15,12 @@ static void write_listed(const struct api *api, struct json_writer *w, const voi
         const struct check_record record = {.check = local->check};
 
         api_write_check(api, w, &record);
+}
+
+static bool may_list(struct http_request *request, const struct catalog_check *check)
+{
+        return *check->service_id != '\0' ? api_may_list(request, ACL_SERVICE, check->service_name)
+                                          : api_may_list(request, ACL_NODE, check->node);
 }
 
 void api_agent_checks(struct http_request *request, void *app)
@@ -29,7 +36,8 @@ void api_agent_checks(struct http_request *request, void *app)
         json_writer_init(&w, http_request_pretty(request));
         json_writer_begin_object(&w);
         while ((check = local_next_check(api->agent->local, &cursor)) != NULL) {
-                if (!api_filter_keeps(api, filter, write_listed, check))
+                if (!may_list(request, &check->check) ||
+                    !api_filter_keeps(api, filter, write_listed, check))
                         continue;
                 json_writer_key(&w, check->check.id);
                 write_listed(api, &w, check);
@@ -48,16 +56,25 @@ void api_agent_check_register(struct http_request *request, void *app)
         if (!api_parse_body(request, &definition_check_body, 0, false, &body))
                 return;
         api_take_token(request, body);
-        pending = api_pending_create(api, request);
+        pending =
+            api_may_register_check(api, request, body) ? api_pending_create(api, request) : NULL;
         if (pending != NULL)
                 local_register_check(api->agent->local, body, api_answer_local, pending);
         json_decref(body);
 }
 
+// returns  NULL when the request has been refused.
+static struct api_pending *begin_change(struct api *api, struct http_request *request)
+{
+        if (!api_may_change_check(api, request, http_request_rest(request)))
+                return NULL;
+        return api_pending_create(api, request);
+}
+
 void api_agent_check_deregister(struct http_request *request, void *app)
 {
         struct api *api = app;
-        struct api_pending *pending = api_pending_create(api, request);
+        struct api_pending *pending = begin_change(api, request);
 
         if (pending != NULL)
                 local_deregister_check(api->agent->local, http_request_rest(request),
@@ -67,7 +84,7 @@ void api_agent_check_deregister(struct http_request *request, void *app)
 static void set_status(struct http_request *request, struct api *api, const char *status,
                        const char *output)
 {
-        struct api_pending *pending = api_pending_create(api, request);
+        struct api_pending *pending = begin_change(api, request);
 
         if (pending != NULL)
                 local_update_ttl(api->agent->local, http_request_rest(request), status, output,

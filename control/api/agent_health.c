@@ -2,6 +2,7 @@
 #include <strings.h>
 
 #include "control/api/handlers.h"
+#include "control/api/rights/rights.h"
 #include "control/api/shape.h"
 #include "control/local/services/local.h"
 
@@ -174,6 +175,8 @@ void api_agent_health_id(struct http_request *request, void *app)
                 http_reply_text(request, 500, "Missing serviceID");
                 return;
         }
+        if (service != NULL && !api_require(request, ACL_SERVICE, ACL_READ, service->name))
+                return;
         json_writer_init(&w, http_request_pretty(request));
         if (service == NULL) {
                 reply_unknown_id(request, id, &w);
@@ -202,6 +205,8 @@ void api_agent_health_name(struct http_request *request, void *app)
                 http_reply_text(request, 500, "Missing service Name");
                 return;
         }
+        if (!api_require(request, ACL_SERVICE, ACL_READ, name))
+                return;
         json_writer_init(&w, http_request_pretty(request));
         json_writer_begin_array(&w);
         while ((service = local_next_service(api->agent->local, &cursor)) != NULL) {

@@ -84,6 +84,17 @@ static void write_listed(const struct api *api, struct json_writer *w, const voi
         write_member(w, item);
 }
 
+static bool may_list(struct http_request *request, const struct serf_member *member)
+{
+        char name[1024];
+
+        if (api_identity(request) == NULL)
+                return true;
+        snprintf(name, sizeof(name), "%.*s", (int)member->name.length,
+                 (const char *)member->name.bytes);
+        return api_may_list(request, ACL_NODE, name);
+}
+
 void api_agent_members(struct http_request *request, void *app)
 {
         static const char *const selectors[] = {"Name",         "Addr",         "#Port",
@@ -112,7 +123,8 @@ void api_agent_members(struct http_request *request, void *app)
         json_writer_init(&w, http_request_pretty(request));
         json_writer_begin_array(&w);
         for (size_t i = 0; serf != NULL && i < serf_member_count(serf); i++) {
-                if (api_filter_keeps(api, filter, write_listed, serf_member_at(serf, i)))
+                if (may_list(request, serf_member_at(serf, i)) &&
+                    api_filter_keeps(api, filter, write_listed, serf_member_at(serf, i)))
                         write_member(&w, serf_member_at(serf, i));
         }
         json_writer_end_array(&w);

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "control/api/handlers.h"
+#include "control/api/rights/admit.h"
 
 // Log lines for a client that reads slowly; when they fill the buffer, new ones are dropped.
 #define MONITOR_BUFFER_LEN 65536u
@@ -76,5 +77,5 @@ void api_agent_monitor(struct http_request *request, void *app)
                                           .write = on_line,
                                           .arg = monitor};
         log_add_sink(monitor->log, &monitor->sink);
-        http_reply_stream(request, 200, HTTP_TEXT, read_lines, end_monitor, monitor);
+        api_reply_endless(request, HTTP_TEXT, read_lines, end_monitor, monitor);
 }

@@ -5,6 +5,7 @@
 
 #include "control/api/handlers.h"
 #include "control/api/read.h"
+#include "control/api/rights/local_rights.h"
 #include "control/api/write.h"
 #include "control/base/text/filter.h"
 #include "control/base/text/strconv.h"
@@ -69,7 +70,8 @@ void api_agent_services(struct http_request *request, void *app)
         json_writer_init(&w, http_request_pretty(request));
         json_writer_begin_object(&w);
         while ((service = local_next_service(api->agent->local, &cursor)) != NULL) {
-                if (!api_filter_keeps(api, filter, write_listed, service))
+                if (!api_may_list(request, ACL_SERVICE, service->name) ||
+                    !api_filter_keeps(api, filter, write_listed, service))
                         continue;
                 json_writer_key(&w, service->id);
                 write_listed(api, &w, service);
@@ -129,10 +131,19 @@ static void reply_service(const struct api_read *read)
         http_reply_json(request, 200, &w);
 }
 
+static bool permits_service(const struct api_read *read)
+{
+        const struct catalog_service *service = local_service(read->api->agent->local, read->name);
+
+        return service == NULL || api_require(read->request, ACL_SERVICE, ACL_READ, service->name);
+}
+
 void api_agent_service(struct http_request *request, void *app)
 {
-        static const struct api_query query = {
-            .watch = watch_own_service, .has_changed = has_other_hash, .reply = reply_service};
+        static const struct api_query query = {.watch = watch_own_service,
+                                               .has_changed = has_other_hash,
+                                               .reply = reply_service,
+                                               .permits = permits_service};
 
         api_read(app, request, &query, http_request_rest(request));
 }
@@ -153,7 +164,8 @@ void api_agent_service_register(struct http_request *request, void *app)
                 return;
         }
         api_take_token(request, body);
-        pending = api_pending_create(api, request);
+        pending =
+            api_may_register_service(api, request, body) ? api_pending_create(api, request) : NULL;
         if (pending != NULL)
                 local_register_service(api->agent->local, body,
                                        replace != NULL && strcmp(replace, "false") != 0 &&
@@ -162,10 +174,17 @@ void api_agent_service_register(struct http_request *request, void *app)
         json_decref(body);
 }
 
+// @id  "" for the node. returns  NULL when the request has been refused.
+static struct api_pending *begin_change(struct api *api, struct http_request *request,
+                                        const char *id)
+{
+        return api_may_change_service(api, request, id) ? api_pending_create(api, request) : NULL;
+}
+
 void api_agent_service_deregister(struct http_request *request, void *app)
 {
         struct api *api = app;
-        struct api_pending *pending = api_pending_create(api, request);
+        struct api_pending *pending = begin_change(api, request, http_request_rest(request));
 
         if (pending != NULL)
                 local_deregister_service(api->agent->local, http_request_rest(request),
@@ -191,11 +210,12 @@ static void set_maintenance(struct http_request *request, struct api *api, const
                             bool enable)
 {
         const char *reason = http_request_param(request, "reason");
-        struct api_pending *pending = api_pending_create(api, request);
+        struct api_pending *pending = begin_change(api, request, service_id);
 
         if (pending != NULL)
                 local_set_maintenance(api->agent->local, service_id, enable,
-                                      reason != NULL ? reason : "", api_answer_local, pending);
+                                      reason != NULL ? reason : "", api_sent_secret(request),
+                                      api_answer_local, pending);
 }
 
 void api_agent_service_maintenance(struct http_request *request, void *app)

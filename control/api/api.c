@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "control/agent/rights/rights.h"
 #include "control/api/cache.h"
 #include "control/api/gate.h"
 #include "control/api/handlers.h"
@@ -26,6 +27,7 @@ struct settings {
 static int set_headers(struct api *api, const struct config *config, struct settings *settings)
 {
         size_t count = json_object_size(config->http_response_headers), n = 0;
+        bool denies = rights_enforced(api->agent) && !tokens_default_allows(api->agent->tokens);
         const char *name;
         json_t *value;
 
@@ -34,7 +36,8 @@ static int set_headers(struct api *api, const struct config *config, struct sett
         api->headers = calloc(count + 2, sizeof(*api->headers));
         if (api->header_strings == NULL || api->headers == NULL)
                 return -ENOMEM;
-        api->headers[n++] = (struct http_header){"X-Consul-Default-ACL-Policy", "allow"};
+        api->headers[n++] =
+            (struct http_header){"X-Consul-Default-ACL-Policy", denies ? "deny" : "allow"};
         if (config->translate_wan_addresses)
                 api->headers[n++] = (struct http_header){"X-Consul-Translate-Addresses", "true"};
         json_object_foreach(api->header_strings, name, value) api->headers[n++] =

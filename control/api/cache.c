@@ -6,10 +6,12 @@
 #include <sys/random.h>
 #include <xxhash.h>
 
+#include "control/agent/rights/rights.h"
 #include "control/api/context.h"
 #include "control/api/gate.h"
 #include "control/api/read.h"
 #include "control/api/relay.h"
+#include "control/api/rights/rights.h"
 #include "control/api/routes.h"
 
 // A kept answer holds the watches that a blocking query would, and the first that fires drops it.
@@ -35,6 +37,7 @@ struct kept {
         uint64_t index;   // its X-Consul-Index
         size_t size;
         struct http_answer *answer;
+        struct acl_identity *identity; // to which it was given
         bool gzip;
         char text[]; // the target, then the read's name
 };
@@ -68,6 +71,7 @@ static void drop(struct api_cache *cache, struct kept *kept)
         *kept->place = NULL;
         cache->total -= kept->size;
         http_answer_release(kept->answer);
+        acl_identity_release(kept->identity);
         free(kept);
 }
 
@@ -119,6 +123,20 @@ static bool is_true(struct kept *kept)
         return index_of(kept) == kept->index;
 }
 
+// Only requests without a token get kept answers, and so the default token's rights decide.
+static bool is_permitted(const struct api *api, const struct kept *kept)
+{
+        struct tokens *tokens = api->agent->tokens;
+        const struct acl_identity *now;
+        const char *error;
+
+        if (kept->identity == NULL)
+                return !rights_enforced(api->agent);
+        now = tokens_resolve(tokens, tokens_own(tokens, OWN_TOKEN_DEFAULT), &error);
+        return acl_same_rights(now, kept->identity) &&
+               strcmp(acl_identity_accessor(now), acl_identity_accessor(kept->identity)) == 0;
+}
+
 struct http_answer *api_cache_recall(void *app, const char *target, bool gzip)
 {
         struct api *api = app;
@@ -132,7 +150,7 @@ struct http_answer *api_cache_recall(void *app, const char *target, bool gzip)
                 if (kept == NULL || kept->hash != hash || kept->gzip != gzip ||
                     strcmp(kept->text, target) != 0)
                         continue;
-                if (api_reads_at_once(api) && is_true(kept))
+                if (api_reads_at_once(api) && is_true(kept) && is_permitted(api, kept))
                         return kept->answer;
                 drop(cache, kept);
                 return NULL;
@@ -179,6 +197,8 @@ static uint64_t hash_question(const struct api *api, const struct http_request *
         const char *datacenter = api_wanted_datacenter(request);
         uint64_t hash = XXH3_64bits_withSeed(target, strcspn(target, "?"), ~api->cache->seed);
 
+        value = api_secret(api, request);
+        hash = XXH3_64bits_withSeed(value, strlen(value), hash);
         if (api_is_elsewhere(api, datacenter))
                 hash = XXH3_64bits_withSeed(datacenter, strlen(datacenter), hash);
 
@@ -270,6 +290,7 @@ void api_cache_keep(const struct api_read *read, size_t size)
                                        .hash = "",
                                        .hub = read->hub,
                                        .touched = on_touched};
+        kept->identity = acl_identity_hold(api_identity(read->request));
         kept->hash = hash;
         kept->gzip = gzip;
         kept->size = size;

@@ -95,7 +95,7 @@ static void write_services(const struct api_read *read, struct json_writer *w)
                         }
                         record = store_next_service(&it);
                 } while (record != NULL && is_same_service(first, record));
-                if (any)
+                if (any && api_may_list(read->request, ACL_SERVICE, first->service.name))
                         write_tags(w, first->service.name, &set);
         }
         json_writer_end_object(w);
@@ -192,7 +192,11 @@ static void write_service_nodes(const struct api_read *read, struct json_writer 
 
 static void write_connect_nodes(const struct api_read *read, struct json_writer *w)
 {
-        write_instances(read, w, true);
+        // Proxies tell where their destination is.
+        if (acl_allows(api_identity(read->request), ACL_SERVICE, ACL_READ, read->name))
+                write_instances(read, w, true);
+        else
+                json_writer_raw(w, "[]", 2);
 }
 
 void api_catalog_service(struct http_request *request, void *app)
@@ -274,16 +278,18 @@ static void write_services_of_node(const struct api_read *read, struct json_writ
         struct store_iter it;
 
         store_services_of_node(read->api->agent->store, node->node.name, &it);
-        while ((record = store_next_service(&it)) != NULL)
-                api_write_item(read, w, as_map ? record->service.id : NULL, api_write_service,
-                               record);
+        while ((record = store_next_service(&it)) != NULL) {
+                if (api_sees(read->request, &record->head))
+                        api_write_item(read, w, as_map ? record->service.id : NULL,
+                                       api_write_service, record);
+        }
 }
 
 static void write_node(const struct api_read *read, struct json_writer *w)
 {
         const struct node_record *node = find_node(read->api->agent->store, read->name);
 
-        if (node == NULL) {
+        if (node == NULL || !api_sees(read->request, &node->head)) {
                 json_writer_null(w);
                 return;
         }
@@ -313,7 +319,7 @@ static void write_node_services(const struct api_read *read, struct json_writer 
         struct store_iter it;
 
         json_writer_begin_object(w);
-        if (node == NULL) {
+        if (node == NULL || !api_sees(read->request, &node->head)) {
                 json_writer_put_null(w, "Node");
                 json_writer_put_null(w, "Services");
         } else {

@@ -85,7 +85,8 @@ static void write_coordinates(const struct api_read *read, struct json_writer *w
         while ((record = store_next_coordinate(&it)) != NULL) {
                 const struct catalog_coordinate *c = &record->coordinate;
 
-                if (segment == NULL || strcmp(segment, c->segment) == 0)
+                if ((segment == NULL || strcmp(segment, c->segment) == 0) &&
+                    api_sees(read->request, &record->head))
                         api_write_coordinate_of(w, c->node, c->segment, &c->at);
         }
         json_writer_end_array(w);
@@ -121,12 +122,18 @@ static void reply_node(const struct api_read *read)
                 api_reply_read(read);
 }
 
+static bool permits_node(const struct api_read *read)
+{
+        return api_require(read->request, ACL_NODE, ACL_READ, read->name);
+}
+
 void api_coordinate_node(struct http_request *request, void *app)
 {
         static const struct api_query query = {.index = coordinates_index,
                                                .write = write_coordinates,
                                                .watch = watch_node_coordinates,
-                                               .reply = reply_node};
+                                               .reply = reply_node,
+                                               .permits = permits_node};
         api_read(app, request, &query, http_request_rest(request));
 }
 

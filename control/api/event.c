@@ -59,6 +59,10 @@ void api_event_fire(struct http_request *request, void *app)
         }
         if (!api_check_datacenter(api, request))
                 return;
+        if (!acl_allows(api_identity(request), ACL_EVENT, ACL_WRITE, event.name)) {
+                api_reply_refusal(request, ACL_DENIED_TEXT);
+                return;
+        }
         if (!api_make_uuid(id)) {
                 http_reply_text(request, 500, "no random numbers");
                 return;
@@ -78,13 +82,15 @@ void api_event_fire(struct http_request *request, void *app)
                 http_reply_json(request, 200, &w);
 }
 
-// The newest event with a name, "" for any.
-static const struct event *last_listed(const struct events *events, const char *name)
+// The newest readable event with a name, "" for any.
+static const struct event *last_listed(const struct events *events, const char *name,
+                                       const struct acl_identity *identity)
 {
         for (size_t i = events_count(events); i > 0; i--) {
                 const struct event *event = events_at(events, i - 1);
 
-                if (*name == '\0' || strcmp(event->name, name) == 0)
+                if ((*name == '\0' || strcmp(event->name, name) == 0) &&
+                    acl_allows(identity, ACL_EVENT, ACL_READ, event->name))
                         return event;
         }
         return NULL;
@@ -92,7 +98,8 @@ static const struct event *last_listed(const struct events *events, const char *
 
 static uint64_t listed_index(const struct api_read *read)
 {
-        const struct event *last = last_listed(read->api->agent->events, read->name);
+        const struct event *last =
+            last_listed(read->api->agent->events, read->name, api_identity(read->request));
 
         // 0 would not block: the client would ask again at once.
         return last != NULL ? uuid_fold(last->id) : 1;
@@ -119,7 +126,8 @@ static void reply_events(const struct api_read *read)
         for (size_t i = 0; i < events_count(events); i++) {
                 const struct event *event = events_at(events, i);
 
-                if (*read->name == '\0' || strcmp(event->name, read->name) == 0)
+                if ((*read->name == '\0' || strcmp(event->name, read->name) == 0) &&
+                    api_may_list(read->request, ACL_EVENT, event->name))
                         write_event(&w, event);
         }
         json_writer_end_array(&w);

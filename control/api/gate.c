@@ -4,6 +4,7 @@
 #include "control/api/read.h"
 #include "control/api/relay.h"
 #include "control/api/request_log.h"
+#include "control/api/rights/admit.h"
 #include "control/api/routes.h"
 #include "control/api/write.h"
 #include "control/base/text/duration.h"
@@ -23,11 +24,21 @@ static bool reads_cluster(const struct http_request *request)
                ((rules & FRESH_LOCK) && http_request_param(request, "acquire") != NULL);
 }
 
+// A follower must not judge a change by tokens or rows that are out of date.
+static bool checks_change(const struct http_request *request)
+{
+        const struct api_route *route = api_route_of(request);
+
+        return api_identity(request) != NULL && !(route->rules & HERE) &&
+               http_request_method(request) != HTTP_GET &&
+               (api_permission_writes(route->permission) || route->permission == BY_HANDLER);
+}
+
 static bool may_be_stale(const struct api *api, const struct http_request *request)
 {
         const struct api_route *route = api_route_of(request);
 
-        return api_allows_stale(request) && !(route->rules & FRESH_LOCK) &&
+        return api_allows_stale(request) && (route->rules & FRESH) &&
                (route->only_reads == NULL || route->only_reads(api, request));
 }
 
@@ -58,7 +69,7 @@ static void on_readable(void *arg, const char *error)
         if (request != NULL && error != NULL)
                 http_reply_text(request, 500, "%s", error);
         else if (request != NULL)
-                http_request_route(request)->handler(request, api);
+                api_admit(api, request);
 }
 
 // Refuses a part of the cluster that only Consul Enterprise has, named by a header or parameter.
@@ -121,11 +132,13 @@ void api_dispatch(struct http_request *request, const struct http_route *route, 
 
         api_warn_of_habits(api, request);
         unescape_name(api, request);
+        (void)route;
+        api_attach_caller(api, request);
         if (!check_parts(request) || api_relay(api, request))
                 return;
-        if (api->agent->server == NULL || !reads_cluster(request) ||
+        if (api->agent->server == NULL || !(reads_cluster(request) || checks_change(request)) ||
             api_asks_consul(api, request)) {
-                route->handler(request, app);
+                api_admit(api, request);
                 return;
         }
         pending = api_pending_create(api, request);

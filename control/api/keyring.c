@@ -305,6 +305,7 @@ static void ask_others(struct asking *asking, const struct keyring_wish *wish)
         if (known != NULL && body != NULL) {
                 count = members_datacenters(agent->members, known, MEMBER_DATACENTERS_MAX);
                 message.body = (struct relay_text){body, strlen(body)};
+                relay_request_add_token(&message, wish->token);
                 relay_request_encode(&message, &bytes);
         }
         for (size_t i = 0; i < count && i < MEMBER_DATACENTERS_MAX; i++) {

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "control/agent/rights/rights.h"
 #include "control/api/cache.h"
 #include "control/api/handlers.h"
 #include "control/api/kv_stream.h"
@@ -55,14 +56,8 @@ static void reply_key(const struct api_read *read)
 
 static void reply_tree(const struct api_read *read)
 {
-        struct store_iter it;
-
-        store_kv(read->api->agent->store, read->name, &it);
         api_reply_index(read);
-        if (store_next_kv(&it) == NULL)
-                http_reply_empty(read->request, 404);
-        else
-                kv_stream_reply(read->request, read->api->agent->store, read->name);
+        kv_stream_reply(read->request, read->api->agent->store, read->name);
 }
 
 // The length of a key up to and with the first separator behind the prefix; all of it without one.
@@ -92,6 +87,8 @@ static void reply_keys(const struct api_read *read)
         while ((row = store_next_kv(&it)) != NULL) {
                 size_t len = shown_len(row, prefix_len, separator != NULL ? separator : "");
 
+                if (!api_sees(read->request, &row->head))
+                        continue;
                 if (last != NULL && len == last_len && memcmp(last, kv_record_key(row), len) == 0)
                         continue;
                 last = kv_record_key(row);
@@ -122,12 +119,27 @@ static void watch_prefix(struct api_read *read)
                   strlen(read->name));
 }
 
+static bool permits_key(const struct api_read *read)
+{
+        return api_require(read->request, ACL_KEY, ACL_READ, read->name);
+}
+
+static bool permits_prefix(const struct api_read *read)
+{
+        return !rights_govern_key_lists(read->api->agent) ||
+               api_require(read->request, ACL_KEY, ACL_LIST, read->name);
+}
+
 static const struct api_query one_key = {
-    .index = key_index, .reply = reply_key, .watch = watch_key};
-static const struct api_query whole_tree = {
-    .index = store_kv_prefix_index, .reply = reply_tree, .watch = watch_prefix};
-static const struct api_query keys_only = {
-    .index = store_kv_prefix_index, .reply = reply_keys, .watch = watch_prefix};
+    .index = key_index, .reply = reply_key, .watch = watch_key, .permits = permits_key};
+static const struct api_query whole_tree = {.index = store_kv_prefix_index,
+                                            .reply = reply_tree,
+                                            .watch = watch_prefix,
+                                            .permits = permits_prefix};
+static const struct api_query keys_only = {.index = store_kv_prefix_index,
+                                           .reply = reply_keys,
+                                           .watch = watch_prefix,
+                                           .permits = permits_prefix};
 
 void api_kv_get(struct http_request *request, void *app)
 {
@@ -272,7 +284,8 @@ void api_kv_put(struct http_request *request, void *app)
                 return;
         if (command.kv.verb == TXN_LOCK && !api_asks_consul(api, request) &&
             leader_delays_lock(api->agent->leader, command.kv.kv.key)) {
-                answer_false(request);
+                if (api_require(request, ACL_KEY, ACL_WRITE, command.kv.kv.key))
+                        answer_false(request);
                 return;
         }
         command.kv.kv.value = (const uint8_t *)http_request_body(request, &len);

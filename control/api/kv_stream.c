@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "control/api/rights/rights.h"
 #include "control/api/shape.h"
 #include "control/state/store/store.h"
 #include "control/wire/http/http.h"
@@ -99,6 +100,15 @@ static void end_stream(void *arg)
         free(s);
 }
 
+static const struct kv_record *next_readable(struct http_request *request, struct store_iter *it)
+{
+        const struct kv_record *row = store_next_kv(it);
+
+        while (row != NULL && !api_sees(request, &row->head))
+                row = store_next_kv(it);
+        return row;
+}
+
 static void reply_at_once(struct http_request *request, const struct store *store,
                           const char *prefix)
 {
@@ -109,7 +119,7 @@ static void reply_at_once(struct http_request *request, const struct store *stor
         json_writer_init(&w, http_request_pretty(request));
         json_writer_begin_array(&w);
         store_kv(store, prefix, &it);
-        while ((row = store_next_kv(&it)) != NULL)
+        while ((row = next_readable(request, &it)) != NULL)
                 api_write_kv(&w, row, true);
         json_writer_end_array(&w);
         http_reply_json(request, 200, &w);
@@ -123,9 +133,13 @@ void kv_stream_reply(struct http_request *request, const struct store *store, co
         struct store_iter it;
 
         store_kv(store, prefix, &it);
-        while ((row = store_next_kv(&it)) != NULL) {
+        while ((row = next_readable(request, &it)) != NULL) {
                 json_len += ENTRY_LEN + row->key_len + (size_t)row->value_len * 4 / 3;
                 count++;
+        }
+        if (count == 0) {
+                http_reply_empty(request, 404);
+                return;
         }
         if (json_len <= AT_ONCE_LEN) {
                 reply_at_once(request, store, prefix);
@@ -137,7 +151,7 @@ void kv_stream_reply(struct http_request *request, const struct store *store, co
                 return;
         }
         store_kv(store, prefix, &it);
-        while ((row = store_next_kv(&it)) != NULL) {
+        while ((row = next_readable(request, &it)) != NULL) {
                 record_take(&row->head);
                 s->rows[s->count++] = row;
         }

@@ -5,6 +5,7 @@
 
 #include "control/agent/metric.h"
 #include "control/api/handlers.h"
+#include "control/api/rights/admit.h"
 
 static void write_labels(struct json_writer *w, const struct metric *metric)
 {
@@ -344,5 +345,5 @@ void api_agent_metrics_stream(struct http_request *request, void *app)
         uv_timer_init(&api->agent->loop, &stream->timer);
         stream->timer.data = stream;
         uv_timer_start(&stream->timer, on_interval, 0, STREAM_INTERVAL_MS);
-        http_reply_stream(request, 200, "application/json", read_stream, end_stream, stream);
+        api_reply_endless(request, "application/json", read_stream, end_stream, stream);
 }

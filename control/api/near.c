@@ -18,6 +18,8 @@ void api_near_begin(struct api_near *near, const struct api_read *read, struct j
 
 void api_near_put(struct api_near *near, const char *node, const void *item)
 {
+        if (!api_sees(near->read->request, item))
+                return;
         if (near->list.from == NULL)
                 api_write_item(near->read, near->w, NULL, near->write, item);
         else

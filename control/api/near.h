@@ -13,6 +13,7 @@ struct api_near {
         struct nearest list; // without ?near it stays empty, as items are written at once
 };
 
+// Items are records of the store; those that the caller may not read are left out.
 // Begin the list, put items with the node each is on, borrowed until the end, and end it.
 void api_near_begin(struct api_near *near, const struct api_read *read, struct json_writer *w,
                     api_item_fn write);

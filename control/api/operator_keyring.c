@@ -153,7 +153,7 @@ void api_keyring_remote(struct http_request *request, void *app)
         wish.relay_factor = json_schema_int(parsed, "RelayFactor");
         if (action < KEY_LIST || action > KEY_REMOVE || keyring_check(&wish) != NULL) {
                 http_reply_text(request, 400, "a question about keys that cannot be read");
-        } else {
+        } else if (action == KEY_LIST || api_require(request, ACL_KEYRING, ACL_WRITE, "")) {
                 wish.local_only = true;
                 ask_keyring(app, request, &wish, on_remote_keys);
         }

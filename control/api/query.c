@@ -10,6 +10,7 @@
 #include "control/api/write.h"
 #include "control/base/bytes/uuid.h"
 #include "control/base/text/duration.h"
+#include "control/state/acl/visible.h"
 #include "control/state/bodies/decode.h"
 #include "control/state/bodies/query_change.h"
 #include "control/state/query/query.h"
@@ -49,12 +50,12 @@ void api_write_query(struct json_writer *w, json_t *definition, const struct que
         free(text);
 }
 
-static void write_query(const struct api *api, struct json_writer *w, const void *item)
+static void write_query(const struct api_read *read, struct json_writer *w,
+                        const struct query_record *record)
 {
-        const struct query_record *record = item;
         json_t *definition = json_loads(record->query.raw_json, 0, NULL);
 
-        (void)api;
+        acl_redact_query(api_identity(read->request), definition);
         api_write_query(w, definition, record);
         json_decref(definition);
 }
@@ -77,8 +78,12 @@ static void write_queries(const struct api_read *read, struct json_writer *w)
 
         json_writer_begin_array(w);
         store_queries(read->api->agent->store, &it);
-        while ((record = store_next_query(&it)) != NULL)
-                api_write_item(read, w, NULL, write_query, record);
+        while ((record = store_next_query(&it)) != NULL) {
+                if (acl_sees(api_identity(read->request), &record->head))
+                        write_query(read, w, record);
+                else if (acl_governs_query(&record->query))
+                        api_mark_filtered(read->request);
+        }
         json_writer_end_array(w);
 }
 
@@ -96,14 +101,29 @@ static void write_one(const struct api_read *read, struct json_writer *w)
 
         json_writer_begin_array(w);
         if (record != NULL)
-                write_query(read->api, w, record);
+                write_query(read, w, record);
         json_writer_end_array(w);
+}
+
+static bool permits_one(const struct api_read *read)
+{
+        const struct query_record *record = store_query_get(read->api->agent->store, read->name);
+
+        if (record == NULL || !acl_governs_query(&record->query) ||
+            acl_sees(api_identity(read->request), &record->head))
+                return true;
+        api_reply_refusal(read->request, ACL_DENIED_TEXT);
+        return false;
 }
 
 static void get_query(struct api *api, struct http_request *request, const char *id)
 {
-        static const struct api_query query = {queries_index, write_one, NULL,
-                                               .watch = watch_queries, .shows_consistency = true};
+        static const struct api_query query = {queries_index,
+                                               write_one,
+                                               NULL,
+                                               .permits = permits_one,
+                                               .watch = watch_queries,
+                                               .shows_consistency = true};
 
         struct store_error error;
 

@@ -9,10 +9,12 @@
 #include "control/api/queries.h"
 #include "control/api/read.h"
 #include "control/api/relay.h"
+#include "control/api/rights/admit.h"
 #include "control/api/rights/rights.h"
 #include "control/base/bytes/memory.h"
 #include "control/base/text/json_schema.h"
 #include "control/base/text/strconv.h"
+#include "control/state/acl/visible.h"
 #include "control/state/query/nearest.h"
 #include "control/state/query/query.h"
 #include "lictor/random.h"
@@ -52,7 +54,7 @@ static void put_meta(const struct api *api, struct http_request *request, struct
         json_writer_put_string(w, "ConsistencyLevel", level);
         json_writer_put_bool(w, "NotModified", false);
         json_writer_put_int(w, "Backend", 0);
-        json_writer_put_bool(w, "ResultsFilteredByACLs", false);
+        json_writer_put_bool(w, "ResultsFilteredByACLs", api_is_marked_filtered(request));
         http_reply_header_uint(request, "X-Consul-Index", index > 0 ? index : 1);
         api_reply_contact(api, request);
         http_reply_header(request, "X-Consul-Query-Backend", "blocking-query");
@@ -199,11 +201,17 @@ void api_query_execute(struct api *api, struct http_request *request, const char
             !parse_limit(request, &limit) || !parse_connect(request, &connect) ||
             !prepare(api, request, name, &record, &plan))
                 return;
+        if (!api_assume_token(api, request, plan.query.token)) {
+                query_plan_fini(&plan);
+                return;
+        }
+        plan.identity = api_identity(request);
         plan.connect = plan.connect || connect;
         if (near != NULL && *near != '\0')
                 plan.query.near = near;
-        query_select(api->agent->store, &plan, api_asking_node(api, request),
-                     random_next(&api->random), &found);
+        if (query_select(api->agent->store, &plan, api_asking_node(api, request),
+                         random_next(&api->random), &found))
+                api_mark_filtered(request);
         if (found.count > 0 || !fail_over(api, request, &plan, limit)) {
                 api_reply_cached(api, request);
                 answer_nodes(api, request, &plan, &found, limit);
@@ -214,7 +222,7 @@ void api_query_execute(struct api *api, struct http_request *request, const char
 
 void api_query_execute_remote(struct http_request *request, void *app)
 {
-        struct query_plan plan = {0};
+        struct query_plan plan = {.identity = api_identity(request)};
         struct nearest found = {0};
         struct api *api = app;
         size_t len, limit;
@@ -231,10 +239,11 @@ void api_query_execute_remote(struct http_request *request, void *app)
         query_definition_read(plan.definition, &plan.arena, &plan.query);
         if (!json_is_object(plan.definition)) {
                 http_reply_text(request, 400, "a query that cannot be read");
-        } else {
+        } else if (api_assume_token(api, request, plan.query.token)) {
                 // The node it names is in the datacenter that asks.
                 plan.query.near = "";
-                query_select(api->agent->store, &plan, "", random_next(&api->random), &found);
+                if (query_select(api->agent->store, &plan, "", random_next(&api->random), &found))
+                        api_mark_filtered(request);
                 answer_nodes(api, request, &plan, &found, limit);
         }
         nearest_fini(&found);
@@ -251,6 +260,12 @@ void api_query_explain(struct api *api, struct http_request *request, const char
         if (!api_check_consistency(request) || !api_check_wait(api, request) ||
             !parse_limit(request, &limit) || !prepare(api, request, name, &record, &plan))
                 return;
+        if (!acl_sees(api_identity(request), &record->head)) {
+                api_reply_refusal(request, ACL_DENIED_TEXT);
+                query_plan_fini(&plan);
+                return;
+        }
+        acl_redact_query(api_identity(request), plan.definition);
         json_writer_init(&w, http_request_pretty(request));
         json_writer_begin_object(&w);
         json_writer_key(&w, "Query");

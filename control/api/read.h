@@ -6,6 +6,7 @@
 
 #include <uv.h>
 
+#include "control/api/rights/rights.h"
 #include "control/api/shape.h"
 #include "control/state/store/store.h"
 
@@ -45,6 +46,9 @@ struct api_query {
         // Gives the whole answer, perhaps by api_reply_read(). NULL: api_reply_read().
         void (*reply)(const struct api_read *read);
         bool shows_consistency; // in a header, as Consul does for the catalog and for queries
+        // Asks for the right to the name, before the read blocks and again before it is answered.
+        // returns  false when it has refused. May be NULL.
+        bool (*permits)(const struct api_read *read);
 };
 
 // Answer a read, or refuse it for its parameters. @name  what the path names, or "".

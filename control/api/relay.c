@@ -6,13 +6,13 @@
 
 #include "control/api/context.h"
 #include "control/api/read.h"
+#include "control/api/rights/rights.h"
 #include "control/api/routes.h"
 #include "control/base/text/json_schema.h"
 #include "control/wire/relay/relay.h"
 
 // The headers that an answer may depend on.
-static const char *const passed_on[] = {"Accept", "Authorization", "Cache-Control",
-                                        "X-Consul-Token"};
+static const char *const passed_on[] = {"Accept", "Cache-Control"};
 
 static struct relay_text text_of(const char *text)
 {
@@ -47,6 +47,7 @@ static void encode_request(const struct api *api, const struct http_request *req
                         message.headers[message.header_count++] =
                             (struct relay_header){text_of(passed_on[i]), text_of(value)};
         }
+        relay_request_add_token(&message, api_secret(api, request));
         relay_request_encode(&message, out);
 }
 

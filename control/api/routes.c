@@ -7,7 +7,7 @@
 // A line of the table ends with the last member it needs.
 #pragma GCC diagnostic ignored "-Wmissing-field-initializers"
 
-// The endpoints: methods, path, handler (of handlers.h), the permission that ACLs will ask for,
+// The endpoints: methods, path, handler (of handlers.h), permission (rights/permission.h),
 // rules, and rarely more. The longest path wins; lines of one path stand together, in the order of
 // the Allow header.
 //
@@ -54,20 +54,20 @@ const struct api_route api_routes[] = {
      HEALTH},
     {HTTP_GET, "/v1/operator/autopilot/state", api_operator_autopilot_state, OPERATOR_READ},
     {HTTP_GET, "/v1/operator/usage", api_operator_usage, OPERATOR_READ, FRESH | NS},
-    {HTTP_GET, "/v1/operator/keyring", api_operator_keyring, OPERATOR_READ, COMMANDS},
+    {HTTP_GET, "/v1/operator/keyring", api_operator_keyring, KEYRING_READ, COMMANDS},
     {HTTP_POST | HTTP_PUT | HTTP_DELETE, "/v1/operator/keyring", api_operator_keyring_change,
-     OPERATOR_WRITE, COMMANDS},
+     KEYRING_WRITE, COMMANDS},
 
     {HTTP_GET, "/v1/agent/self", api_agent_self, AGENT_READ, AGENT},
     {HTTP_GET, "/v1/agent/members", api_agent_members, NODE_READ, AGENT},
-    {HTTP_GET, "/v1/agent/host", api_agent_host, AGENT_READ, AGENT},
+    {HTTP_GET, "/v1/agent/host", api_agent_host, OPERATOR_READ, AGENT},
     {HTTP_GET, "/v1/agent/version", api_agent_version, ANYONE, AGENT},
     {HTTP_GET, "/v1/agent/metrics", api_agent_metrics, AGENT_READ, AGENT},
     {HTTP_GET, "/v1/agent/metrics/stream", api_agent_metrics_stream, AGENT_READ, AGENT},
     {HTTP_GET, "/v1/agent/monitor", api_agent_monitor, AGENT_READ, AGENT},
     {HTTP_PUT, "/v1/agent/join/", api_agent_join, AGENT_WRITE, AGENT},
     {HTTP_PUT, "/v1/agent/leave", api_agent_leave, AGENT_WRITE, AGENT},
-    {HTTP_PUT, "/v1/agent/force-leave/", api_agent_force_leave, AGENT_WRITE, AGENT},
+    {HTTP_PUT, "/v1/agent/force-leave/", api_agent_force_leave, OPERATOR_WRITE, AGENT},
     {HTTP_PUT, "/v1/agent/reload", api_agent_reload, AGENT_WRITE, AGENT},
     {HTTP_PUT, "/v1/agent/maintenance", api_agent_maintenance, NODE_WRITE, AGENT},
 
@@ -131,8 +131,8 @@ const struct api_route api_routes[] = {
     {HTTP_PUT, "/v1/kv/", api_kv_put, KEY_WRITE, FRESH_LOCK | COMMANDS | NS, BODY_VALUE},
     {HTTP_DELETE, "/v1/kv/", api_kv_delete, KEY_WRITE, COMMANDS | NS, BODY_VALUE},
 
-    {HTTP_GET, "/v1/snapshot", api_snapshot_save, OPERATOR_WRITE, FRESH},
-    {HTTP_PUT, "/v1/snapshot", api_snapshot_restore, OPERATOR_WRITE, 0, BODY_ARCHIVE},
+    {HTTP_GET, "/v1/snapshot", api_snapshot_save, ACLS_WRITE, FRESH},
+    {HTTP_PUT, "/v1/snapshot", api_snapshot_restore, ACLS_WRITE, 0, BODY_ARCHIVE},
 
     {HTTP_PUT, "/v1/session/create", api_session_create, SESSION_WRITE, COMMANDS | NS},
     {HTTP_PUT, "/v1/session/destroy/", api_session_destroy, SESSION_WRITE, COMMANDS | NS},
@@ -203,9 +203,9 @@ const struct api_route api_routes[] = {
     {HTTP_POST, "/v1/internal/acl/authorize", api_acl_disabled, ANYONE},
 
     {HTTP_GET, REMOTE_QUERY_PATH, api_query_execute_remote, QUERY_READ, FRESH},
-    {HTTP_PUT, API_KEYRING_REMOTE_PATH, api_keyring_remote, OPERATOR_WRITE},
+    {HTTP_PUT, API_KEYRING_REMOTE_PATH, api_keyring_remote, KEYRING_READ},
 
-    {HTTP_PUT, "/v1/txn", api_txn, NODE_WRITE, FRESH | COMMANDS, BODY_TXN, api_txn_only_reads},
+    {HTTP_PUT, "/v1/txn", api_txn, BY_HANDLER, FRESH | COMMANDS, BODY_TXN, api_txn_only_reads},
 
     {HTTP_GET, "/v1/query", api_query_list, QUERY_READ, FRESH},
     {HTTP_POST, "/v1/query", api_query_create, QUERY_WRITE, COMMANDS},

@@ -88,6 +88,13 @@ static void watch_sessions(struct api_read *read)
         store_watch_table(read->api->agent->store, api_next_watch(read), STORE_SESSIONS);
 }
 
+static void write_readable(const struct api_read *read, struct json_writer *w,
+                           const struct session_record *session)
+{
+        if (api_sees(read->request, &session->head))
+                api_write_session(read->api, w, session);
+}
+
 static void write_all(const struct api_read *read, struct json_writer *w)
 {
         const struct session_record *session;
@@ -96,7 +103,7 @@ static void write_all(const struct api_read *read, struct json_writer *w)
         json_writer_begin_array(w);
         store_sessions(read->api->agent->store, &it);
         while ((session = store_next_session(&it)) != NULL)
-                api_write_session(read->api, w, session);
+                write_readable(read, w, session);
         json_writer_end_array(w);
 }
 
@@ -116,7 +123,7 @@ static void write_of_node(const struct api_read *read, struct json_writer *w)
         json_writer_begin_array(w);
         store_sessions_of_node(read->api->agent->store, read->name, &it);
         while ((session = store_next_session(&it)) != NULL)
-                api_write_session(read->api, w, session);
+                write_readable(read, w, session);
         json_writer_end_array(w);
 }
 
@@ -135,7 +142,7 @@ static void write_one(const struct api_read *read, struct json_writer *w)
 
         json_writer_begin_array(w);
         if (session != NULL)
-                api_write_session(read->api, w, session);
+                write_readable(read, w, session);
         json_writer_end_array(w);
 }
 
@@ -218,6 +225,14 @@ static void on_renewed(void *arg, const struct operator_answer *answer)
                 server_read(api->agent->server, SERVER_READ_DEFAULT, on_readable, pending);
 }
 
+static bool may_renew(const struct api *api, struct http_request *request, const char *id)
+{
+        const struct session_record *session = store_session_get(api->agent->store, id);
+
+        return session == NULL ||
+               api_require(request, ACL_SESSION, ACL_WRITE, session->session.node);
+}
+
 void api_session_renew(struct http_request *request, void *app)
 {
         struct operator_request wanted = {.action = OPERATOR_RENEW_SESSION};
@@ -226,7 +241,8 @@ void api_session_renew(struct http_request *request, void *app)
         struct api_pending *pending;
 
         if (!api_check_consistency(request) || !api_check_wait(api, request) ||
-            !check_id(request, "") || !api_check_datacenter(api, request))
+            !check_id(request, "") || !api_check_datacenter(api, request) ||
+            !may_renew(api, request, id))
                 return;
         if (api->agent->server == NULL || server_leads(api->agent->server) ||
             strlen(id) >= sizeof(wanted.argument)) {

@@ -1,4 +1,5 @@
 #include <errno.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "control/api/gate.h"
@@ -7,6 +8,8 @@
 #include "control/api/relay.h"
 #include "control/api/write.h"
 #include "control/cluster/leader/leader.h"
+#include "control/state/acl/command_check.h"
+#include "control/state/acl/visible.h"
 #include "control/state/bodies/decode.h"
 
 static void write_errors(struct json_writer *w, const struct fsm_result *result)
@@ -66,6 +69,9 @@ static void write_results(const struct api *api, struct json_writer *w,
 static void reply(const struct api *api, struct http_request *request,
                   const struct fsm_result *result, bool is_read)
 {
+        struct fsm_result visible;
+        void *rows = acl_filter_result(api_asks_consul(api, request) ? NULL : api_identity(request),
+                                       result, &visible);
         uint64_t last_contact_ms;
         struct json_writer w;
         bool known_leader;
@@ -73,9 +79,12 @@ static void reply(const struct api *api, struct http_request *request,
         api_contact(api, request, &known_leader, &last_contact_ms);
         json_writer_init(&w, http_request_pretty(request));
         json_writer_begin_object(&w);
-        write_results(api, &w, result);
+        write_results(api, &w, &visible);
+        free(rows);
         write_errors(&w, result);
         if (is_read) {
+                if (visible.txn_row_count < result->txn_row_count)
+                        api_mark_filtered(request);
                 // A client agent, whose answer comes from Consul's servers, does not know the
                 // index.
                 json_writer_put_uint(
@@ -86,7 +95,7 @@ static void reply(const struct api *api, struct http_request *request,
                 json_writer_put_string(&w, "ConsistencyLevel", "");
                 json_writer_put_bool(&w, "NotModified", false);
                 json_writer_put_uint(&w, "Backend", 0);
-                json_writer_put_bool(&w, "ResultsFilteredByACLs", false);
+                json_writer_put_bool(&w, "ResultsFilteredByACLs", api_is_marked_filtered(request));
                 api_reply_contact(api, request);
         }
         json_writer_end_object(&w);
@@ -148,7 +157,7 @@ static void run(struct api *api, struct http_request *request, struct command *c
                 return;
         }
         fsm_result_init(&result);
-        if (command_prepare(command, &result) == 0)
+        if (acl_check_command(api_identity(request), api->agent->store, command, &result) == 0)
                 fsm_read_txn(api->agent->fsm, &command->txn, &result);
         if (result.error.text[0] != '\0')
                 http_reply_text(request, 500, "%s", result.error.text);

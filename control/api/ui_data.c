@@ -13,10 +13,16 @@
 
 // --- Nodes.
 
+// A node with the services and checks that a request may read.
+struct node_dump {
+        const struct node_record *record;
+        struct http_request *request;
+};
+
 static void write_node_dump(const struct api *api, struct json_writer *w, const void *item)
 {
-        const struct node_record *record = item;
-        const struct catalog_node *node = &record->node;
+        const struct node_dump *dump = item;
+        const struct catalog_node *node = &dump->record->node;
         const struct service_record *service;
         const struct check_record *check;
         struct store_iter it;
@@ -30,14 +36,18 @@ static void write_node_dump(const struct api *api, struct json_writer *w, const 
         json_writer_key(w, "Services");
         json_writer_begin_array(w);
         store_services_of_node(api->agent->store, node->name, &it);
-        while ((service = store_next_service(&it)) != NULL)
-                api_write_service(api, w, service);
+        while ((service = store_next_service(&it)) != NULL) {
+                if (api_sees(dump->request, &service->head))
+                        api_write_service(api, w, service);
+        }
         json_writer_end_array(w);
         json_writer_key(w, "Checks");
         json_writer_begin_array(w);
         store_checks_of_node(api->agent->store, node->name, &it);
-        while ((check = store_next_check(&it)) != NULL)
-                api_write_check(api, w, check);
+        while ((check = store_next_check(&it)) != NULL) {
+                if (api_sees(dump->request, &check->head))
+                        api_write_check(api, w, check);
+        }
         json_writer_end_array(w);
         json_writer_end_object(w);
 }
@@ -49,8 +59,11 @@ static void write_nodes(const struct api_read *read, struct json_writer *w)
 
         json_writer_begin_array(w);
         store_nodes(read->api->agent->store, &it);
-        while ((node = store_next_node(&it)) != NULL)
-                api_write_item(read, w, NULL, write_node_dump, node);
+        while ((node = store_next_node(&it)) != NULL) {
+                if (api_sees(read->request, &node->head))
+                        api_write_item(read, w, NULL, write_node_dump,
+                                       &(struct node_dump){node, read->request});
+        }
         json_writer_end_array(w);
 }
 
@@ -78,7 +91,8 @@ static void reply_node(const struct api_read *read)
         const struct node_record *node = store_node_get(read->api->agent->store, read->name);
 
         // No node is imported from a peer.
-        if (node != NULL && *api_param(read->request, "peer") == '\0') {
+        if (node != NULL && *api_param(read->request, "peer") == '\0' &&
+            api_sees(read->request, &node->head)) {
                 api_reply_read(read);
                 return;
         }
@@ -88,7 +102,10 @@ static void reply_node(const struct api_read *read)
 
 static void write_node(const struct api_read *read, struct json_writer *w)
 {
-        write_node_dump(read->api, w, store_node_get(read->api->agent->store, read->name));
+        const struct node_dump dump = {store_node_get(read->api->agent->store, read->name),
+                                       read->request};
+
+        write_node_dump(read->api, w, &dump);
 }
 
 void api_ui_node(struct http_request *request, void *app)
@@ -252,7 +269,8 @@ static void write_summary(struct json_writer *w, const char *name, struct summar
 
 static bool keeps(const struct api_read *read, const struct service_record *record)
 {
-        return api_filter_keeps(read->api, read->filter, api_write_instance, record);
+        return api_sees(read->request, &record->head) &&
+               api_filter_keeps(read->api, read->filter, api_write_instance, record);
 }
 
 static void sum_up(const struct api_read *read, struct json_writer *w, const char *name,

@@ -131,6 +131,8 @@ static void reply_headers(struct http_request *request, const struct consul_meta
         http_reply_header(request, "X-Consul-KnownLeader", meta->known_leader ? "true" : "false");
         http_reply_header_uint(request, "X-Consul-LastContact", meta->last_contact_ms);
         http_reply_header(request, "X-Consul-Query-Backend", "blocking-query");
+        if (meta->is_filtered)
+                http_reply_header(request, "X-Consul-Results-Filtered-By-ACLs", "true");
 }
 
 static void reply_error(struct http_request *request, const char *error)

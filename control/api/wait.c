@@ -6,6 +6,7 @@
 #include "control/api/context.h"
 #include "control/api/gate.h"
 #include "control/api/read.h"
+#include "control/api/rights/admit.h"
 #include "control/api/routes.h"
 #include "control/base/text/duration.h"
 #include "control/base/text/filter.h"
@@ -91,6 +92,11 @@ void api_reply_read(const struct api_read *read)
         api_cache_keep(read, size);
 }
 
+static bool is_permitted(const struct api_read *read)
+{
+        return read->query->permits == NULL || read->query->permits(read);
+}
+
 static void answer(const struct api_read *read)
 {
         if (read->query->reply != NULL)
@@ -117,17 +123,32 @@ static void end_read(struct api_read *read)
         uv_close((uv_handle_t *)&read->timer, free_read);
 }
 
+static void on_readmitted(void *arg, bool is_admitted)
+{
+        if (is_admitted && is_permitted(arg))
+                answer(arg);
+        end_read(arg);
+}
+
+// The token may have lost rights while the read was blocked.
+static void wake(struct api_read *read)
+{
+        stop_watching(read);
+        uv_timer_stop(&read->timer);
+        api_readmit(read->request, on_readmitted, read);
+}
+
 static void on_wait_over(uv_timer_t *timer)
 {
-        struct api_read *read = timer->data;
-
-        answer(read);
-        end_read(read);
+        wake(timer->data);
 }
 
 static void on_cancelled(void *arg)
 {
-        end_read(arg);
+        struct api_read *read = arg;
+
+        api_readmit_cancel(read->request);
+        end_read(read);
 }
 
 // Whether the state has changed since the index or hash that the client sent.
@@ -158,8 +179,7 @@ static void on_touched(struct watch *watch)
                 start_watching(read);
                 return;
         }
-        answer(read);
-        end_read(read);
+        wake(read);
 }
 
 struct watch *api_next_watch(struct api_read *read)
@@ -208,7 +228,7 @@ void api_read(struct api *api, struct http_request *request, const struct api_qu
         if ((query->has_changed == NULL && !api_check_consistency(request)) ||
             !api_parse_wait(api, request, &read.min_index, &wait_ms) ||
             (query->has_changed == NULL && !api_check_datacenter(api, request)) ||
-            !api_compile_filter(request, query->selectors, &read.filter))
+            !is_permitted(&read) || !api_compile_filter(request, query->selectors, &read.filter))
                 return;
         if (!is_behind(&read) && block(&read, wait_ms) == 0)
                 return;

@@ -9,6 +9,7 @@
 #include "control/api/rights/rights.h"
 #include "control/cluster/upstream/upstream.h"
 #include "control/local/services/local.h"
+#include "control/state/acl/command_check.h"
 
 struct api_pending {
         struct api *api;
@@ -72,6 +73,8 @@ static void on_applied(void *arg, const struct fsm_result *result)
                 return;
         if (fsm_result_ok(result) && pending.id[0] != '\0')
                 answer_id(request, result->given_id[0] != '\0' ? result->given_id : pending.id);
+        else if (acl_is_refusal(result->error.text))
+                api_reply_refusal(request, result->error.text);
         else if (result->error.text[0] != '\0')
                 http_reply_text(request, 500, "%s%s", result->index > 0 ? pending.prefix : "",
                                 result->error.text);
@@ -116,7 +119,8 @@ static void propose(struct api *api, struct http_request *request, const char *d
         if (agent_asks_consul(api->agent, datacenter))
                 propose_to_consul(pending, datacenter, command);
         else
-                propose_command(api->agent->proposer, command, on_applied, pending);
+                acl_propose(acl_is_checked_by_endpoint(command) ? NULL : api_identity(request),
+                            api->agent->store, api->agent->proposer, command, on_applied, pending);
 }
 
 void api_propose(struct api *api, struct http_request *request, struct command *command,
@@ -182,11 +186,9 @@ bool api_parse_body(struct http_request *request, const struct json_schema *sche
 
 void api_take_token(const struct http_request *request, json_t *definition)
 {
-        const char *token = http_request_param(request, "token");
+        const char *token = api_sent_secret(request);
 
-        if (token == NULL)
-                token = http_request_header(request, "X-Consul-Token");
-        if (token == NULL || json_schema_string(definition, "Token")[0] != '\0')
+        if (*token == '\0' || json_schema_string(definition, "Token")[0] != '\0')
                 return;
         // A token that is not UTF-8 cannot be a valid one, and is left out.
         json_object_set_new(definition, "Token", json_string(token));

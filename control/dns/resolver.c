@@ -38,7 +38,7 @@ static struct dns_env make_env(struct dns_job *job, bool answer_all)
         const struct lictor_dataplane *dataplane = job->resolver->config.dataplane;
         struct dns_env env = {
             .zone = plane_zone(dataplane),
-            .table = plane_table(dataplane),
+            .table = job->identity == NULL ? plane_table(dataplane) : NULL,
             .random = &job->resolver->random,
             .now_s = (uint32_t)time(NULL),
             .transport = job->transport,
@@ -81,13 +81,17 @@ static bool is_stale(const struct dns_job *job)
                job->query.action == DNS_LOOK_UP;
 }
 
-// Answer with WAN addresses. returns  false when they are not wanted, or nothing is found here.
-static bool respond_for_wan(struct dns_job *job)
+// Answer with WAN addresses, or with the asker's own rights. returns  false when the table will do,
+// or nothing is found here.
+static bool respond_compiled(struct dns_job *job)
 {
         struct publisher_name name;
 
-        return job->for_wan && !is_stale(job) && dns_question_name(&job->query, &name) &&
-               respond_with(job, publisher_compile(job->resolver->config.publisher, &name, true),
+        return (job->for_wan || job->identity != NULL) && !is_stale(job) &&
+               dns_question_name(&job->query, &name) &&
+               respond_with(job,
+                            publisher_compile_as(job->resolver->config.publisher, job->identity,
+                                                 &name, job->for_wan),
                             true);
 }
 
@@ -259,11 +263,12 @@ static void resolve_query(struct dns_job *job, const struct publisher_name *name
         struct publisher *publisher = job->resolver->config.publisher;
 
         if (publisher != NULL &&
-            respond_with(job, publisher_compile(publisher, name, false), false)) {
+            respond_with(job, publisher_compile_as(publisher, job->identity, name, false), false)) {
                 chase_hosts(job);
                 return;
         }
-        if (publisher != NULL && failover->ask != NULL)
+        // Other datacenters would be asked with this agent's token.
+        if (publisher != NULL && failover->ask != NULL && job->identity == NULL)
                 job->failover = failover->ask(failover->arg, name->name, on_failover, job);
         if (job->failover == NULL)
                 finish_alone(job);
@@ -297,7 +302,7 @@ static void resolve(struct dns_job *job)
                 job->call =
                     recursor_ask(job->resolver->recursor, job->message.data, job->message.length,
                                  job->transport == DNS_TCP, false, on_answer, job);
-        else if (elsewhere->ask != NULL)
+        else if (elsewhere->ask != NULL && job->identity == NULL)
                 job->elsewhere = elsewhere->ask(elsewhere->arg, datacenter, job->transport,
                                                 &job->message, on_elsewhere, job);
         if (job->call == NULL && job->elsewhere == NULL)
@@ -319,7 +324,7 @@ static void on_renewed(void *arg, const char *error)
                 return;
         job->wait = NULL;
         job->when_stale = error == NULL ? DNS_STALE_ANSWER : DNS_STALE_FAIL;
-        if (!respond_for_wan(job))
+        if (!respond_compiled(job))
                 respond(job, error != NULL);
         if (job->message.verdict == DNS_PUNT)
                 resolve(job);
@@ -351,7 +356,7 @@ bool dns_resolver_answer(struct dns_job *job)
 {
         struct dns_message_host hosts[DNS_MESSAGE_HOSTS_MAX];
 
-        if (!respond_for_wan(job))
+        if (!respond_compiled(job))
                 respond(job, false);
         return job->message.verdict != DNS_PUNT && find_hosts(job, hosts) == 0;
 }

@@ -13,6 +13,7 @@
 #include "control/dns/recursor.h"
 #include "dataplane/dns/dns_query.h"
 
+struct acl_identity;
 struct dns_resolver;
 struct json_t;
 struct publisher;
@@ -65,6 +66,7 @@ struct dns_job {
         struct dns_message message; /* the query, then its answer; its buffer is borrowed */
         enum dns_transport transport;
         bool for_wan; /* answer names of this datacenter with addresses tagged for the WAN */
+        struct acl_identity *identity; /* of an asker whose rights are not the table's; borrowed */
         void (*done)(struct dns_job *job); /* once; the verdict says whether to send */
 
         struct dns_query query; /* the parsed message */

@@ -28,6 +28,7 @@ lictor_shell(ct_start
     registry.c
     reload.c
     remote_request.c
+    remote_rights.c
     remote_serve.c
     signals.c
     start.c

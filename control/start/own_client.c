@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "control/agent/rights/rights.h"
 #include "control/api/api.h"
 #include "control/local/event/events.h"
 #include "control/local/exec/job.h"
@@ -44,6 +45,11 @@ static bool find_own_api(struct agent *agent)
         return config->https_listen.count > 0;
 }
 
+static const char *exec_token(void *agent)
+{
+        return rights_own_secret(agent, OWN_TOKEN_AGENT);
+}
+
 int agent_start_own(struct agent *agent, char *error, size_t error_size)
 {
         bool served = find_own_api(agent);
@@ -52,7 +58,9 @@ int agent_start_own(struct agent *agent, char *error, size_t error_size)
         struct remote_exec_options executing = {.loop = &agent->loop,
                                                 .log = agent->log,
                                                 .own = watching.own,
-                                                .node_name = agent->config->node_name};
+                                                .node_name = agent->config->node_name,
+                                                .token = exec_token,
+                                                .arg = agent};
         int ret = asker_create(&agent->loop, agent->names, &agent->asker);
 
         watching.asker = agent->asker;

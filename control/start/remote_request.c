@@ -196,7 +196,8 @@ void remote_request_serve(struct api *api, struct relay_incoming *take_incoming,
         injection.method = method_name(message.method);
         injection.target = keep(&texts, &message.target);
         injection.origin = keep(&texts, &message.origin);
-        injection.hops = (unsigned)message.hops;
+        // Never 0, which would earn the request this server's default token.
+        injection.hops = message.hops > 0 ? (unsigned)message.hops : 1;
         injection.header_count = message.header_count;
         for (uint32_t i = 0; i < message.header_count; i++) {
                 headers[i].name = keep(&texts, &message.headers[i].name);

@@ -8,10 +8,12 @@
 #include "control/agent/agent_loads.h"
 #include "control/agent/datacenters.h"
 #include "control/agent/remote.h"
+#include "control/agent/rights/checked_log.h"
 #include "control/api/consul/service.h"
 #include "control/cluster/follow/feed.h"
 #include "control/cluster/server/server.h"
 #include "control/start/remote_request.h"
+#include "control/start/remote_rights.h"
 #include "control/state/fsm/propose.h"
 #include "control/state/fsm/result_codec.h"
 #include "control/state/store/store.h"
@@ -70,15 +72,15 @@ static void on_proposed(void *arg, const struct fsm_result *result)
 }
 
 static void serve_proposal(struct remote_serving *remote, struct relay_incoming *incoming,
-                           const uint8_t *bytes, size_t len)
+                           const struct relay_envelope *call)
 {
         struct serving *serving = begin(remote->agent, incoming);
-        struct log_proposer *proposer = remote->agent->proposer;
         struct fsm_result result;
         int ret = -ENOMEM;
 
         if (serving != NULL)
-                ret = proposer->propose(proposer, bytes, len, on_proposed, serving);
+                ret = checked_log_propose(remote->agent, call->token, call->bytes, call->len,
+                                          on_proposed, serving);
         if (ret == 0)
                 return;
         fsm_result_init(&result);
@@ -122,42 +124,52 @@ static void serve_index(struct remote_serving *remote, struct relay_incoming *in
 // --- Followers.
 
 static void serve_follower(struct remote_serving *remote, struct relay_incoming *incoming,
-                           const uint8_t *bytes, size_t len)
+                           const struct relay_envelope *call)
 {
         const struct agent *agent = remote->agent;
         struct follow_request request;
 
-        if (follow_request_decode(bytes, len, &request) == 0 && request.datacenter[0] != '\0' &&
+        if (follow_request_decode(call->bytes, call->len, &request) == 0 &&
+            request.datacenter[0] != '\0' &&
             strcasecmp(request.datacenter, agent->config->datacenter) != 0)
-                datacenters_serve(agent->datacenters, request.datacenter, incoming, bytes, len);
+                datacenters_serve(agent->datacenters, request.datacenter, incoming, call->bytes,
+                                  call->len);
+        else if (rights_enforced(agent))
+                remote_serve_checked(remote->agent, remote->feed, incoming, call);
         else
-                feed_serve(remote->feed, incoming, bytes, len);
+                feed_serve(remote->feed, incoming, call->bytes, call->len, NULL);
 }
 
 // --- Start and stop.
 
+// REQUEST, CALL and SUBSCRIBE carry their tokens to the checks of the API. INDEX is open: every
+// anonymous read tells as much.
 static void handle(void *arg, struct relay_incoming *incoming, enum relay_kind kind,
                    const uint8_t *bytes, size_t len)
 {
+        const struct relay_envelope call = relay_envelope_open(kind, bytes, len);
         struct remote_serving *remote = arg;
         struct byte_buffer nothing = BYTE_BUFFER_INIT;
 
-        if (kind == RELAY_REQUEST)
-                remote_request_serve(remote->agent->api, incoming, bytes, len);
-        else if (kind == RELAY_PROPOSE)
-                serve_proposal(remote, incoming, bytes, len);
-        else if (kind == RELAY_INDEX)
+        if (call.kind == RELAY_REQUEST)
+                remote_request_serve(remote->agent->api, incoming, call.bytes, call.len);
+        else if (call.kind == RELAY_PROPOSE)
+                serve_proposal(remote, incoming, &call);
+        else if (call.kind == RELAY_INDEX)
                 serve_index(remote, incoming);
-        else if (kind == RELAY_FOLLOW)
-                serve_follower(remote, incoming, bytes, len);
-        else if (kind == RELAY_DNS)
-                remote_dns_serve(remote->agent, incoming, bytes, len);
-        else if (kind == RELAY_CALL)
-                consul_service_relayed(remote->agent->consul, incoming, bytes, len);
-        else if (kind == RELAY_LOADS)
-                agent_loads_serve(remote->agent, incoming, bytes, len);
-        else if (kind == RELAY_SUBSCRIBE)
-                consul_service_subscribe(remote->agent->consul, incoming, bytes, len);
+        else if (call.kind == RELAY_FOLLOW)
+                serve_follower(remote, incoming, &call);
+        else if ((call.kind == RELAY_DNS || call.kind == RELAY_LOADS) &&
+                 rights_enforced(remote->agent))
+                remote_serve_checked(remote->agent, remote->feed, incoming, &call);
+        else if (call.kind == RELAY_DNS)
+                remote_dns_serve(remote->agent, incoming, call.bytes, call.len, NULL);
+        else if (call.kind == RELAY_CALL)
+                consul_service_relayed(remote->agent->consul, incoming, call.bytes, call.len);
+        else if (call.kind == RELAY_LOADS)
+                agent_loads_serve(remote->agent, incoming, call.bytes, call.len, NULL);
+        else if (call.kind == RELAY_SUBSCRIBE)
+                consul_service_subscribe(remote->agent->consul, incoming, call.bytes, call.len);
         else
                 relay_incoming_answer(incoming, &nothing);
 }
@@ -187,8 +199,10 @@ int remote_serve(struct agent *agent)
         struct remote_serving *remote;
         struct relay_server_options options = {
             .loop = &agent->loop, .log = agent->log, .handle = handle};
-        struct feed_options feeding = {
-            .loop = &agent->loop, .store = agent->store, .contact = tell_contact};
+        struct feed_options feeding = {.loop = &agent->loop,
+                                       .store = agent->store,
+                                       .contact = tell_contact,
+                                       .filters = rights_enforced(agent)};
 
         if (agent->server == NULL)
                 return 0;

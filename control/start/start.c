@@ -15,6 +15,7 @@
 #include "control/agent/health/health_answers.h"
 #include "control/agent/remote.h"
 #include "control/agent/remote_query.h"
+#include "control/agent/rights/own_rights.h"
 #include "control/agent/settings.h"
 #include "control/api/api.h"
 #include "control/api/consul/service.h"
@@ -134,7 +135,7 @@ static int start_log(struct agent *agent, char *error, size_t error_size)
 
 static int start_local(struct agent *agent, char *error, size_t error_size)
 {
-        const struct local_options options = {
+        struct local_options options = {
             .loop = &agent->loop,
             .proposer = agent->proposer,
             .names = agent->names,
@@ -151,6 +152,7 @@ static int start_local(struct agent *agent, char *error, size_t error_size)
 
         agent->probes = options.probes;
         local_store_catalog_init(&agent->local_catalog, agent->store, remote_wait, agent);
+        own_rights_start(agent, &options);
         ret = local_create(&agent->local, &options);
         if (ret < 0) {
                 snprintf(error, error_size, "cannot set up the local state: %s", strerror(-ret));
@@ -424,6 +426,7 @@ static bool close_loop(struct agent *agent)
 
 static void free_parts(struct agent *agent)
 {
+        own_rights_free(agent->own_rights);
         health_answers_free(agent->health_answers);
         datacenters_free(agent->datacenters);
         agent->datacenters = NULL;
@@ -444,6 +447,7 @@ bool agent_stop(struct agent *agent)
         bool is_closed;
 
         agent->stopping = true;
+        own_rights_stop(agent->own_rights);
         health_answers_stop(agent->health_answers);
         agent_stop_own(agent);
         grpc_ports_close(agent->grpc_ports);

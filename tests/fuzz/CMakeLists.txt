@@ -16,7 +16,7 @@ lictor_fuzz(request_target SOURCES request_target.c LIBS lictor-control)
 lictor_fuzz(request_url SOURCES request_url.c LIBS lictor-control)
 lictor_fuzz(http_request SOURCES http_request.c LIBS ct_http_core ct_bytes)
 lictor_fuzz(probe_text SOURCES probe_text.c
-  LIBS ct_health_core ct_http_core ct_store ct_text ct_bytes dp_reflect dp_packet)
+  LIBS ct_health_core ct_acl ct_http_core ct_store ct_text ct_bytes dp_reflect dp_packet)
 lictor_fuzz(reflect SOURCES reflect.c LIBS dp_reflect dp_packet)
 lictor_fuzz(dns_message SOURCES dns_message.c LIBS lictor-control)
 lictor_fuzz(gossip SOURCES gossip.c LIBS ct_gossip ct_pack ct_store ct_bytes)
@@ -39,10 +39,10 @@ lictor_fuzz(yamux SOURCES yamux.c LIBS ct_yamux_core ct_store ct_bytes)
 lictor_fuzz(rpc_call SOURCES rpc_call.c LIBS ct_rpc_core ct_pack ct_store ct_bytes)
 lictor_fuzz(follow SOURCES follow.c LIBS ct_follow_core ct_fsm ct_store ct_text ct_bytes)
 lictor_fuzz(consul_rpc SOURCES consul_rpc.c
-  LIBS ct_consul_wire ct_fsm ct_store ct_text ct_bytes ct_pack jansson m)
+  LIBS ct_consul_wire ct_acl ct_fsm ct_store ct_text ct_bytes ct_pack jansson m)
 lictor_fuzz(guard SOURCES guard.c LIBS dp_guard)
 lictor_fuzz(beat SOURCES beat.c LIBS dp_beat dp_table ct_beat_record ct_pack ct_bytes)
 lictor_fuzz(upstream SOURCES upstream.c
-  LIBS ct_upstream_core ct_query ct_record_json ct_consul_wire ct_rpc_core ct_fsm ct_store ct_text
+  LIBS ct_upstream_core ct_query ct_acl ct_record_json ct_consul_wire ct_rpc_core ct_fsm ct_store ct_text
     ct_bytes ct_pack jansson pcre2-8 m)
 lictor_fuzz(grpc SOURCES grpc.c LIBS lictor-control)

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "control/agent/health/internal.h"
+#include "control/agent/rights/rights.h"
 #include "control/base/bytes/memory.h"
 #include "dataplane/dns/dns_zone_fields.h"
 #include "dataplane/plane/plane.h"
@@ -109,7 +110,7 @@ static void ask_servers(struct drain_keys *keys)
         const struct ask_spec spec = {.own = &keys->agent->own_api,
                                       .path = path,
                                       .method = "GET",
-                                      .token = "",
+                                      .token = rights_own_secret(keys->agent, OWN_TOKEN_AGENT),
                                       .timeout_ms = QUERY_TIMEOUT_MS,
                                       .body_max = QUERY_BODY_MAX,
                                       .done = on_answer,

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "control/agent/health/internal.h"
+#include "control/agent/rights/own_rights.h"
 #include "control/base/bytes/ascii.h"
 #include "control/base/bytes/memory.h"
 #include "dataplane/reflect/reflector.h"
@@ -20,6 +21,7 @@ static int start(struct agent *agent, char *error, size_t error_size)
 
         agent->health_answers = answers;
         answers->source.store = agent->store;
+        answers->source.identity = own_rights_of_dns(agent);
         bound_addresses_start(&answers->bound, agent, &answers->source);
         drain_keys_start(&answers->drain_keys, agent, &answers->source);
         return health_listener_start(&answers->listener, agent, &answers->source, error,
@@ -50,6 +52,15 @@ int health_answers_configure(struct agent *agent, char *error, size_t error_size
                 snprintf(error, error_size, "cannot bind dataplane.reflect: %s", strerror(-ret));
         health_source_touch(&answers->source);
         return ret;
+}
+
+void health_answers_set_identity(struct health_answers *answers,
+                                 const struct acl_identity *identity)
+{
+        if (answers == NULL)
+                return;
+        answers->source.identity = identity;
+        health_source_touch(&answers->source);
 }
 
 void health_answers_stop(struct health_answers *answers)

@@ -10,6 +10,7 @@
 
 #include "control/agent/health/probe_text.h"
 
+struct acl_identity;
 struct agent;
 struct health_answers;
 struct reflector;
@@ -38,5 +39,9 @@ void health_answers_free(struct health_answers *take_answers);
 /** The counters of either side; NULL for one that is not in use. */
 const struct health_listener_stats *health_answers_stats(const struct health_answers *answers);
 const struct reflector *health_answers_reflector(const struct health_answers *answers);
+
+/** Answer by the rights of another identity, which is borrowed. @answers  may be NULL. */
+void health_answers_set_identity(struct health_answers *answers,
+                                 const struct acl_identity *identity);
 
 #endif

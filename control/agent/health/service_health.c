@@ -6,6 +6,7 @@
 
 #include "control/base/bytes/ascii.h"
 #include "control/base/bytes/memory.h"
+#include "control/state/acl/visible.h"
 #include "lictor/bytes.h"
 
 #define DRAINED_NAME_MAX 1024u
@@ -109,6 +110,8 @@ static void count_instance(struct tally *tally, const struct health_source *sour
         int32_t weight = health == STORE_PASSING ? full_weight : 1;
         enum reflect_state state = REFLECT_UP;
 
+        if (!acl_sees(source->identity, &record->head))
+                return;
         if (health == STORE_WARNING && has_weights)
                 weight = instance->weight_warning;
         if (health == STORE_CRITICAL || (health != STORE_PASSING && source->only_passing))
@@ -217,7 +220,7 @@ struct reflect_health health_view_read(struct health_view *view, uint64_t now_ms
         const bool is_watching = watch_is_in(&view->watch);
         struct tally tally;
 
-        if (!source->is_ready)
+        if (!source->is_ready || source->identity == acl_nobody())
                 return (struct reflect_health){.state = REFLECT_UNKNOWN};
         if ((is_watching && view->version == source->version) || now_ms < view->next_walk_ms)
                 return view->health;

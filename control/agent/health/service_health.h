@@ -3,6 +3,7 @@
 
 /** What load balancers are told of a service: its instances' health as one state and a weight. */
 
+#include "control/state/acl/identity.h"
 #include "control/state/store/store.h"
 #include "dataplane/reflect/reflect.h"
 
@@ -16,9 +17,10 @@ struct health_selector {
 /* Everything that health is computed from. */
 struct health_source {
         const struct store *store;
-        bool is_ready;     /* else all health is unknown */
-        bool only_passing; /* a warning counts as critical */
-        char **drained;    /* "SERVICE", "SERVICE/NODE" or "SERVICE/NODE/ID"; sorted */
+        const struct acl_identity *identity; /* only what it may read counts; borrowed */
+        bool is_ready;                       /* else all health is unknown */
+        bool only_passing;                   /* a warning counts as critical */
+        char **drained; /* "SERVICE", "SERVICE/NODE" or "SERVICE/NODE/ID"; sorted */
         size_t drained_count;
         uint64_t version; /* to be raised when a member above changes */
         /* Called when a view may have changed; must not read views. May be NULL. */

@@ -17,6 +17,8 @@
 static void free_call(struct consul_call *take_call)
 {
         byte_buffer_fini(&take_call->body);
+        acl_identity_release(take_call->identity);
+        free(take_call->secret);
         free(take_call);
 }
 
@@ -24,6 +26,7 @@ static void free_call(struct consul_call *take_call)
 static void release(struct consul_call *take_call)
 {
         free(consul_call_take_args(take_call));
+        rights_cancel(&take_call->lookup);
         take_call->service = NULL;
         LIST_REMOVE(take_call, entry);
         if (!take_call->is_held)
@@ -196,7 +199,7 @@ uint8_t *consul_call_take_args(struct consul_call *call)
         return kept;
 }
 
-static void run(struct consul_call *call, void (*serve)(struct consul_call *call))
+void consul_call_run(struct consul_call *call, void (*serve)(struct consul_call *call))
 {
         struct arena arena = ARENA_INIT;
 
@@ -215,7 +218,7 @@ static void on_readable(void *arg, const char *error)
         if (error != NULL)
                 consul_call_refuse(call, "%s", error);
         else
-                run(call, call->go_on);
+                consul_call_run(call, call->go_on);
 }
 
 void consul_call_when_readable(struct consul_call *call, enum server_consistency consistency,
@@ -244,7 +247,7 @@ static void serve(struct consul_call *call)
         else if (is_foreign(call, datacenter))
                 consul_call_relay(call, datacenter);
         else
-                call->method->serve(call);
+                consul_serve_checked(call);
 }
 
 void consul_call_serve(struct consul_service *service, const struct consul_method *method,
@@ -269,7 +272,7 @@ void consul_call_serve(struct consul_service *service, const struct consul_metho
                 rpc_call_on_cancel(take_rpc, on_rpc_cancelled, call);
         else
                 relay_incoming_on_cancel(take_incoming, on_incoming_cancelled, call);
-        run(call, serve);
+        consul_call_run(call, serve);
 }
 
 void consul_service_call(struct agent *agent, const struct upstream_question *question, void **out)
@@ -291,7 +294,7 @@ void consul_service_call(struct agent *agent, const struct upstream_question *qu
                                      .own_done = question->done,
                                      .own_arg = question->arg};
         LIST_INSERT_HEAD(&call->service->calls, call, entry);
-        run(call, serve);
+        consul_call_run(call, serve);
 }
 
 void consul_service_cancel(void *take_call)

@@ -114,7 +114,7 @@ static void write_services(const struct consul_read *read, struct byte_buffer *b
 
         store_service_names(read->store, &names);
         while ((name = store_next_service_name(&names)) != NULL) {
-                if (!collect_tags(read, name, &set))
+                if (!consul_may_list(read, ACL_SERVICE, name) || !collect_tags(read, name, &set))
                         continue;
                 put_tags(&pairs, name, &set);
                 count++;
@@ -148,7 +148,10 @@ static void write_service_list(const struct consul_read *read, struct byte_buffe
         uint32_t count = 0;
         size_t at = consul_begin_list(b, "Services");
         store_service_names(read->store, &names);
-        for (; (name = store_next_service_name(&names)) != NULL; count++) {
+        while ((name = store_next_service_name(&names)) != NULL) {
+                if (!consul_may_list(read, ACL_SERVICE, name))
+                        continue;
+                count++;
                 pack_put_map(b, 1);
                 wire_pair_text(b, "Name", name);
         }
@@ -180,6 +183,9 @@ bool consul_is_wanted(const struct consul_read *read, const struct service_recor
 {
         const struct consul_query *query = &read->query;
 
+        if (query->connect &&
+            !acl_allows(read->identity, ACL_SERVICE, ACL_READ, query->service_name))
+                return false;
         return (!query->connect || query_is_mesh_of(service, query->service_name)) &&
                has_tags(query, &service->service) &&
                consul_node_matches(read, service->service.node);
@@ -243,9 +249,16 @@ const struct consul_read_kind consul_service_nodes = {.check = needs_service,
 
 // --- Services of one node.
 
-static void write_node_services(const struct consul_read *read, struct byte_buffer *b)
+const struct node_record *consul_readable_node(const struct consul_read *read)
 {
         const struct node_record *node = store_node_get(read->store, read->query.node);
+
+        return node != NULL && consul_sees(read, &node->head) ? node : NULL;
+}
+
+static void write_node_services(const struct consul_read *read, struct byte_buffer *b)
+{
+        const struct node_record *node = consul_readable_node(read);
         const struct service_record *service;
         struct byte_buffer pairs = BYTE_BUFFER_INIT;
         struct store_iter it;
@@ -258,7 +271,8 @@ static void write_node_services(const struct consul_read *read, struct byte_buff
         }
         store_services_of_node(read->store, read->query.node, &it);
         while ((service = store_next_service(&it)) != NULL) {
-                if (!api_filter_keeps(read->service->agent->api, read->filter, api_write_service,
+                if (!consul_sees(read, &service->head) ||
+                    !api_filter_keeps(read->service->agent->api, read->filter, api_write_service,
                                       service))
                         continue;
                 pack_put_text(&pairs, service->service.id);
@@ -295,7 +309,7 @@ static void write_node_service_list(const struct consul_read *read, struct byte_
         wire_put_name(b, "NodeServices");
         pack_put_map(b, 2);
         wire_put_name(b, "Node");
-        consul_put_node(b, store_node_get(read->store, read->query.node));
+        consul_put_node(b, consul_readable_node(read));
         consul_items_begin(&items, read, b, "Services", api_write_service, put_service);
         store_services_of_node(read->store, read->query.node, &it);
         while ((service = store_next_service(&it)) != NULL)

@@ -3,8 +3,19 @@
 
 #include "control/api/consul/consul_internal.h"
 #include "control/cluster/leader/leader.h"
+#include "control/state/acl/command_check.h"
+#include "control/state/acl/visible.h"
 #include "control/state/bodies/query_change.h"
 #include "control/state/fsm/propose.h"
+
+static void put_readable(struct consul_call *call, const struct fsm_result *result)
+{
+        struct fsm_result visible;
+        void *rows = acl_filter_result(call->identity, result, &visible);
+
+        call->put(&call->body, &visible);
+        free(rows);
+}
 
 static void on_applied(void *arg, const struct fsm_result *result)
 {
@@ -20,7 +31,7 @@ static void on_applied(void *arg, const struct fsm_result *result)
                 return;
         }
         if (call->put != NULL)
-                call->put(&call->body, result);
+                put_readable(call, result);
         else if (call->body.len == 0)
                 pack_put_map(&call->body, 0);
         body = call->body;
@@ -36,7 +47,9 @@ void consul_propose(struct consul_call *call, struct command *command, consul_pu
         call->put = put;
         call->refusal_prefix = command->type == COMMAND_QUERY_SET ? QUERY_APPLY_TEXT : "";
         consul_call_hold(call);
-        propose_command(call->service->agent->proposer, command, on_applied, call);
+        acl_propose(acl_is_checked_by_endpoint(command) ? NULL : call->identity,
+                    call->service->agent->store, call->service->agent->proposer, command,
+                    on_applied, call);
         free(args);
 }
 
@@ -102,6 +115,7 @@ static void apply_kvs(struct consul_call *call, struct command *command, const c
         } else if (conditional < 0) {
                 consul_call_refuse(call, "Invalid KVS operation '%.60s'", op);
         } else if (kv->verb == TXN_LOCK &&
+                   acl_allows(call->identity, ACL_KEY, ACL_WRITE, kv->kv.key) &&
                    leader_delays_lock(call->service->agent->leader, kv->kv.key)) {
                 pack_put_bool(&body, false);
                 consul_call_answer(call, &body);
@@ -235,13 +249,19 @@ static void read_txn(struct consul_call *call)
                 }
         }
         fsm_result_init(&result);
-        if (command_prepare(&command, &result) == 0)
+        if (acl_check_command(call->identity, agent->store, &command, &result) == 0)
                 fsm_read_txn(agent->fsm, &command.txn, &result);
         if (result.error.text[0] != '\0') {
                 consul_call_refuse(call, "%s", result.error.text);
         } else {
+                struct fsm_result visible;
+                void *rows = acl_filter_result(call->identity, &result, &visible);
+
                 consul_meta_now(agent, query.stale, store_applied_index(agent->store), &meta);
-                consul_put_txn(&body, &result, &meta);
+                meta.is_filtered =
+                    visible.txn_row_count < result.txn_row_count && *query.token != '\0';
+                consul_put_txn(&body, &visible, &meta);
+                free(rows);
                 consul_call_answer(call, &body);
         }
         fsm_result_fini(&result);

@@ -5,6 +5,7 @@
 #include <uv.h>
 
 #include "control/agent/agent.h"
+#include "control/agent/rights/rights.h"
 #include "control/api/consul/service.h"
 #include "control/api/rights/permission.h"
 #include "control/api/shape.h"
@@ -59,7 +60,10 @@ struct consul_call {
         struct arena *arena;    // for what serve reads of them
         uint8_t *kept_args;
         struct acl_identity *identity; // the caller; NULL with ACLs off
-        struct rpc_call *rpc;          // the caller: this, incoming or own_done
+        char *secret;                  // likewise
+        struct rights_lookup lookup;
+        void (*admitted)(struct consul_call *call); // see consul_admit()
+        struct rpc_call *rpc;                       // the caller: this, incoming or own_done
         struct relay_incoming *incoming;
         upstream_done_fn own_done;
         void *own_arg;
@@ -67,6 +71,7 @@ struct consul_call {
         void *arg;
         uint64_t began_ns;
         bool is_held;
+        bool is_filtered;                        // ACLs hid instances of a prepared query
         void (*go_on)(struct consul_call *call); // see consul_call_when_readable()
         consul_put_fn *put;                      // see consul_propose()
         const char *refusal_prefix;
@@ -78,6 +83,8 @@ struct consul_call {
 void consul_call_serve(struct consul_service *service, const struct consul_method *method,
                        struct pack_slice args, struct rpc_call *take_rpc,
                        struct relay_incoming *take_incoming);
+// Runs a step of a call with a new arena.
+void consul_call_run(struct consul_call *call, void (*serve)(struct consul_call *call));
 // Refuses a call because its service ends.
 void consul_call_stop(struct consul_call *take_call);
 // Answers with one msgpack value; the buffer is emptied.
@@ -106,6 +113,15 @@ void consul_call_when_readable(struct consul_call *call, enum server_consistency
 
 // --- rights.c: ACLs.
 
+// Runs the method of a new call if the caller's token has the method's permission.
+void consul_serve_checked(struct consul_call *call);
+// Resolves the token, again for a call that has waited, and goes on if it has that permission.
+// Before a refusal the call's cancel function runs.
+void consul_admit(struct consul_call *call, void (*go_on)(struct consul_call *call));
+// Goes on with the token of a prepared query, unless that is "". returns  false when the caller
+// must return, because @again is run with that token.
+bool consul_assume_token(struct consul_call *call, const char *secret,
+                         void (*again)(struct consul_call *call));
 // Asks for a right. returns  false when the call has been refused.
 bool consul_require(struct consul_call *call, enum acl_resource resource, enum acl_access access,
                     const char *name);
@@ -162,6 +178,8 @@ struct consul_read_kind {
 void consul_read_serve(struct consul_call *call);
 // Whether an item of a list may be read; if not, the answer says that it is filtered.
 bool consul_may_list(const struct consul_read *read, enum acl_resource resource, const char *name);
+// Likewise for a record of the store, by acl_sees().
+bool consul_sees(const struct consul_read *read, const struct record *record);
 // For consul_read_kind.refuse: asks for a right. returns  false with @error set.
 bool consul_read_require(const struct consul_read *read, enum acl_resource resource,
                          enum acl_access access, const char *name, struct store_error *error);
@@ -176,7 +194,7 @@ bool consul_node_matches(const struct consul_read *read, const char *node_name);
 void consul_meta_now(const struct agent *agent, bool stale, uint64_t index,
                      struct consul_meta *out);
 
-// Items of a list: filtered, in the order of distance if asked for.
+// Records in a list: filtered by ACLs and by expression, in the order of distance if asked for.
 struct consul_items {
         const struct consul_read *read;
         struct byte_buffer *b;
@@ -200,6 +218,8 @@ void consul_watch_node(const struct consul_read *read);
 uint64_t consul_service_index(const struct consul_read *read);
 uint64_t consul_node_index(const struct consul_read *read);
 const char *consul_needs_node(const struct consul_query *query);
+// The node that is asked for; NULL if it is unknown or hidden.
+const struct node_record *consul_readable_node(const struct consul_read *read);
 // Whether an instance is asked for: of the service, or its mesh's, with all tags, on a node with
 // the metadata.
 bool consul_is_wanted(const struct consul_read *read, const struct service_record *service);

@@ -98,7 +98,16 @@ static const char *needs_service(const struct consul_query *query)
         return query->service_name[0] == '\0' ? "Must provide service name" : NULL;
 }
 
-const struct consul_read_kind consul_health_nodes = {.check = needs_service,
+// Proxies and gateways tell where their destination is.
+static void refuse_destination(const struct consul_read *read, struct store_error *error)
+{
+        if ((read->query.connect || read->query.ingress) &&
+            !acl_allows(read->identity, ACL_SERVICE, ACL_READ, read->query.service_name))
+                store_error_set(error, ACL_DENIED_TEXT);
+}
+
+const struct consul_read_kind consul_health_nodes = {.refuse = refuse_destination,
+                                                     .check = needs_service,
                                                      .index = consul_service_index,
                                                      .watch = consul_watch_service,
                                                      .write = write_instances,
@@ -110,12 +119,12 @@ static void write_node_info(const struct consul_read *read, struct byte_buffer *
 {
         // No node is imported from a peer.
         const struct node_record *node =
-            read->query.peer[0] == '\0' ? store_node_get(read->store, read->query.node) : NULL;
+            read->query.peer[0] == '\0' ? consul_readable_node(read) : NULL;
 
         wire_put_name(b, "Dump");
         pack_put_array(b, node != NULL ? 1 : 0);
         if (node != NULL)
-                consul_put_node_info(b, read->store, node);
+                *read->is_filtered |= consul_put_node_view(b, read->store, node, read->identity);
 }
 
 const struct consul_read_kind consul_node_info = {
@@ -123,7 +132,8 @@ const struct consul_read_kind consul_node_info = {
 
 static void put_node_info(const struct consul_items *items, const void *record)
 {
-        consul_put_node_info(items->b, items->read->store, record);
+        *items->read->is_filtered |=
+            consul_put_node_view(items->b, items->read->store, record, items->read->identity);
 }
 
 static void write_node_dump(const struct consul_read *read, struct byte_buffer *b)

@@ -32,8 +32,13 @@ static void write_key(const struct consul_read *read, struct byte_buffer *b)
         consul_put_kv(b, row, true);
 }
 
+static void require_key(const struct consul_read *read, struct store_error *error)
+{
+        consul_read_require(read, ACL_KEY, ACL_READ, read->query.key, error);
+}
+
 const struct consul_read_kind consul_kvs_read = {
-    .index = key_index, .watch = watch_key, .write = write_key};
+    .refuse = require_key, .index = key_index, .watch = watch_key, .write = write_key};
 
 // The argument has another name in KVS.List than in KVS.ListKeys.
 static const char *prefix_of(const struct consul_read *read)
@@ -59,13 +64,23 @@ static void write_tree(const struct consul_read *read, struct byte_buffer *b)
         uint32_t count = 0;
         size_t at = consul_begin_list(b, "Entries");
         store_kv(read->store, read->query.key, &it);
-        for (; (row = store_next_kv(&it)) != NULL; count++)
+        while ((row = store_next_kv(&it)) != NULL) {
+                if (!consul_sees(read, &row->head))
+                        continue;
                 consul_put_kv(b, row, true);
+                count++;
+        }
         consul_end_list(b, at, count);
 }
 
+static void require_prefix(const struct consul_read *read, struct store_error *error)
+{
+        if (rights_govern_key_lists(read->service->agent))
+                consul_read_require(read, ACL_KEY, ACL_LIST, prefix_of(read), error);
+}
+
 const struct consul_read_kind consul_kvs_list = {
-    .index = prefix_index, .watch = watch_prefix, .write = write_tree};
+    .refuse = require_prefix, .index = prefix_index, .watch = watch_prefix, .write = write_tree};
 
 // The length of what is listed of a key: all, or up to the first separator behind the prefix. Keys
 // that are equal so far are listed once.
@@ -91,7 +106,7 @@ static void write_keys(const struct consul_read *read, struct byte_buffer *b)
                     (const uint8_t *)kv_record_key(row),
                     (uint32_t)shown_len(row, prefix_len, read->query.separator)};
 
-                if (count > 0 && pack_slice_equal(key, last))
+                if (!consul_sees(read, &row->head) || (count > 0 && pack_slice_equal(key, last)))
                         continue;
                 last = key;
                 pack_put_raw(b, key);
@@ -101,7 +116,7 @@ static void write_keys(const struct consul_read *read, struct byte_buffer *b)
 }
 
 const struct consul_read_kind consul_kvs_keys = {
-    .index = prefix_index, .watch = watch_prefix, .write = write_keys};
+    .refuse = require_prefix, .index = prefix_index, .watch = watch_prefix, .write = write_keys};
 
 // --- Sessions.
 
@@ -116,8 +131,12 @@ static void write_sessions(const struct consul_read *read, struct byte_buffer *b
                 store_sessions_of_node(read->store, read->query.node, &it);
         else
                 store_sessions(read->store, &it);
-        for (; (session = store_next_session(&it)) != NULL; count++)
+        while ((session = store_next_session(&it)) != NULL) {
+                if (!consul_sees(read, &session->head))
+                        continue;
                 consul_put_session(b, session);
+                count++;
+        }
         consul_end_list(b, at, count);
 }
 
@@ -137,6 +156,8 @@ static void write_session(const struct consul_read *read, struct byte_buffer *b)
         const struct session_record *session =
             store_session_get(read->store, read->query.session_id);
 
+        if (session != NULL && !consul_sees(read, &session->head))
+                session = NULL;
         wire_put_name(b, "Sessions");
         pack_put_array(b, session != NULL ? 1 : 0);
         if (session != NULL)
@@ -173,14 +194,24 @@ static void write_coordinates(const struct consul_read *read, struct byte_buffer
                 store_coordinates_of_node(read->store, read->query.node, &it);
         else
                 store_coordinates(read->store, &it);
-        for (; (record = store_next_coordinate(&it)) != NULL; count++)
+        while ((record = store_next_coordinate(&it)) != NULL) {
+                if (!consul_sees(read, &record->head))
+                        continue;
                 consul_put_coordinate(b, &record->coordinate);
+                count++;
+        }
         consul_end_list(b, at, count);
 }
 
 const struct consul_read_kind consul_coordinates = {.tables = CONSUL_TABLE(STORE_COORDINATES),
                                                     .write = write_coordinates};
-const struct consul_read_kind consul_node_coordinates = {.check = consul_needs_node,
+static void require_node(const struct consul_read *read, struct store_error *error)
+{
+        consul_read_require(read, ACL_NODE, ACL_READ, read->query.node, error);
+}
+
+const struct consul_read_kind consul_node_coordinates = {.refuse = require_node,
+                                                         .check = consul_needs_node,
                                                          .tables = CONSUL_TABLE(STORE_COORDINATES),
                                                          .watch = watch_node_coordinates,
                                                          .write = write_coordinates};

@@ -252,6 +252,8 @@ void consul_keyring(struct consul_call *call)
                                    request.operation);
                 return;
         }
+        if (!consul_require(call, ACL_KEYRING, wish.action == KEY_LIST ? ACL_READ : ACL_WRITE, ""))
+                return;
         wish.key = request.key;
         wish.relay_factor = request.relay_factor;
         wish.local_only = request.local_only;

@@ -3,6 +3,7 @@
 #include "control/agent/remote_query.h"
 #include "control/api/consul/consul_internal.h"
 #include "control/base/text/json_text.h"
+#include "control/state/acl/visible.h"
 #include "control/state/bodies/decode.h"
 #include "control/state/bodies/query_change.h"
 #include "control/state/query/query.h"
@@ -10,10 +11,12 @@
 
 // --- Reads of definitions.
 
-static void put_query(struct byte_buffer *b, const struct query_record *record)
+static void put_query(const struct consul_read *read, struct byte_buffer *b,
+                      const struct query_record *record)
 {
         json_t *definition = json_loads(record->query.raw_json, 0, NULL);
 
+        acl_redact_query(read->identity, definition);
         query_add_indexes(definition, record);
         wire_put_json(b, definition);
         json_decref(definition);
@@ -23,13 +26,17 @@ static void write_query(const struct consul_read *read, struct byte_buffer *b)
 {
         wire_put_name(b, "Queries");
         pack_put_array(b, 1);
-        put_query(b, store_query_get(read->store, read->query.query_id));
+        put_query(read, b, store_query_get(read->store, read->query.query_id));
 }
 
 static void refuse_missing(const struct consul_read *read, struct store_error *error)
 {
-        if (store_query_get(read->store, read->query.query_id) == NULL)
+        const struct query_record *record = store_query_get(read->store, read->query.query_id);
+
+        if (record == NULL)
                 store_error_set(error, "Query not found");
+        else if (acl_governs_query(&record->query) && !acl_sees(read->identity, &record->head))
+                store_error_set(error, ACL_DENIED_TEXT);
 }
 
 const struct consul_read_kind consul_query_get_kind = {
@@ -42,8 +49,14 @@ static void write_queries(const struct consul_read *read, struct byte_buffer *b)
         uint32_t count = 0;
         size_t at = consul_begin_list(b, "Queries");
         store_queries(read->store, &it);
-        for (; (record = store_next_query(&it)) != NULL; count++)
-                put_query(b, record);
+        while ((record = store_next_query(&it)) != NULL) {
+                if (acl_sees(read->identity, &record->head)) {
+                        put_query(read, b, record);
+                        count++;
+                } else if (acl_governs_query(&record->query)) {
+                        *read->is_filtered = true;
+                }
+        }
         consul_end_list(b, at, count);
 }
 
@@ -153,6 +166,7 @@ static void put_meta(const struct consul_call *call, const struct consul_query *
 
         consul_meta_now(agent, stale, store_table_index(agent->store, STORE_QUERIES), &meta);
         meta.consistency = query->consistent ? "consistent" : stale ? "stale" : "leader";
+        meta.is_filtered = call->is_filtered && *query->token != '\0';
         consul_put_meta(b, &meta);
 }
 
@@ -205,13 +219,20 @@ static void execute(struct consul_call *call)
 
         if (!prepare(call, &query, &record, &plan))
                 return;
+        if (!consul_assume_token(call, plan.query.token, execute)) {
+                query_plan_fini(&plan);
+                return;
+        }
+        plan.identity = call->identity;
         origin = query.agent.node[0] != '\0' ? query.agent.node : agent->config->node_name;
         limit = query.limit > 0 ? (size_t)query.limit : SIZE_MAX;
         plan.connect = plan.connect || query.connect;
         if (query.source.node[0] != '\0')
                 plan.query.near = query.source.node;
-        query_select(agent->store, &plan, origin, random_next(&call->service->random), &found);
-        if (found.count > 0 || !fail_over(call, &plan, origin, query.token, limit))
+        call->is_filtered =
+            query_select(agent->store, &plan, origin, random_next(&call->service->random), &found);
+        if (found.count > 0 || !fail_over(call, &plan, origin,
+                                          call->secret != NULL ? call->secret : query.token, limit))
                 answer_nodes(call, &query, &plan, &found, limit);
         nearest_fini(&found);
         query_plan_fini(&plan);
@@ -241,9 +262,14 @@ static void execute_remote(struct consul_call *call)
             query.connect ||
             json_is_true(json_object_get(json_object_get(sent.query, "Service"), "Connect"));
         query_definition_read(plan.definition, &plan.arena, &plan.query);
+        if (!consul_assume_token(call, plan.query.token, execute_remote)) {
+                query_plan_fini(&plan);
+                return;
+        }
+        plan.identity = call->identity;
         plan.query.near = ""; // a node of the datacenter that asks
-        query_select(call->service->agent->store, &plan, "", random_next(&call->service->random),
-                     &found);
+        call->is_filtered = query_select(call->service->agent->store, &plan, "",
+                                         random_next(&call->service->random), &found);
         answer_nodes(call, &query, &plan, &found, query.limit > 0 ? (size_t)query.limit : SIZE_MAX);
         nearest_fini(&found);
         query_plan_fini(&plan);
@@ -263,6 +289,12 @@ static void explain(struct consul_call *call)
 
         if (!prepare(call, &query, &record, &plan))
                 return;
+        if (!acl_sees(call->identity, &record->head)) {
+                consul_call_refuse(call, ACL_DENIED_TEXT);
+                query_plan_fini(&plan);
+                return;
+        }
+        acl_redact_query(call->identity, plan.definition);
         pack_put_map(&body, 1 + CONSUL_META_PAIRS);
         wire_put_name(&body, "Query");
         query_add_indexes(plan.definition, record);

@@ -26,6 +26,7 @@ struct consul_waiting {
         struct watch_hub *hub;
         struct watch watches[CONSUL_WATCHES_MAX];
         unsigned watch_count;
+        bool is_over; // its time
 };
 
 static void free_waiting(uv_handle_t *handle)
@@ -119,17 +120,27 @@ static void answer(struct consul_call *take_call, const struct consul_read *read
                 wire_put_name(&body, kind->pair);
                 byte_buffer_append(&body, &kind->empty, 1);
         }
+        meta.is_filtered = *read->is_filtered && *read->query.token != '\0';
         consul_put_meta(&body, &meta);
         consul_call_answer(take_call, &body);
 }
 
 static void proceed(struct consul_call *call, struct consul_waiting *waiting, bool may_wait);
 
+static void resume(struct consul_call *call)
+{
+        struct consul_waiting *waiting = call->arg;
+
+        proceed(call, waiting, !waiting->is_over);
+}
+
 static void on_time_over(uv_timer_t *timer)
 {
         struct consul_waiting *waiting = timer->data;
 
-        proceed(waiting->call, waiting, false);
+        waiting->is_over = true;
+        stop_watching(waiting);
+        consul_admit(waiting->call, resume);
 }
 
 static void on_touched(struct watch *watch)
@@ -137,7 +148,7 @@ static void on_touched(struct watch *watch)
         struct consul_waiting *waiting = watch->arg;
 
         stop_watching(waiting);
-        proceed(waiting->call, waiting, true);
+        consul_admit(waiting->call, resume);
 }
 
 static struct consul_waiting *begin_waiting(struct consul_call *call,
@@ -211,10 +222,13 @@ static void begin_read(const struct consul_call *call, struct consul_read *read,
 // @may_wait  false when its time is over.
 static void proceed(struct consul_call *call, struct consul_waiting *waiting, bool may_wait)
 {
+        bool is_filtered = false;
         struct consul_read read = {.service = call->service,
                                    .store = call->service->agent->store,
                                    .kind = call->method->what,
-                                   .waiting = waiting};
+                                   .waiting = waiting,
+                                   .identity = call->identity,
+                                   .is_filtered = &is_filtered};
         struct arena arena = ARENA_INIT;
         struct store_error error;
 
@@ -233,9 +247,14 @@ static void proceed(struct consul_call *call, struct consul_waiting *waiting, bo
         arena_fini(&arena);
 }
 
-static void begin(struct consul_call *call)
+static void begin_admitted(struct consul_call *call)
 {
         proceed(call, NULL, true);
+}
+
+static void begin(struct consul_call *call)
+{
+        consul_admit(call, begin_admitted);
 }
 
 // A copy older than MaxStaleDuration is not good enough: the leader is asked then.
@@ -333,7 +352,7 @@ static void put_item(struct consul_items *items, const void *record)
 void consul_items_add(struct consul_items *items, const char *node, const void *record)
 {
         // Nothing is imported from a peer.
-        if (items->read->query.peer[0] != '\0')
+        if (items->read->query.peer[0] != '\0' || !consul_sees(items->read, record))
                 return;
         if (items->list.from == NULL)
                 put_item(items, record);

@@ -100,10 +100,14 @@ static void on_renewed(void *arg, const struct operator_answer *answer)
 void consul_session_renew(struct consul_call *call)
 {
         struct agent *agent = call->service->agent;
+        const struct session_record *session;
         struct consul_query query;
         struct store_error error;
 
         if (!consul_call_query(call, &query))
+                return;
+        session = store_session_get(agent->store, query.session_id);
+        if (session != NULL && !consul_require(call, ACL_SESSION, ACL_WRITE, session->session.node))
                 return;
         if (store_session_check_id(query.session_id, &error) < 0) {
                 consul_call_refuse(call, "%s", error.text);

@@ -32,7 +32,7 @@ enum snapshot_op { SNAPSHOT_SAVE = 0, SNAPSHOT_RESTORE = 1 };
 
 // SnapshotRequest of Consul's agents.
 struct snapshot_request {
-        const char *datacenter;
+        const char *datacenter, *token;
         bool allow_stale;
         int32_t op;
 };
@@ -52,6 +52,7 @@ struct snapshot_link {
         bool is_paused;       // nothing is read until the disk has caught up
         struct spool archive; // to be restored
         char target[TARGET_SIZE];
+        char token[REQUEST_MAX];
         struct http_request *request; // injected, until it is answered
         struct byte_buffer answer;
         size_t answered; // bytes of the answer that were written
@@ -197,8 +198,11 @@ static void on_answered(void *arg, const struct http_injected_answer *from)
 
 static void ask(struct snapshot_link *link)
 {
+        const struct http_header token = {"X-Consul-Token", link->token};
         const struct http_injection injection = {.method = link->is_restore ? "PUT" : "GET",
                                                  .target = link->target,
+                                                 .headers = &token,
+                                                 .header_count = 1,
                                                  .body = "",
                                                  .take_spool =
                                                      link->is_restore ? &link->archive : NULL,
@@ -256,6 +260,7 @@ static void on_spooled(void *arg)
 static void take_request(struct snapshot_link *link, const struct snapshot_request *request)
 {
         link->is_asked = true;
+        snprintf(link->token, sizeof(link->token), "%s", request->token);
         link->is_restore = request->op == SNAPSHOT_RESTORE;
         snprintf(link->target, sizeof(link->target), "/v1/snapshot?%s%s%s",
                  request->datacenter[0] != '\0' ? "dc=" : "", request->datacenter,
@@ -279,12 +284,12 @@ static void take_request(struct snapshot_link *link, const struct snapshot_reque
 static size_t read_request(struct snapshot_link *link, struct arena *arena,
                            struct snapshot_request *out)
 {
-        static const struct wire_field fields[] = {FIELD(datacenter, "Datacenter", WIRE_TEXT),
-                                                   FIELD(allow_stale, "AllowStale", WIRE_BOOL),
-                                                   FIELD(op, "Op", WIRE_I32)};
+        static const struct wire_field fields[] = {
+            FIELD(datacenter, "Datacenter", WIRE_TEXT), FIELD(token, "Token", WIRE_TEXT),
+            FIELD(allow_stale, "AllowStale", WIRE_BOOL), FIELD(op, "Op", WIRE_I32)};
         struct msgpack_reader reader = {link->head.bytes, link->head.bytes + link->head.len};
 
-        *out = (struct snapshot_request){.datacenter = ""};
+        *out = (struct snapshot_request){.datacenter = "", .token = ""};
         if (wire_get(&reader, fields, sizeof(fields) / sizeof(fields[0]), arena, out) < 0)
                 return 0;
         return (size_t)(reader.at - link->head.bytes);

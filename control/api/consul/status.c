@@ -99,6 +99,8 @@ static bool fire(struct consul_call *call, const struct consul_query *query)
                 wrong = "the event's name is too long";
         else if (member_event_get(&packed, &event, &scratch) < 0)
                 wrong = "the event's payload cannot be read";
+        else if (!acl_allows(call->identity, ACL_EVENT, ACL_WRITE, event.name))
+                wrong = ACL_DENIED_TEXT; // the payload may name another event
         else if (events_fire(call->service->agent->events, &event, error) < 0)
                 wrong = error;
         byte_buffer_fini(&scratch);
@@ -113,7 +115,8 @@ void consul_event_fire(struct consul_call *call)
         struct consul_query query;
         struct consul_meta meta;
 
-        if (!consul_call_query(call, &query) || !fire(call, &query))
+        if (!consul_call_query(call, &query) ||
+            !consul_require(call, ACL_EVENT, ACL_WRITE, query.event_name) || !fire(call, &query))
                 return;
         consul_meta_now(call->service->agent, query.stale, 0, &meta);
         pack_put_map(&body, CONSUL_META_PAIRS);

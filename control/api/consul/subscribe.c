@@ -21,6 +21,7 @@ struct following {
         struct relay_call *asked;        // of another one
         bool is_waiting;                 // until the store is fresh enough
         struct subscribe_request request;
+        struct rights_hold rights;
         LIST_ENTRY(following) entry; // of the service
 };
 
@@ -33,6 +34,7 @@ static void release(struct following *take_following)
                 subscriber_remove(take_following->subscriber);
         if (take_following->asked != NULL)
                 relay_cancel(take_following->asked);
+        rights_hold_end(&take_following->rights);
         LIST_REMOVE(take_following, entry);
         take_following->call = NULL;
         take_following->incoming = NULL;
@@ -108,6 +110,32 @@ static const struct subscriber_sink server_sink = {send_to_server, backlog_of_se
 
 // --- Services of this datacenter.
 
+static void on_rights(void *arg, const char *error)
+{
+        struct following *following = arg;
+        struct subscribe_request *request = &following->request;
+
+        // Agents discard their view and subscribe again after this code.
+        if (following->subscriber != NULL) {
+                finish(following, GRPC_ABORTED,
+                       "subscription closed by server, ACL change occurred");
+                return;
+        }
+        request->identity = following->rights.identity;
+        if (error == NULL && request->topic == SUBSCRIBE_SERVICE_HEALTH_CONNECT &&
+            !acl_allows(request->identity, ACL_SERVICE, ACL_READ, request->key))
+                error = ACL_DENIED_TEXT;
+        if (error != NULL) {
+                finish(following, GRPC_CODE_UNKNOWN, error);
+                return;
+        }
+        following->subscriber =
+            subscriptions_add(following->service->subscriptions, request,
+                              following->call != NULL ? &call_sink : &server_sink, following);
+        if (following->subscriber == NULL)
+                finish(following, GRPC_RESOURCE_EXHAUSTED, CONSUL_MEMORY_TEXT);
+}
+
 static void on_readable(void *arg, const char *error)
 {
         struct following *following = arg;
@@ -121,11 +149,8 @@ static void on_readable(void *arg, const char *error)
                 finish(following, GRPC_UNAVAILABLE, error);
                 return;
         }
-        following->subscriber =
-            subscriptions_add(following->service->subscriptions, &following->request,
-                              following->call != NULL ? &call_sink : &server_sink, following);
-        if (following->subscriber == NULL)
-                finish(following, GRPC_RESOURCE_EXHAUSTED, CONSUL_MEMORY_TEXT);
+        rights_hold_begin(&following->rights, following->service->agent, following->request.token,
+                          on_rights, following);
 }
 
 // --- Services of another datacenter, from a server there.

@@ -26,3 +26,21 @@ bool api_permission_admits(enum api_permission permission, const struct acl_iden
                acl_require(identity, rights[permission].resource, rights[permission].access, node,
                            error);
 }
+
+bool api_permission_writes(enum api_permission permission)
+{
+        switch (permission) {
+        case OPERATOR_WRITE:
+        case MESH_WRITE:
+        case PEERING_WRITE:
+        case ACLS_WRITE:
+        case NODE_WRITE:
+        case SERVICE_WRITE:
+        case QUERY_WRITE:
+        case KEY_WRITE:
+        case SESSION_WRITE:
+                return true;
+        default:
+                return false;
+        }
+}

@@ -26,7 +26,7 @@ enum api_permission {
         ACLS_WRITE,
 
         // These depend on names in the request or in the data. The token is resolved before the
-        // handler runs, which asks for the right, reads through a view, or proposes a command.
+        // handler runs, which asks for the right, filters its list, or proposes a command.
         BY_HANDLER, // several resources, or after checks of its own
         NODE_READ,
         NODE_WRITE,
@@ -45,5 +45,8 @@ enum api_permission {
 /** Whether the handler may run; if not, @error is set. @node  this agent's name. */
 bool api_permission_admits(enum api_permission permission, const struct acl_identity *identity,
                            const char *node, struct acl_error *error);
+
+/** Whether a permission is one to change the replicated state. */
+bool api_permission_writes(enum api_permission permission);
 
 #endif

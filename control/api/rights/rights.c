@@ -1,7 +1,9 @@
 #include <string.h>
 #include <strings.h>
 
+#include "control/api/context.h"
 #include "control/api/rights/rights_internal.h"
+#include "control/state/acl/visible.h"
 #include "control/wire/http/http.h"
 
 #define BEARER "Bearer "
@@ -24,9 +26,16 @@ const char *api_sent_secret(const struct http_request *request)
 const char *api_secret(const struct api *api, const struct http_request *request)
 {
         const struct api_caller *caller = http_request_attached(request);
+        const char *secret;
 
-        (void)api;
-        return caller != NULL ? caller->secret : api_sent_secret(request);
+        if (caller != NULL)
+                return caller->secret;
+        secret = api_sent_secret(request);
+        // The default token is for this agent's own clients, never for what others pass on.
+        if (*secret != '\0' || http_request_origin(request) != NULL ||
+            http_request_hops(request) > 0)
+                return secret;
+        return rights_own_secret(api->agent, OWN_TOKEN_DEFAULT);
 }
 
 const struct acl_identity *api_identity(const struct http_request *request)
@@ -57,7 +66,7 @@ void api_mark_filtered(struct http_request *request)
         struct api_caller *caller = http_request_attached(request);
 
         // Without a token, the header would reveal that something hidden exists.
-        if (caller == NULL || caller->is_marked || caller->secret[0] == '\0')
+        if (caller == NULL || caller->is_marked || caller->is_anonymous)
                 return;
         caller->is_marked = true;
         http_reply_header(request, "X-Consul-Results-Filtered-By-ACLs", "true");
@@ -69,4 +78,21 @@ bool api_may_list(struct http_request *request, enum acl_resource resource, cons
                 return true;
         api_mark_filtered(request);
         return false;
+}
+
+bool api_sees(struct http_request *request, const struct record *record)
+{
+        const struct api_caller *caller = http_request_attached(request);
+
+        if (caller == NULL || acl_sees(caller->identity, record))
+                return true;
+        api_mark_filtered(request);
+        return false;
+}
+
+bool api_is_marked_filtered(const struct http_request *request)
+{
+        const struct api_caller *caller = http_request_attached(request);
+
+        return caller != NULL && caller->is_marked;
 }

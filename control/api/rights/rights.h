@@ -7,6 +7,7 @@
 
 struct api;
 struct http_request;
+struct record;
 
 /** The secret in ?token, X-Consul-Token or Authorization; "" without one. */
 const char *api_sent_secret(const struct http_request *request);
@@ -25,8 +26,11 @@ bool api_require(struct http_request *request, enum acl_resource resource, enum 
 
 /** Whether an item of a list may be read; if not, api_mark_filtered() is called. */
 bool api_may_list(struct http_request *request, enum acl_resource resource, const char *name);
+/** Likewise for a record of the store, by acl_sees(). */
+bool api_sees(struct http_request *request, const struct record *record);
 /** Send X-Consul-Results-Filtered-By-ACLs, unless the caller is anonymous. May be repeated. */
 void api_mark_filtered(struct http_request *request);
+bool api_is_marked_filtered(const struct http_request *request);
 
 /** Answer with an error: 403 if acl_is_refusal(), otherwise 500. */
 void api_reply_refusal(struct http_request *request, const char *text);

@@ -1,4 +1,6 @@
 #include "control/cluster/follow/feed.h"
+#include "control/base/bytes/memory.h"
+#include "control/cluster/follow/feed_filter.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -15,19 +17,23 @@
 struct delta {
         uint64_t index;
         struct byte_buffer item;
+        struct store_change *changes; /* with references, if the feed filters */
+        size_t change_count;
 };
 
 struct subscriber {
         struct feed *feed;
         struct subscriber *next, **prev;
         struct relay_incoming *incoming;
-        bool waits; /* for a snapshot */
+        const struct feed_reader *reader; /* NULL: none */
+        bool waits;                       /* for a snapshot */
 };
 
 struct snapshot_job {
         uv_work_t work;
         struct feed *feed; /* NULL: gone */
         struct store_snapshot *snapshot;
+        struct acl_identity *identity; /* of those it is for */
         struct byte_buffer item;
         uint64_t restores; /* of the store, when it was gathered */
         int error;
@@ -65,6 +71,11 @@ static void forget_oldest(struct feed *feed)
         feed->base_index = oldest->index;
         feed->bytes -= oldest->item.len;
         byte_buffer_fini(&oldest->item);
+        for (size_t i = 0; i < oldest->change_count; i++) {
+                record_release(oldest->changes[i].before.record);
+                record_release(oldest->changes[i].after.record);
+        }
+        free(oldest->changes);
         feed->first = (feed->first + 1) % KEPT_COUNT_MAX;
         feed->count--;
 }
@@ -76,7 +87,19 @@ static void forget_all(struct feed *feed, uint64_t index)
         feed->base_index = index;
 }
 
-static const struct delta *keep(struct feed *feed, uint64_t index, struct byte_buffer *take_item)
+static void keep_records(struct delta *delta, const struct store_change changes[], size_t count)
+{
+        delta->changes = memory_get(count * sizeof(*changes));
+        for (size_t i = 0; i < count; i++) {
+                if (changes[i].table > STORE_QUERIES)
+                        continue;
+                record_take(changes[i].before.record);
+                record_take(changes[i].after.record);
+                delta->changes[delta->change_count++] = changes[i];
+        }
+}
+
+static struct delta *keep(struct feed *feed, uint64_t index, struct byte_buffer *take_item)
 {
         struct delta *delta;
 
@@ -84,12 +107,17 @@ static const struct delta *keep(struct feed *feed, uint64_t index, struct byte_b
                (feed->count == KEPT_COUNT_MAX || feed->bytes + take_item->len > KEPT_BYTES_MAX))
                 forget_oldest(feed);
         delta = kept_at(feed, feed->count++);
-        *delta = (struct delta){index, *take_item};
+        *delta = (struct delta){.index = index, .item = *take_item};
         feed->bytes += take_item->len;
         return delta;
 }
 
 // --- Followers.
+
+static const struct acl_identity *identity_of(const struct subscriber *subscriber)
+{
+        return subscriber->reader != NULL ? subscriber->reader->identity : NULL;
+}
 
 static void remove_subscriber(struct subscriber *take_subscriber)
 {
@@ -97,6 +125,8 @@ static void remove_subscriber(struct subscriber *take_subscriber)
         if (take_subscriber->next != NULL)
                 take_subscriber->next->prev = take_subscriber->prev;
         take_subscriber->feed->stats.followers--;
+        if (take_subscriber->reader != NULL)
+                take_subscriber->reader->ended(take_subscriber->reader->arg);
         free(take_subscriber);
 }
 
@@ -122,13 +152,38 @@ void feed_drop_all(struct feed *feed)
                 drop_subscriber(feed->subscribers); // NOLINT(clang-analyzer-unix.Malloc)
 }
 
-// returns  false when the subscriber is gone.
+void feed_drop_reader(struct feed *feed, const struct feed_reader *reader)
+{
+        struct subscriber *subscriber = feed->subscribers;
+
+        while (subscriber->reader != reader)
+                subscriber = subscriber->next;
+        drop_subscriber(subscriber);
+}
+
+// A delta is sent even if all its rows are hidden, because followers wait for its index.
+static int send_rows(struct subscriber *s, const struct delta *delta)
+{
+        struct byte_buffer item = BYTE_BUFFER_INIT;
+
+        if (s->reader == NULL)
+                return relay_incoming_item(s->incoming, delta->item.bytes, delta->item.len);
+        byte_buffer_append(&item, delta->item.bytes, FOLLOW_ITEM_HEAD);
+        if (feed_filter_rows(s->reader->identity, s->feed->options.store, delta->changes,
+                             delta->change_count, &item))
+                return relay_incoming_item_buffer(s->incoming, &item);
+        byte_buffer_fini(&item);
+        s->waits = true;
+        return 0;
+}
+
+// returns  false when the subscriber is gone, or waits for a snapshot now.
 static bool send_delta(struct subscriber *subscriber, const struct delta *delta)
 {
         subscriber->feed->stats.deltas++;
         if (relay_incoming_backlog(subscriber->incoming) < BACKLOG_MAX &&
-            relay_incoming_item(subscriber->incoming, delta->item.bytes, delta->item.len) == 0)
-                return true;
+            send_rows(subscriber, delta) == 0)
+                return !subscriber->waits;
         drop_subscriber(subscriber);
         return false;
 }
@@ -158,13 +213,16 @@ static void send_beat(struct subscriber *subscriber)
         relay_incoming_item_buffer(subscriber->incoming, &item);
 }
 
-static bool anybody_waits(const struct feed *feed)
+// The oldest subscriber that waits for a snapshot, or NULL.
+static const struct subscriber *next_waiting(const struct feed *feed)
 {
+        const struct subscriber *oldest = NULL;
+
         for (const struct subscriber *s = feed->subscribers; s != NULL; s = s->next) {
                 if (s->waits)
-                        return true;
+                        oldest = s;
         }
-        return false;
+        return oldest;
 }
 
 static void start_snapshot(struct feed *feed);
@@ -175,7 +233,7 @@ static void on_beat(uv_timer_t *timer)
 
         for (struct subscriber *s = feed->subscribers; s != NULL; s = s->next)
                 send_beat(s);
-        if (anybody_waits(feed))
+        if (next_waiting(feed) != NULL)
                 start_snapshot(feed);
 }
 
@@ -191,11 +249,23 @@ static int append_bytes(void *arg, const uint8_t *bytes, size_t len)
         return 0;
 }
 
+static void free_job(struct snapshot_job *take_job)
+{
+        store_snapshot_release(take_job->snapshot);
+        acl_identity_release(take_job->identity);
+        byte_buffer_fini(&take_job->item);
+        free(take_job);
+}
+
 static void on_encode(uv_work_t *work)
 {
         struct snapshot_job *job = (struct snapshot_job *)work;
 
-        job->error = store_snapshot_encode_catalog(job->snapshot, append_bytes, &job->item);
+        if (job->identity != NULL)
+                job->error = store_snapshot_encode_part(job->snapshot, feed_filter_keeps,
+                                                        job->identity, append_bytes, &job->item);
+        else
+                job->error = store_snapshot_encode_catalog(job->snapshot, append_bytes, &job->item);
 }
 
 static void send_snapshot(struct feed *feed, const struct snapshot_job *job)
@@ -205,7 +275,7 @@ static void send_snapshot(struct feed *feed, const struct snapshot_job *job)
 
         for (struct subscriber *s = feed->subscribers; s != NULL; s = next) {
                 next = s->next;
-                if (!s->waits)
+                if (!s->waits || !acl_same_rights(identity_of(s), job->identity))
                         continue;
                 s->waits = false;
                 feed->stats.snapshots++;
@@ -237,10 +307,8 @@ static void on_encoded(uv_work_t *work, int status)
                                 drop_subscriber(s);
                 }
         }
-        store_snapshot_release(job->snapshot);
-        byte_buffer_fini(&job->item);
-        free(job);
-        if (feed != NULL && anybody_waits(feed))
+        free_job(job);
+        if (feed != NULL && next_waiting(feed) != NULL)
                 start_snapshot(feed);
 }
 
@@ -259,20 +327,19 @@ static void start_snapshot(struct feed *feed)
         job->feed = feed;
         job->restores = feed->restores;
         job->snapshot = store_snapshot_gather(feed->options.store);
-        head.cluster_id = contact.cluster_id;
+        job->identity = acl_identity_hold(identity_of(next_waiting(feed)));
+        head.cluster_id = feed_filter_cluster_id(job->identity, contact.cluster_id);
         head.index = store_snapshot_index(job->snapshot);
         follow_item_encode(&head, &job->item);
         feed->job = job;
         if (uv_queue_work(feed->options.loop, &job->work, on_encode, on_encoded) == 0)
                 return;
         feed->job = NULL;
-        store_snapshot_release(job->snapshot);
-        byte_buffer_fini(&job->item);
-        free(job);
+        free_job(job);
 }
 
 void feed_serve(struct feed *feed, struct relay_incoming *take_incoming, const uint8_t *bytes,
-                size_t len)
+                size_t len, const struct feed_reader *reader)
 {
         struct subscriber *subscriber = calloc(1, sizeof(*subscriber));
         struct byte_buffer nothing = BYTE_BUFFER_INIT;
@@ -282,12 +349,15 @@ void feed_serve(struct feed *feed, struct relay_incoming *take_incoming, const u
         if (subscriber == NULL || follow_request_decode(bytes, len, &request) < 0) {
                 free(subscriber);
                 relay_incoming_answer(take_incoming, &nothing);
+                if (reader != NULL)
+                        reader->ended(reader->arg);
                 return;
         }
         *subscriber = (struct subscriber){.feed = feed,
                                           .next = feed->subscribers,
                                           .prev = &feed->subscribers,
-                                          .incoming = take_incoming};
+                                          .incoming = take_incoming,
+                                          .reader = reader};
         if (subscriber->next != NULL)
                 subscriber->next->prev = &subscriber->next;
         feed->subscribers = subscriber;
@@ -296,7 +366,9 @@ void feed_serve(struct feed *feed, struct relay_incoming *take_incoming, const u
         contact_of(feed, &contact);
         send_beat(subscriber);
         subscriber->waits = request.index == 0 || request.index < feed->base_index ||
-                            contact.cluster_id == 0 || request.cluster_id != contact.cluster_id;
+                            contact.cluster_id == 0 ||
+                            request.cluster_id !=
+                                feed_filter_cluster_id(identity_of(subscriber), contact.cluster_id);
         if (subscriber->waits)
                 start_snapshot(feed);
         else
@@ -314,7 +386,7 @@ static void on_changes(void *arg, uint64_t index, const struct store_change chan
             .before = feed->count > 0 ? kept_at(feed, feed->count - 1)->index : feed->base_index,
             .index = index};
         struct byte_buffer item = BYTE_BUFFER_INIT;
-        const struct delta *delta;
+        struct delta *delta;
         struct subscriber *next;
 
         if (restores != feed->restores) {
@@ -335,6 +407,8 @@ static void on_changes(void *arg, uint64_t index, const struct store_change chan
                 return;
         }
         delta = keep(feed, index, &item);
+        if (feed->options.filters)
+                keep_records(delta, changes, count);
         for (struct subscriber *s = feed->subscribers; s != NULL; s = next) {
                 next = s->next;
                 if (!s->waits)

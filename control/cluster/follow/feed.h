@@ -14,6 +14,7 @@
 #include "control/cluster/follow/follow_codec.h"
 #include "control/wire/relay/relay_server.h"
 
+struct acl_identity;
 struct feed;
 
 /* This server's contact with its cluster. */
@@ -28,6 +29,7 @@ struct feed_options {
         struct store *store; /* earlier listeners hear of changes first: create the feed late */
         void *arg;
         void (*contact)(void *arg, struct feed_contact *out);
+        bool filters; /* followers come with a feed_reader */
 };
 
 /** returns  0 or a negative errno. */
@@ -39,9 +41,19 @@ int feed_create(struct feed **out, const struct feed_options *options);
  */
 void feed_destroy(struct feed *take_feed);
 
-/** Serve a FOLLOW call from now on. */
+/* A follower that is sent only what it may read. */
+struct feed_reader {
+        struct acl_identity *identity;
+        void (*ended)(void *arg); /* called once, when the feed no longer uses the reader */
+        void *arg;
+};
+
+/** Serve a FOLLOW call from now on. @reader  NULL: with the whole catalog. */
 void feed_serve(struct feed *feed, struct relay_incoming *take_incoming, const uint8_t *bytes,
-                size_t len);
+                size_t len, const struct feed_reader *reader);
+
+/** End the call of one follower. */
+void feed_drop_reader(struct feed *feed, const struct feed_reader *reader);
 
 /** End the calls of all followers, as this server's state does not stay fresh any more. */
 void feed_drop_all(struct feed *feed);

@@ -342,6 +342,8 @@ static void follow(struct follower *follower)
         if (follower->options.followed != NULL)
                 snprintf(request.datacenter, sizeof(request.datacenter), "%s",
                          follower->options.followed);
+        if (follower->options.token != NULL)
+                question.token = follower->options.token(follower->options.arg);
         follow_request_encode(&request, &bytes);
         question.bytes = bytes.bytes;
         question.len = bytes.len;
@@ -357,6 +359,14 @@ void follower_wake(struct follower *follower)
 {
         if (follower->call == NULL)
                 uv_timer_start(&follower->retry, on_retry, 0, 0);
+}
+
+void follower_restart(struct follower *follower)
+{
+        if (follower->call != NULL)
+                relay_cancel(follower->call);
+        follower->failures = 0;
+        try_again(follower);
 }
 
 void follower_state(const struct follower *follower, struct follower_state *out)

@@ -28,6 +28,8 @@ struct follower_options {
         void (*synced)(void *arg);
         /* The server followed is gone: the copy grows old. May be NULL. */
         void (*lost)(void *arg);
+        /* The token whose view of the catalog is followed. May be NULL. */
+        const char *(*token)(void *arg);
 };
 
 /** Begin to follow. returns  NULL without memory. */
@@ -38,6 +40,9 @@ void follower_destroy(struct follower *take_follower);
 
 /** Look for a server now, if none is followed: others have become known. */
 void follower_wake(struct follower *follower);
+
+/** End the present call and make another, because the token has changed. */
+void follower_restart(struct follower *follower);
 
 /** @error  NULL: the copy may be read. Otherwise the reason why not. */
 typedef void (*follower_ready_fn)(void *arg, const char *error);

@@ -33,6 +33,7 @@ struct load_table {
         uint64_t parent_epoch, received; // how far the parent's changes are known
         uint64_t sent, asked; // how far the parent has ours; and will have with the last request
         bool asked_in_part;
+        const struct load_guard *guard;
         struct byte_buffer key; // scratch
 };
 
@@ -181,9 +182,21 @@ bool load_table_age(struct load_table *table, uint64_t now_ms)
 
 // --- Messages.
 
+void load_table_guard(struct load_table *table, const struct load_guard *guard)
+{
+        table->guard = guard;
+}
+
+static bool is_allowed(const struct load_guard *guard, bool is_write, const uint8_t *key)
+{
+        const char *node = (const char *)key;
+
+        return guard == NULL || guard->allows(guard->arg, is_write, node, node + strlen(node) + 1);
+}
+
 // Appends a burst of the rows behind @number, and moves it on. returns  how many.
-static unsigned put_rows(const struct ordered_index *journal, uint64_t *number,
-                         struct byte_buffer *out)
+static unsigned put_rows(const struct ordered_index *journal, const struct load_guard *guard,
+                         uint64_t *number, struct byte_buffer *out)
 {
         struct ordered_cursor cursor;
         const struct row *row;
@@ -193,11 +206,13 @@ static unsigned put_rows(const struct ordered_index *journal, uint64_t *number,
         put_number(key, *number + 1);
         ordered_index_seek(journal, key, sizeof(key), &cursor);
         while (count < LOAD_BURST && (row = ordered_cursor_next(&cursor, NULL, NULL)) != NULL) {
+                *number = row->number;
+                if (!is_allowed(guard, false, row->key))
+                        continue;
                 msgpack_put_text(out, node_of(row));
                 msgpack_put_text(out, service_id_of(row));
                 msgpack_put_uint(out, row->version);
                 msgpack_put_uint(out, row->load);
-                *number = row->number;
                 count++;
         }
         return count;
@@ -222,7 +237,7 @@ static int take_row(struct load_table *table, struct msgpack_reader *reader, enu
         if (msgpack_get_uint(reader, &version) < 0 || msgpack_get_uint(reader, &load) < 0 ||
             version == 0 || load > UINT8_MAX)
                 return -EBADMSG;
-        row = get_row(table);
+        row = is_allowed(table->guard, true, table->key.bytes) ? get_row(table) : NULL;
         if (row == NULL || version <= row->version)
                 return 0;
         row->version = version;
@@ -263,7 +278,7 @@ void load_table_ask(struct load_table *table, struct byte_buffer *request)
         msgpack_put_uint(request, table->received);
         table->asked = table->sent;
         table->asked_in_part =
-            put_rows(table->journals[FROM_CHILD], &table->asked, request) == LOAD_BURST;
+            put_rows(table->journals[FROM_CHILD], NULL, &table->asked, request) == LOAD_BURST;
 }
 
 int load_table_serve(struct load_table *table, const uint8_t *bytes, size_t len, uint64_t now_ms,
@@ -276,7 +291,7 @@ int load_table_serve(struct load_table *table, const uint8_t *bytes, size_t len,
                 return -EBADMSG;
         if (child.epoch != table->epoch)
                 child.number = 0;
-        put_rows(table->journals[FROM_PARENT], &child.number, &rows);
+        put_rows(table->journals[FROM_PARENT], table->guard, &child.number, &rows);
         msgpack_put_uint(answer, table->epoch);
         msgpack_put_uint(answer, child.number);
         if (rows.len > 0)

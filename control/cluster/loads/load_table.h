@@ -47,6 +47,15 @@ bool load_table_age(struct load_table *table, uint64_t now_ms);
 /** Append the next request for the parent. Unless it is answered, its rows are sent again. */
 void load_table_ask(struct load_table *table, struct byte_buffer *request);
 
+/* Limits a child to some instances. */
+struct load_guard {
+        bool (*allows)(const void *arg, bool is_write, const char *node, const char *service_id);
+        const void *arg;
+};
+
+/** Apply a guard, which is borrowed, to load_table_serve(); NULL removes it. */
+void load_table_guard(struct load_table *table, const struct load_guard *guard);
+
 /** Take a child's request and append the answer. returns  0, or -EBADMSG without an answer. */
 int load_table_serve(struct load_table *table, const uint8_t *bytes, size_t len, uint64_t now_ms,
                      struct byte_buffer *answer);

@@ -54,6 +54,7 @@ static void ask(struct loads *loads, uint64_t now_ms)
         struct relay_question question = {
             .kind = RELAY_LOADS, .datacenter = "", .timeout_ms = TIMEOUT_MS};
         struct byte_buffer request = BYTE_BUFFER_INIT;
+        char room[LOADS_TOKEN_SIZE];
 
         if (loads->call != NULL || now_ms < loads->ask_ms)
                 return;
@@ -61,6 +62,7 @@ static void ask(struct loads *loads, uint64_t now_ms)
         load_table_ask(loads->table, &request);
         question.bytes = request.bytes;
         question.len = request.len;
+        question.token = loads->options.token(loads->options.arg, room);
         loads->call = relay_start(loads->relay, &question,
                                   &(struct relay_events){.arg = loads, .done = on_answer});
         byte_buffer_fini(&request);
@@ -141,9 +143,12 @@ void loads_wake(struct loads *loads)
                 run_soon(loads);
 }
 
-void loads_serve(struct loads *loads, const uint8_t *bytes, size_t len, struct byte_buffer *answer)
+void loads_serve(struct loads *loads, const uint8_t *bytes, size_t len,
+                 const struct load_guard *guard, struct byte_buffer *answer)
 {
+        load_table_guard(loads->table, guard);
         (void)load_table_serve(loads->table, bytes, len, uv_now(loads->options.loop), answer);
+        load_table_guard(loads->table, NULL);
         loads->options.flush(loads->options.arg);
         loads_wake(loads);
 }

@@ -11,6 +11,8 @@
 #include "control/cluster/loads/load_table.h"
 #include "control/wire/relay/relay.h"
 
+#define LOADS_TOKEN_SIZE 32
+
 struct loads;
 
 struct loads_options {
@@ -24,6 +26,8 @@ struct loads_options {
         bool (*leads)(void *arg);
         /* Have loads_wake() called on all agents. */
         void (*announce)(void *arg);
+        /* The token for calls to the parent; @room  may hold it. */
+        const char *(*token)(void *arg, char room[LOADS_TOKEN_SIZE]);
         struct tls_context *tls; /* NULL: plain text */
 };
 
@@ -40,6 +44,7 @@ void loads_set(struct loads *loads, const char *node, const char *service_id, ui
 void loads_wake(struct loads *loads);
 
 /** Append the answer to a LOADS call; nothing for bytes that are no request. */
-void loads_serve(struct loads *loads, const uint8_t *bytes, size_t len, struct byte_buffer *answer);
+void loads_serve(struct loads *loads, const uint8_t *bytes, size_t len,
+                 const struct load_guard *guard, struct byte_buffer *answer);
 
 #endif

@@ -69,6 +69,9 @@ int subscribe_request_decode(const uint8_t *bytes, size_t len, struct subscribe_
                 case REQUEST_KEY:
                         ret = get_text(&field, out->key, sizeof(out->key));
                         break;
+                case 3:
+                        ret = get_text(&field, out->token, sizeof(out->token));
+                        break;
                 case 4:
                         ret = get_number(&field, &out->index);
                         break;
@@ -81,7 +84,7 @@ int subscribe_request_decode(const uint8_t *bytes, size_t len, struct subscribe_
                 case REQUEST_NAMED_SUBJECT:
                         subject = field;
                         break;
-                default: // the token and the namespace have no meaning here
+                default: // the namespace has no meaning here
                         ret = 0;
                         break;
                 }

@@ -17,6 +17,9 @@ enum subscribe_topic {
 
 #define SUBSCRIBE_KEY_MAX        512u
 #define SUBSCRIBE_DATACENTER_MAX 64u
+#define SUBSCRIBE_TOKEN_MAX      256u
+
+struct acl_identity;
 
 struct subscribe_request {
         uint64_t topic;                            /* may be none of those above */
@@ -24,6 +27,9 @@ struct subscribe_request {
         char key[SUBSCRIBE_KEY_MAX];               /* the service's name; "": none was given */
         bool is_imported;                          /* from a peered cluster: there are none here */
         char datacenter[SUBSCRIBE_DATACENTER_MAX]; /* "": that of the server asked */
+        char token[SUBSCRIBE_TOKEN_MAX];
+        const struct acl_identity
+            *identity; /* of the token, set by the server; NULL: ACLs are off */
 };
 
 /**

@@ -4,6 +4,7 @@
 
 #include "control/base/bytes/memory.h"
 #include "control/cluster/subscribe/subscriptions_internal.h"
+#include "control/state/acl/identity.h"
 
 static int compare_key(const struct subscribed *subscribed, bool connect, const char *key)
 {
@@ -85,6 +86,8 @@ void subscribed_forget_snapshot(struct subscribed *subscribed)
         if (subscribed->snapshot != NULL)
                 grpc_message_release(subscribed->snapshot);
         subscribed->snapshot = NULL;
+        acl_identity_release(subscribed->snapshot_identity);
+        subscribed->snapshot_identity = NULL;
 }
 
 void subscribed_drop(struct subscribed *take_subscribed)

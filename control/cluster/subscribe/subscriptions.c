@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "control/cluster/subscribe/subscriptions_internal.h"
+#include "control/state/acl/visible.h"
 #include "control/state/query/query.h"
 
 // A subscriber with more unread bytes is ended; its snapshot does not count.
@@ -19,6 +20,7 @@ void subscriber_remove(struct subscriber *take_subscriber)
 
         LIST_REMOVE(take_subscriber, entry);
         subscribed->owner->stats.subscribers--;
+        acl_identity_release(take_subscriber->identity);
         free(take_subscriber);
         if (LIST_EMPTY(&subscribed->subscribers))
                 subscribed_drop(subscribed);
@@ -55,7 +57,8 @@ static uint64_t index_of(const struct subscribed *subscribed)
 }
 
 // Each instance is an event of its own, as subscribers limit a message's size.
-static struct grpc_message *make_snapshot(const struct subscribed *subscribed)
+static struct grpc_message *make_snapshot(const struct subscribed *subscribed,
+                                          const struct acl_identity *identity)
 {
         struct subscriptions *subscriptions = subscribed->owner;
         struct subscribe_change change = {.op = SUBSCRIBE_REGISTER};
@@ -70,6 +73,8 @@ static struct grpc_message *make_snapshot(const struct subscribed *subscribed)
                 store_instances(subscriptions->store, subscribed->key, &it);
         while ((change.record = store_next_service(&it)) != NULL) {
                 if (subscribed->connect && !query_is_mesh_of(change.record, subscribed->key))
+                        continue;
+                if (!acl_sees(identity, &change.record->head))
                         continue;
                 begun = grpc_frame_begin(&frames);
                 subscribe_event_encode(subscriptions->store, index, &change, 1, &frames);
@@ -87,8 +92,12 @@ static int send_snapshot(struct subscriber *subscriber)
         struct subscribed *subscribed = subscriber->subscribed;
         size_t len;
 
-        if (subscribed->snapshot == NULL)
-                subscribed->snapshot = make_snapshot(subscribed);
+        if (!acl_same_rights(subscribed->snapshot_identity, subscriber->identity))
+                subscribed_forget_snapshot(subscribed);
+        if (subscribed->snapshot == NULL) {
+                subscribed->snapshot = make_snapshot(subscribed, subscriber->identity);
+                subscribed->snapshot_identity = acl_identity_hold(subscriber->identity);
+        }
         grpc_message_bytes(subscribed->snapshot, &len);
         subscriber->allowance = BACKLOG_MAX + len;
         subscribed->owner->stats.snapshots++;
@@ -113,48 +122,74 @@ static int send_new_snapshot(struct subscriber *subscriber)
 
 // --- Changes.
 
-static void send_event(struct subscribed *subscribed, struct grpc_message *message)
+static void send_event(struct subscriber *subscriber, struct grpc_message *message)
 {
-        struct subscriptions *subscriptions = subscribed->owner;
-        struct subscriber *subscriber, *next;
-        size_t len;
+        struct subscriptions *subscriptions = subscriber->subscribed->owner;
+        size_t len, backlog = subscriber->sink.backlog(subscriber->arg);
 
         grpc_message_bytes(message, &len);
-        for (subscriber = LIST_FIRST(&subscribed->subscribers); subscriber != NULL;
-             subscriber = next) {
-                size_t backlog = subscriber->sink.backlog(subscriber->arg);
-
-                next = LIST_NEXT(subscriber, entry);
-                if (backlog < BACKLOG_MAX)
-                        subscriber->allowance = BACKLOG_MAX;
-                if (backlog + len > subscriber->allowance ||
-                    (backlog > 0 && subscriptions->kept > KEPT_MAX) ||
-                    subscriber->sink.send(subscriber->arg, message) < 0)
-                        abort_subscriber(subscriber, "the subscriber does not keep up");
-                else
-                        subscriptions->stats.events++;
-        }
+        if (backlog < BACKLOG_MAX)
+                subscriber->allowance = BACKLOG_MAX;
+        if (backlog + len > subscriber->allowance ||
+            (backlog > 0 && subscriptions->kept > KEPT_MAX) ||
+            subscriber->sink.send(subscriber->arg, message) < 0)
+                abort_subscriber(subscriber, "the subscriber does not keep up");
+        else
+                subscriptions->stats.events++;
 }
 
-// Sends the changes of one service's instances.
+static size_t count_readable(const struct acl_identity *identity, const struct touched touched[],
+                             size_t count)
+{
+        size_t readable = count;
+
+        for (size_t i = 0; identity != NULL && i < count; i++)
+                readable -= !acl_sees(identity, &touched[i].change.record->head);
+        return readable;
+}
+
+static struct grpc_message *make_event(struct subscriptions *subscriptions,
+                                       const struct acl_identity *identity, uint64_t index,
+                                       const struct touched touched[], size_t count)
+{
+        struct byte_buffer changes = BYTE_BUFFER_INIT, frame = BYTE_BUFFER_INIT;
+        size_t begun = grpc_frame_begin(&frame);
+
+        for (size_t i = 0; i < count; i++) {
+                if (acl_sees(identity, &touched[i].change.record->head))
+                        byte_buffer_append(&changes, &touched[i].change, sizeof(touched[i].change));
+        }
+        subscribe_event_encode(subscriptions->store, index, (const void *)changes.bytes,
+                               changes.len / sizeof(touched->change), &frame);
+        grpc_frame_end(&frame, begun);
+        byte_buffer_fini(&changes);
+        return grpc_message_create(&frame, &subscriptions->kept);
+}
+
+// Sends the changes of one service's instances, encoded once for all who may read them all.
 static void publish(struct subscribed *subscribed, uint64_t index, const struct touched touched[],
                     size_t count)
 {
         struct subscriptions *subscriptions = subscribed->owner;
-        struct byte_buffer changes = BYTE_BUFFER_INIT, frame = BYTE_BUFFER_INIT;
-        struct grpc_message *message;
-        size_t begun = grpc_frame_begin(&frame);
+        struct grpc_message *whole = make_event(subscriptions, NULL, index, touched, count);
+        struct subscriber *next;
 
-        for (size_t i = 0; i < count; i++)
-                byte_buffer_append(&changes, &touched[i].change, sizeof(touched[i].change));
-        subscribe_event_encode(subscriptions->store, index, (const void *)changes.bytes, count,
-                               &frame);
-        grpc_frame_end(&frame, begun);
-        byte_buffer_fini(&changes);
-        message = grpc_message_create(&frame, &subscriptions->kept);
         subscribed_forget_snapshot(subscribed);
-        send_event(subscribed, message);
-        grpc_message_release(message);
+        for (struct subscriber *s = LIST_FIRST(&subscribed->subscribers); s != NULL; s = next) {
+                size_t readable = count_readable(s->identity, touched, count);
+
+                next = LIST_NEXT(s, entry);
+                if (readable == count) {
+                        send_event(s, whole);
+                } else if (readable > 0) {
+                        struct grpc_message *part =
+                            make_event(subscriptions, s->identity, index, touched, count);
+
+                        send_event(s, part);
+                        grpc_message_release(part);
+                }
+        }
+        grpc_message_release(whole);
 }
 
 static void forget_connect_snapshots(struct subscriptions *subscriptions)
@@ -265,11 +300,13 @@ struct subscriber *subscriptions_add(struct subscriptions *subscriptions,
                 free(subscriber);
                 return NULL;
         }
+        subscriber->identity = acl_identity_hold(request->identity);
         LIST_INSERT_HEAD(&subscriber->subscribed->subscribers, subscriber, entry);
         subscriptions->stats.subscribers++;
+        // With ACLs a subscriber may have got its state under other rights.
         if (request->index == 0)
                 ret = send_snapshot(subscriber);
-        else if (may_resume(subscriber->subscribed, request->index))
+        else if (request->identity == NULL && may_resume(subscriber->subscribed, request->index))
                 subscriptions->stats.resumed++;
         else
                 ret = send_new_snapshot(subscriber);

@@ -10,6 +10,7 @@ struct subscriber {
         struct subscribed *subscribed;
         struct subscriber_sink sink;
         void *arg;
+        struct acl_identity *identity;
         size_t allowance; // how much may be unread: a snapshot's bytes beside BACKLOG_MAX
 };
 
@@ -23,7 +24,8 @@ struct touched {
 struct subscribed {
         struct subscriptions *owner;
         LIST_HEAD(subscriber_list, subscriber) subscribers;
-        struct grpc_message *snapshot; // the latest one, while it is fresh; NULL: none
+        struct grpc_message *snapshot;          // the latest one, while it is fresh; NULL: none
+        struct acl_identity *snapshot_identity; // whose view that is
         bool connect;
         char key[]; // in lower case
 };

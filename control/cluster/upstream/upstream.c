@@ -152,7 +152,7 @@ static int propose(struct log_proposer *self, const struct command *command, pro
                 return ret;
         *proposal = (struct proposal){.done = done, .arg = arg};
         question.method = upstream_change_put(&args, route->datacenter, command, &proposal->answer);
-        upstream_change_sign(&args, route->secret);
+        upstream_change_sign(&args, command->token != NULL ? command->token : route->secret);
         question.args = (struct pack_slice){args.bytes, (uint32_t)args.len};
         if (question.method == NULL)
                 ret = -ENOTSUP;

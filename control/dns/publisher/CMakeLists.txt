@@ -10,5 +10,6 @@ lictor_core(ct_publisher
     publisher_load.c
     publisher_names.c
     publisher_replace.c
+    publisher_rights.c
     publisher_services.c
   DEPENDS PkgConfig::JANSSON)

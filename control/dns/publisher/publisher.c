@@ -72,10 +72,18 @@ static size_t is_open(const struct query_record *query)
 }
 
 // Unknown queries go to the slow path only while there are templates or queries that fail over.
-static int set_zone(struct publisher *p)
+int publisher_set_zone(const struct publisher *p, const struct lictor_zone *configured)
 {
-        p->config.zone.query_templates = p->open_count > 0;
-        return lictor_zone_set(p->dp, &p->config.zone);
+        struct lictor_zone zone = *configured;
+
+        zone.query_templates = p->open_count > 0 || p->rights.lacks_queries;
+        zone.unready |= p->rights.identity == acl_nobody();
+        return lictor_zone_set(p->dp, &zone);
+}
+
+static int set_zone(const struct publisher *p)
+{
+        return publisher_set_zone(p, &p->config.zone);
 }
 
 static void count_open(struct publisher *p, const struct store_change *c)
@@ -209,6 +217,7 @@ void publisher_destroy(struct publisher *p)
         for (size_t i = 0; i < ARRAY_LEN(lists); i++)
                 dirty_list_fini(lists[i]);
         publisher_free_loads(p);
+        acl_identity_release(p->rights.identity);
         large_fini(&p->large);
         publisher_config_fini(&p->config);
         free(p);
@@ -247,10 +256,9 @@ int publisher_configure(struct publisher *p, const struct publisher_config *conf
         int ret;
 
         publisher_config_copy(config, &copy);
-        copy.zone.query_templates = p->open_count > 0;
         copy.zone.unready = p->config.zone.unready;
         copy.zone.stale = p->config.zone.stale;
-        ret = lictor_zone_set(p->dp, &copy.zone);
+        ret = publisher_set_zone(p, &copy.zone);
         if (ret < 0) {
                 publisher_config_fini(&copy);
                 return ret;

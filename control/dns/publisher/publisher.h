@@ -35,6 +35,7 @@ struct publisher_stats {
         uint64_t entries_failed;  /* out of memory; the old entries stay */
 };
 
+struct acl_identity;
 struct publisher;
 struct json_t;
 struct svc_entry;
@@ -117,6 +118,26 @@ struct svc_entry *publisher_compile_answer(struct publisher *p, const char *name
  */
 struct svc_entry *publisher_compile_rows(struct publisher *p, const struct publisher_name *name,
                                          const struct json_t *rows, bool wan);
+
+/* What may be published when ACLs are on. */
+struct publisher_rights {
+        struct acl_identity
+            *identity;      /* acl_nobody(): the token does not resolve, and names fail */
+        bool lacks_queries; /* the store has only some: unknown ones take the slow path */
+        /* The identity of a query's own token, borrowed; it must not call the publisher. */
+        const struct acl_identity *(*of_query)(void *arg, const char *token);
+        void *arg;
+};
+
+/** Take other rights, and publish the names on which they differ. @rights  copied. */
+void publisher_set_rights(struct publisher *p, const struct publisher_rights *rights);
+/** Their identity, borrowed until they change; NULL before the first. */
+const struct acl_identity *publisher_identity(const struct publisher *p);
+/** Publish the queries that have a token again, because of_query answers differently. */
+void publisher_renew_token_queries(struct publisher *p);
+/** publisher_compile() for another identity; NULL: the publisher's own. */
+struct svc_entry *publisher_compile_as(struct publisher *p, struct acl_identity *identity,
+                                       const struct publisher_name *name, bool wan);
 
 /** Counters since the publisher was created. */
 void publisher_stats(const struct publisher *p, struct publisher_stats *out);

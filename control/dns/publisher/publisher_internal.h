@@ -8,6 +8,7 @@
 
 #include "control/base/bytes/msgpack.h"
 #include "control/dns/publisher/publisher.h"
+#include "control/state/acl/visible.h"
 
 /* An array that grows and keeps its memory for the next batch. */
 struct dirty_list {
@@ -58,6 +59,7 @@ struct publisher {
         struct store *store;
         struct lictor_dataplane *dp;
         struct publisher_config config; /* owns its texts */
+        struct publisher_rights rights;
         struct publisher_stats stats;
         size_t open_count; /* templates and queries that fail over */
         bool held;         /* between publisher_hold and publisher_release */
@@ -173,5 +175,12 @@ void publisher_count_remove(struct publisher *p, int ret);
 
 /** Whether instances of that health are answered. */
 bool publisher_serves(enum store_health health, bool only_passing);
+
+/** The identity whose view an entry gives. @query  NULL for other entries. */
+const struct acl_identity *publisher_reader(const struct publisher *p,
+                                            const struct catalog_query *query);
+
+/** Give the data plane a zone, with what queries and rights add. returns  as lictor_zone_set. */
+int publisher_set_zone(const struct publisher *p, const struct lictor_zone *configured);
 
 #endif

@@ -202,7 +202,8 @@ static void update_service(struct publisher *p, const struct service_record *not
         if (service) {
                 now.node = store_node_get(p->store, service->service.node);
                 now.health = store_instance_health(p->store, service, NULL);
-                if (!publisher_serves(now.health, p->config.only_passing))
+                if (!publisher_serves(now.health, p->config.only_passing) ||
+                    !acl_sees(p->rights.identity, &service->head))
                         now = (struct selection){NULL, NULL, STORE_PASSING};
         }
         if (now.service)
@@ -235,7 +236,8 @@ static void update_query(struct publisher *p, const struct query_record *query,
 
         if (*query->query.template_type)
                 return;
-        if (service && query_selects(p->store, &query->query, service, false, &now.health))
+        if (service && acl_sees(publisher_reader(p, &query->query), &service->head) &&
+            query_selects(p->store, &query->query, service, false, &now.health))
                 now.node = store_node_get(p->store, service->service.node);
         else
                 now = (struct selection){NULL, NULL, STORE_PASSING};

@@ -25,7 +25,7 @@ void publisher_publish_node(struct publisher *p, const char *name)
         const struct node_record *record = store_node_get(p->store, name);
         struct lictor_node node;
 
-        if (record == NULL) {
+        if (record == NULL || !acl_sees(p->rights.identity, &record->head)) {
                 publisher_count_remove(p, lictor_node_remove(p->dp, name));
                 return;
         }
@@ -44,9 +44,13 @@ void publisher_publish_address(struct publisher *p, const struct lictor_address 
         char target[1024] = "";
 
         store_nodes_by_address(p->store, key, len, &it);
-        node = store_next_node(&it);
+        do
+                node = store_next_node(&it);
+        while (node != NULL && !acl_sees(p->rights.identity, &node->head));
         store_services_by_address(p->store, key, len, &it);
-        service = store_next_service(&it);
+        do
+                service = store_next_service(&it);
+        while (service != NULL && !acl_sees(p->rights.identity, &service->head));
         // A truncated name is still longer than DNS allows, and the data plane refuses it.
         if (node)
                 snprintf(target, sizeof(target), "%s.node.%s.%s", node->node.name, zone->datacenter,
@@ -70,7 +74,7 @@ void publisher_publish_nameservers(struct publisher *p)
         store_instances(p->store, "consul", &it);
         while ((service = store_next_service(&it))) {
                 node = store_node_get(p->store, service->service.node);
-                if (node == last ||
+                if (node == last || !acl_sees(p->rights.identity, &service->head) ||
                     !publisher_serves(store_instance_health(p->store, service, NULL),
                                       p->config.only_passing))
                         continue;

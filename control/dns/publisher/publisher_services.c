@@ -21,6 +21,7 @@ bool publisher_serves(enum store_health health, bool only_passing)
 static void gather(struct publisher *p, const char *name, const struct catalog_query *query,
                    bool wan)
 {
+        const struct acl_identity *reader = publisher_reader(p, query);
         const struct service_record *service;
         struct store_iter it;
 
@@ -33,6 +34,8 @@ static void gather(struct publisher *p, const char *name, const struct catalog_q
                 struct lictor_instance *instance;
 
                 p->walked++;
+                if (!acl_sees(reader, &service->head))
+                        continue;
                 if (query ? !query_selects(p->store, query, service, false, &health)
                           : !publisher_serves(health, p->config.only_passing))
                         continue;
@@ -257,7 +260,7 @@ struct svc_entry *publisher_compile(struct publisher *p, const struct publisher_
         switch (name->kind) {
         case PUBLISHER_NODE:
                 record = store_node_get(p->store, name->name);
-                if (record == NULL)
+                if (record == NULL || !acl_sees(p->rights.identity, &record->head))
                         return NULL;
                 publisher_node_fill(record, wan, &node);
                 return plane_compile_node(p->dp, &node);

@@ -73,7 +73,10 @@ static void give_up(struct run *run, const char *what, const char *why)
 static int ask(struct run *run, const char *method, char *take_path, const char *body,
                size_t body_len, void (*done)(void *arg, const struct ask_answer *answer))
 {
-        const struct ask_spec spec = {.own = run->exec->options.own,
+        const struct remote_exec_options *options = &run->exec->options;
+        const struct ask_spec spec = {.own = options->own,
+                                      .token = options->token != NULL ? options->token(options->arg)
+                                                                      : "",
                                       .path = take_path,
                                       .method = method,
                                       .body = body,

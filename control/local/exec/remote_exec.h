@@ -26,6 +26,8 @@ struct remote_exec_options {
         struct asker *asker;
         const struct ask_target *own; /* NULL: the agent has no HTTP API */
         const char *node_name;
+        const char *(*token)(void *arg); /* for the keys of jobs; may be NULL */
+        void *arg;
 };
 
 /** returns  0 or -ENOMEM. */

@@ -71,7 +71,8 @@ bool edges_can_push(const struct local_state *local)
 static bool should_split(const struct batch *batch, const struct fsm_result *result)
 {
         return batch->count > 1 && !batch->is_doubtful && !batch->local->closing &&
-               strstr(result->error.text, "Missing service registration") != NULL;
+               (strstr(result->error.text, "Missing service registration") != NULL ||
+                strstr(result->error.text, "Unknown service ID") != NULL);
 }
 
 // Anti-entropy queues the checks of a failed batch again, unless it is split.
@@ -113,13 +114,23 @@ static bool is_doubtful(const struct check_edge *edge)
         return edge->entry->service != NULL && edge->entry->service->pushed == 0;
 }
 
-static void fill(struct batch *batch, struct edge_queue *unpushed, struct catalog_check checks[])
+static bool has_token(const struct local_state *local, const struct check_edge *edge,
+                      const char *token)
+{
+        return !local->options.has_acls ||
+               strcmp(local_token_of_check(local, edge->entry), token) == 0;
+}
+
+// A command has one token, so a batch ends where another begins.
+static void fill(struct batch *batch, const char *token, struct edge_queue *unpushed,
+                 struct catalog_check checks[])
 {
         size_t size = 0, max = EDGE_BATCH;
 
         batch->is_doubtful = is_doubtful(edge_queue_first(unpushed));
         while (unpushed->count > 0 && batch->count < max && size < BATCH_TEXT_MAX &&
-               is_doubtful(edge_queue_first(unpushed)) == batch->is_doubtful) {
+               is_doubtful(edge_queue_first(unpushed)) == batch->is_doubtful &&
+               has_token(batch->local, edge_queue_first(unpushed), token)) {
                 struct check_edge *edge = edge_queue_take(unpushed);
                 struct catalog_check *check = &checks[batch->count];
 
@@ -141,13 +152,15 @@ void edges_push(struct local_state *local)
         struct catalog_check *checks = memory_get(EDGE_BATCH * sizeof(*checks));
         struct batch *batch = memory_get(sizeof(*batch));
         struct local_edges *edges = &local->edges;
+        const struct check_edge *first = edge_queue_first(&edges->unpushed);
         struct command command;
 
         if (!edges->listens && local->options.store != NULL)
                 edges->listens = store_listen(local->options.store, on_changes, local) == 0;
         *batch = (struct batch){.local = local, .generation = local->generation};
-        fill(batch, &edges->unpushed, checks);
         local_push_begin_register(local, &command);
+        command.token = local_token_of_check(local, first->entry);
+        fill(batch, command.token, &edges->unpushed, checks);
         command.reg.checks = checks;
         command.reg.check_count = batch->count;
         edges->batches_in_flight++;

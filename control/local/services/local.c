@@ -339,13 +339,13 @@ static void end_maintenance(struct local_state *local, const char *check_id, loc
 }
 
 static void begin_maintenance(struct local_state *local, const char *check_id,
-                              const char *service_id, const char *reason, local_done_fn done,
-                              void *arg)
+                              const char *service_id, const char *reason, const char *token,
+                              local_done_fn done, void *arg)
 {
         struct local_receipt *receipt = local_receipt_begin(local, done, arg);
 
         local_receipt_add(receipt, "", check_id);
-        if (local_put_maintenance(local, check_id, service_id, reason) < 0) {
+        if (local_put_maintenance(local, check_id, service_id, reason, token) < 0) {
                 local_receipt_refuse(receipt);
                 return;
         }
@@ -355,30 +355,31 @@ static void begin_maintenance(struct local_state *local, const char *check_id,
 
 static void change_maintenance(struct local_state *local, const char *check_id,
                                const char *service_id, bool enable, const char *reason,
-                               local_done_fn done, void *arg)
+                               const char *token, local_done_fn done, void *arg)
 {
         if (!enable)
                 end_maintenance(local, check_id, done, arg);
         else if (local_find_check(local, check_id) != NULL)
                 succeed(done, arg);
         else
-                begin_maintenance(local, check_id, service_id, reason, done, arg);
+                begin_maintenance(local, check_id, service_id, reason, token, done, arg);
 }
 
 void local_set_maintenance(struct local_state *local, const char *service_id, bool enable,
-                           const char *reason, local_done_fn done, void *arg)
+                           const char *reason, const char *token, local_done_fn done, void *arg)
 {
         char *check_id;
 
         touch_clock(local);
         if (service_id[0] == '\0') {
-                change_maintenance(local, "_node_maintenance", "", enable, reason, done, arg);
+                change_maintenance(local, "_node_maintenance", "", enable, reason, token, done,
+                                   arg);
         } else if (local_find_service(local, service_id) == NULL) {
                 fail_unknown(done, arg, "service", service_id);
         } else if (asprintf(&check_id, "_service_maintenance:%s", service_id) < 0) {
                 fail(done, arg, 500, "out of memory");
         } else {
-                change_maintenance(local, check_id, service_id, enable, reason, done, arg);
+                change_maintenance(local, check_id, service_id, enable, reason, token, done, arg);
                 free(check_id);
         }
 }

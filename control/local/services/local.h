@@ -26,6 +26,13 @@ struct watch_hub;
 /* Kinds of watches: a service by its id. */
 enum local_watch_kind { LOCAL_WATCH_SERVICE };
 
+// The agent's own ACL tokens.
+enum local_token {
+        LOCAL_TOKEN_AGENT,      // for the node and for removals
+        LOCAL_TOKEN_DEFAULT,    // for what was registered without a token
+        LOCAL_TOKEN_CONFIGURED, // likewise, in the configuration
+};
+
 struct local_options {
         uv_loop_t *loop;
         struct log_proposer *proposer; // borrowed for the state's life, like all below
@@ -39,6 +46,9 @@ struct local_options {
         // Told the damped load of a service instance when it moves; may be NULL.
         void (*on_load)(void *load_arg, const char *service_id, uint8_t load);
         void *load_arg;
+        const char *(*own_token)(void *token_arg, enum local_token which); // may be NULL
+        void *token_arg;
+        bool has_acls;
 };
 
 /**
@@ -99,7 +109,7 @@ void local_update_ttl(struct local_state *local, const char *check_id, const cha
 
 /** Begin or end maintenance. @service_id  "" for the node. @reason  "" for the default. */
 void local_set_maintenance(struct local_state *local, const char *service_id, bool enable,
-                           const char *reason, local_done_fn done, void *arg);
+                           const char *reason, const char *token, local_done_fn done, void *arg);
 
 // A check as it is listed: the catalog's part, and what only the agent knows.
 struct local_check {

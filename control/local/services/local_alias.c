@@ -204,5 +204,9 @@ void local_run_alias(struct local_state *local, struct local_check_entry *entry)
         }
         look->local = local;
         local->reference_count++;
-        catalog->read_node(catalog, node_of(entry), on_node_read, look);
+        if (catalog->read_node_as != NULL)
+                catalog->read_node_as(catalog, local_token_of_check(local, entry), node_of(entry),
+                                      on_node_read, look);
+        else
+                catalog->read_node(catalog, node_of(entry), on_node_read, look);
 }

@@ -33,6 +33,9 @@ struct local_catalog {
         /** Set the one listener, or remove it with NULL. The member is NULL if changes are not
          * known. */
         void (*listen)(struct local_catalog *self, local_catalog_change_fn fn, void *arg);
+        /** read_node, but only what a token may read. NULL if that is everything. */
+        void (*read_node_as)(struct local_catalog *self, const char *token, const char *node,
+                             local_catalog_fn done, void *arg);
 };
 
 /** @error  NULL when the store may be read, else the reason against it. */

@@ -142,7 +142,7 @@ int local_put_check(struct local_state *local, const json_t *definition, bool fr
 }
 
 int local_put_maintenance(struct local_state *local, const char *check_id, const char *service_id,
-                          const char *reason)
+                          const char *reason, const char *token)
 {
         bool is_service = service_id[0] != '\0';
         struct definition_check_context context = {.node = local->node->node.name,
@@ -163,6 +163,8 @@ int local_put_maintenance(struct local_state *local, const char *check_id, const
                                  : "Maintenance mode is enabled for this node, but no reason "
                                    "was provided. This is a default message.",
                     "ServiceID", service_id);
+        if (*token != '\0')
+                json_object_set_new(definition, "Token", json_string(token));
         if (definition != NULL)
                 ret = fill_check(local, check_id, definition, false,
                                  definition_check_record(definition, &context));

@@ -252,7 +252,8 @@ static void load_check(struct local_state *local, const json_t *definition)
         else if (definition_upkeep(definition) != DEFINITION_NONE)
                 local_put_check(local, definition, false);
         else
-                local_put_maintenance(local, id, service_id, reason);
+                local_put_maintenance(local, id, service_id, reason,
+                                      json_schema_string(definition, "Token"));
 }
 
 struct kept_kind {

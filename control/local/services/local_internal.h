@@ -160,7 +160,7 @@ int local_put_check(struct local_state *local, const json_t *definition, bool fr
 // Copies the services' names and tags into their checks.
 void local_refresh_checks(struct local_state *local);
 int local_put_maintenance(struct local_state *local, const char *check_id, const char *service_id,
-                          const char *reason);
+                          const char *reason, const char *token);
 int local_set_check_state(struct local_state *local, struct local_check_entry *entry,
                           const char *status, const char *output);
 // Takes tags from the catalog, for a service with EnableTagOverride.
@@ -282,5 +282,9 @@ void local_files_remove_check_definition(const struct local_state *local, const 
 // Reads the state of a TTL check, unless it has expired. Strings to be freed.
 bool local_files_load_state(const struct local_state *local, const char *id, char **status,
                             char **output);
+
+// local_push.c: the token in whose name a check is pushed; borrowed until a change.
+const char *local_token_of_check(const struct local_state *local,
+                                 const struct local_check_entry *entry);
 
 #endif

@@ -5,6 +5,7 @@
 
 #include "control/base/bytes/memory.h"
 #include "control/local/services/local_internal.h"
+#include "control/state/acl/identity.h"
 
 // A running proposal. Its service or check is looked up by id when it is answered.
 struct push {
@@ -19,6 +20,33 @@ struct push {
 };
 
 static void walk_on(struct local_state *local);
+
+static const char *own_token(const struct local_state *local, enum local_token which)
+{
+        const struct local_options *options = &local->options;
+
+        return options->own_token != NULL ? options->own_token(options->token_arg, which) : "";
+}
+
+static const char *token_of(const struct local_state *local, const json_t *definition,
+                            bool from_config)
+{
+        const char *token = json_schema_string(definition, "Token");
+
+        return *token != '\0'
+                   ? token
+                   : own_token(local, from_config ? LOCAL_TOKEN_CONFIGURED : LOCAL_TOKEN_DEFAULT);
+}
+
+const char *local_token_of_check(const struct local_state *local,
+                                 const struct local_check_entry *entry)
+{
+        // A check that was added later must not borrow the token of its service.
+        if (entry->service != NULL && json_schema_bool(entry->definition, DEFINITION_OF_SERVICE) &&
+            *json_schema_string(entry->definition, "Token") == '\0')
+                return token_of(local, entry->service->definition, entry->service->from_config);
+        return token_of(local, entry->definition, entry->view.from_config);
+}
 
 // Answers success even if the push failed: the agent has the change and will repeat the push.
 static void answer(struct push *push)
@@ -168,7 +196,9 @@ void local_push_begin_register(const struct local_state *local, struct command *
         *command = (struct command){.type = COMMAND_REGISTER};
         command->reg.node = local->node->node;
         // Includes the node until the catalog's row is known to be this agent's.
-        command->reg.skip_node_update = local->node_pushed;
+        // With ACLs it is always pushed by itself, as a service's token may not write it.
+        command->reg.skip_node_update =
+            local->node_pushed || (local->options.has_acls && !local->row_is_anothers);
         command->reg.service = (struct catalog_service)CATALOG_SERVICE_INIT;
 }
 
@@ -196,6 +226,7 @@ void local_push_service(struct local_state *local, const struct local_service_en
                 return;
         }
         local_push_begin_register(local, &command);
+        command.token = token_of(local, entry->definition, entry->from_config);
         command.reg.has_service = true;
         command.reg.service = entry->record->service;
         command.reg.checks = checks;
@@ -217,6 +248,7 @@ void local_push_check(struct local_state *local, const struct local_check_entry 
         if (push == NULL)
                 return;
         local_push_begin_register(local, &command);
+        command.token = local_token_of_check(local, entry);
         command.reg.checks = &check;
         command.reg.check_count = 1;
         propose_command(local->options.proposer, &command, on_check_pushed, push);
@@ -257,7 +289,8 @@ void local_push_removal(struct local_state *local, const char *service_id, const
                         local_done_fn done, void *arg)
 {
         struct push *push = make_push(local, service_id, check_id, done, arg);
-        struct command command = {.type = COMMAND_DEREGISTER};
+        struct command command = {.type = COMMAND_DEREGISTER,
+                                  .token = own_token(local, LOCAL_TOKEN_AGENT)};
 
         if (push == NULL)
                 return;
@@ -279,8 +312,15 @@ static void on_node_pushed(void *arg, const struct fsm_result *result)
         struct local_state *local = push->local;
 
         local->node_in_flight = false;
-        local->node_pushed =
-            local_push_note_result(push->local, result, "Syncing node info failed.");
+        // Services have their own tokens, and the leader registers the node as a member.
+        if (acl_is_refusal(result->error.text) && !local->row_is_anothers) {
+                log_warn(local->options.log, "agent",
+                         "Node info update blocked by ACLs: error=\"%s\"", result->error.text);
+                local->node_pushed = true;
+        } else {
+                local->node_pushed =
+                    local_push_note_result(push->local, result, "Syncing node info failed.");
+        }
         if (local->node_pushed) {
                 // Remove the services and checks of the node's previous owner.
                 if (local->row_is_anothers)
@@ -299,6 +339,7 @@ void local_push_node(struct local_state *local)
         if (push == NULL)
                 return;
         local_push_begin_register(local, &command);
+        command.token = own_token(local, LOCAL_TOKEN_AGENT);
         command.reg.skip_node_update = false;
         local->node_in_flight = true;
         propose_command(local->options.proposer, &command, on_node_pushed, push);

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "control/base/bytes/memory.h"
+#include "lictor/siphash.h"
 
 struct acl_identity {
         unsigned references;
@@ -66,6 +67,30 @@ bool acl_same_rights(const struct acl_identity *a, const struct acl_identity *b)
         if (a == NULL || b == NULL)
                 return a == b;
         return a->fallback == b->fallback && acl_authorizer_equal(a->authorizer, b->authorizer);
+}
+
+uint64_t acl_rights_digest(const struct acl_identity *identity, uint64_t key)
+{
+        const uint8_t fallback = (uint8_t)identity->fallback;
+        uint8_t chain[LICTOR_SIPHASH_KEY_SIZE] = {0};
+
+        for (unsigned i = 0; i < sizeof(key); i++)
+                chain[i] = (uint8_t)(key >> 8 * i);
+        lictor_siphash128(chain, &fallback, 1, chain);
+        for (enum acl_resource resource = 0; resource < ACL_RESOURCE_COUNT; resource++) {
+                size_t count;
+                const struct acl_rule *rules =
+                    acl_authorizer_below(identity->authorizer, resource, "", &count);
+
+                for (size_t i = 0; i < count; i++) {
+                        const uint8_t head[] = {(uint8_t)resource, (uint8_t)rules[i].access,
+                                                rules[i].is_prefix};
+
+                        lictor_siphash128(chain, head, sizeof(head), chain);
+                        lictor_siphash128(chain, rules[i].name, strlen(rules[i].name), chain);
+                }
+        }
+        return lictor_load_le64(chain);
 }
 
 // @rule  NULL: the default decides.

@@ -4,6 +4,8 @@
 // A resolved token, and what it may do. Identities are immutable and reference-counted, on one
 // thread. With ACLs off the identity is NULL, which every function takes and which may do anything.
 
+#include <stdint.h>
+
 #include "control/state/acl/authorizer.h"
 
 #define ACL_ANONYMOUS_ACCESSOR "00000000-0000-0000-0000-000000000002"
@@ -33,6 +35,8 @@ const char *acl_identity_accessor(const struct acl_identity *identity);
 bool acl_allows_by_default(const struct acl_identity *identity);
 /** Whether two identities have the same rules and default. */
 bool acl_same_rights(const struct acl_identity *a, const struct acl_identity *b);
+/** A keyed hash of those, the same on every server. @identity  not NULL. */
+uint64_t acl_rights_digest(const struct acl_identity *identity, uint64_t key);
 
 /**
  * Whether an identity has a right. Mesh and peering fall back on the operator rule. The intention

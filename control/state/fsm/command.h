@@ -162,6 +162,7 @@ struct command {
                 struct command_restore restore;
                 struct command_documents documents;
         };
+        const char *token; /* in whose name an agent proposes it; not encoded; NULL: anonymous */
 };
 
 /** Whether an operation only reads, so that it needs no log. True for unknown verbs on keys. */

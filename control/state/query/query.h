@@ -15,11 +15,14 @@
 
 #define QUERY_ERROR_MAX 512
 
+struct acl_identity;
+
 /* A query that is ready to be executed. Its template is filled in, and it owns its texts. */
 struct query_plan {
         json_t *definition; /* as the API shows it, without indexes */
         struct catalog_query query;
         bool connect; /* select the instances that take mesh traffic for the service */
+        const struct acl_identity *identity; /* select only what it may read; NULL: anything */
         struct arena arena;
 };
 
@@ -76,8 +79,9 @@ int query_plan_find(const struct store *s, const char *asked, const struct query
  * sorted by the distance from that node, and one on the node itself comes first.
  * @agent_node  the node that "_agent" stands for.
  * @out         to be ended with nearest_fini.
+ * returns      whether ACLs hid an instance.
  */
-void query_select(const struct store *s, const struct query_plan *plan, const char *agent_node,
+bool query_select(const struct store *s, const struct query_plan *plan, const char *agent_node,
                   uint64_t random, struct nearest *out);
 
 /** Fill what the store keeps of a definition but for its JSON text; texts stay the definition's. */

@@ -66,6 +66,7 @@ int query_plan_init(const struct query_record *record, const char *asked, const 
         out->arena = (struct arena)ARENA_INIT;
         query_definition_read(definition, &out->arena, &out->query);
         out->definition = definition;
+        out->identity = NULL;
         out->query.dns_ttl_s = record->query.dns_ttl_s;
         out->connect =
             json_is_true(json_object_get(json_object_get(definition, "Service"), "Connect"));

@@ -1,13 +1,15 @@
 #include <string.h>
 #include <strings.h>
 
+#include "control/state/acl/visible.h"
 #include "control/state/query/query.h"
 #include "lictor/random.h"
 
-static void gather(const struct store *s, const struct query_plan *plan, struct nearest *out)
+static bool gather(const struct store *s, const struct query_plan *plan, struct nearest *out)
 {
         const struct service_record *record;
         enum store_health health;
+        bool is_filtered = false;
         struct store_iter it;
 
         // Any service may be a proxy of the query's.
@@ -16,21 +18,27 @@ static void gather(const struct store *s, const struct query_plan *plan, struct 
         else
                 store_instances(s, plan->query.service, &it);
         while ((record = store_next_service(&it)) != NULL) {
-                if ((!plan->connect || query_is_mesh_of(record, plan->query.service)) &&
-                    query_selects(s, &plan->query, record, false, &health))
+                if ((plan->connect && !query_is_mesh_of(record, plan->query.service)) ||
+                    !query_selects(s, &plan->query, record, false, &health))
+                        continue;
+                if (acl_sees(plan->identity, &record->head))
                         nearest_add(out, record->service.node, record);
+                else
+                        is_filtered = true;
         }
+        return is_filtered;
 }
 
-void query_select(const struct store *s, const struct query_plan *plan, const char *agent_node,
+bool query_select(const struct store *s, const struct query_plan *plan, const char *agent_node,
                   uint64_t random, struct nearest *out)
 {
         const char *near = plan->query.near;
+        bool is_filtered;
 
         if (strcmp(near, "_agent") == 0)
                 near = agent_node;
         nearest_init(out, s, near);
-        gather(s, plan, out);
+        is_filtered = gather(s, plan, out);
         for (size_t i = out->count; i > 1; i--)
                 nearest_swap(out, i - 1, random_next(&random) % i);
         nearest_sort(out);
@@ -42,4 +50,5 @@ void query_select(const struct store *s, const struct query_plan *plan, const ch
                         break;
                 }
         }
+        return is_filtered;
 }

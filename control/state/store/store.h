@@ -297,6 +297,13 @@ int store_snapshot_encode(const struct store_snapshot *snapshot, store_write_fn 
 int store_snapshot_encode_catalog(const struct store_snapshot *snapshot, store_write_fn write,
                                   void *arg);
 
+/** Whether a record is wanted; with a service, its node must be too. */
+typedef bool (*store_keep_fn)(const void *arg, const struct record *record);
+
+/** Likewise, but only the wanted records. The checks of a service go with that service. */
+int store_snapshot_encode_part(const struct store_snapshot *snapshot, store_keep_fn keep,
+                               const void *keep_arg, store_write_fn write, void *arg);
+
 /**
  * Free a snapshot. Records that only it used are freed bit by bit with later commits. NULL is
  * allowed. context  the control thread; it must not be being encoded.

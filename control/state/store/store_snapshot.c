@@ -7,13 +7,23 @@
 #include <string.h>
 
 #define FLUSH_LEN 65536
+#define CATALOG_TABLES                                                                             \
+        (1u << STORE_NODES | 1u << STORE_SERVICES | 1u << STORE_CHECKS | 1u << STORE_QUERIES)
 
 const uint8_t store_snapshot_magic[8] = {'L', 'I', 'C', 'T', 'O', 'R', 'S', 'T'};
+
+// The records selected so far for a part of the catalog.
+struct part {
+        store_keep_fn keep;
+        const void *arg;
+        struct ordered_index *nodes, *instances, *service_names;
+};
 
 struct sink {
         struct byte_buffer buffer;
         store_write_fn write;
         void *arg;
+        const struct part *part; // NULL: everything
 };
 
 static int flush(struct sink *sink, size_t above)
@@ -68,6 +78,59 @@ static void encode_row(struct byte_buffer *out, const union store_row *row)
         }
 }
 
+static bool has_key(const struct ordered_index *index, const uint8_t *key, unsigned names)
+{
+        size_t len = 0;
+
+        while (names-- > 0)
+                len += strlen((const char *)key + len) + 1;
+        return ordered_index_get(index, key, len - 1) != NULL;
+}
+
+// Tables come in order, so a row's node and service have been decided before it.
+static bool select_row(const struct part *part, union store_row row)
+{
+        void *mark = (void *)row.record;
+
+        if (row.record->kind == RECORD_CHECK)
+                return *row.check->check.service_id == '\0'
+                           ? has_key(part->nodes, row.check->instance_key, 1)
+                           : has_key(part->instances, row.check->instance_key, 2);
+        if (!part->keep(part->arg, row.record))
+                return false;
+        if (row.record->kind == RECORD_NODE)
+                ordered_index_set(part->nodes, row.node->name_key, row.node->name_key_len, mark);
+        if (row.record->kind != RECORD_SERVICE)
+                return true;
+        if (!has_key(part->nodes, row.service->instance_key, 1))
+                return false;
+        ordered_index_set(part->instances, row.service->instance_key, row.service->instance_key_len,
+                          mark);
+        ordered_index_set(part->service_names, row.service->name_key,
+                          strlen((const char *)row.service->name_key), mark);
+        return true;
+}
+
+static int write_selected(struct sink *sink, const struct ordered_frozen *rows)
+{
+        struct byte_buffer selected = BYTE_BUFFER_INIT;
+        struct ordered_frozen_cursor c = {0};
+        union store_row row;
+        size_t count = 0;
+
+        while ((row.record = ordered_frozen_next(rows, &c)) != NULL) {
+                if (!select_row(sink->part, row))
+                        continue;
+                encode_row(&selected, &row);
+                count++;
+        }
+        msgpack_put_uint(&sink->buffer, count);
+        if (count > 0)
+                byte_buffer_append(&sink->buffer, selected.bytes, selected.len);
+        byte_buffer_fini(&selected);
+        return flush(sink, FLUSH_LEN);
+}
+
 static int write_rows(struct sink *sink, const struct ordered_frozen *rows)
 {
         struct ordered_frozen_cursor c = {0};
@@ -95,9 +158,27 @@ static int write_marks(struct sink *sink, const struct ordered_frozen *marks)
         return ret;
 }
 
-static int encode(const struct store_snapshot *h, unsigned tables, store_write_fn write, void *arg)
+static int write_all_marks(struct sink *sink, const struct store_snapshot *h)
 {
-        struct sink sink = {BYTE_BUFFER_INIT, write, arg};
+        const struct part *part = sink->part;
+        int ret;
+
+        if (part != NULL) {
+                // Nobody blocks on a part, so the index of the whole will do for each name.
+                for (size_t i = ordered_index_count(part->nodes) +
+                                ordered_index_count(part->service_names);
+                     i > 0; i--)
+                        msgpack_put_uint(&sink->buffer, h->applied_index);
+                return 0;
+        }
+        ret = write_marks(sink, h->node_marks);
+        return ret == 0 ? write_marks(sink, h->service_marks) : ret;
+}
+
+static int encode(const struct store_snapshot *h, unsigned tables, const struct part *part,
+                  store_write_fn write, void *arg)
+{
+        struct sink sink = {BYTE_BUFFER_INIT, write, arg, part};
         const bool documents =
             (tables >> STORE_DOCUMENTS & 1) && ordered_frozen_count(h->rows[STORE_DOCUMENTS]) > 0;
         const uint8_t version = documents ? SNAPSHOT_VERSION : SNAPSHOT_VERSION_NO_DOCUMENTS;
@@ -112,14 +193,13 @@ static int encode(const struct store_snapshot *h, unsigned tables, store_write_f
         msgpack_put_uint(&sink.buffer, h->vanished_index);
         for (int i = 0; i < snapshot_table_count(version) && ret == 0; i++) {
                 if (tables >> i & 1)
-                        ret = write_rows(&sink, h->rows[i]);
+                        ret = part != NULL ? write_selected(&sink, h->rows[i])
+                                           : write_rows(&sink, h->rows[i]);
                 else
                         msgpack_put_uint(&sink.buffer, 0);
         }
         if (ret == 0)
-                ret = write_marks(&sink, h->node_marks);
-        if (ret == 0)
-                ret = write_marks(&sink, h->service_marks);
+                ret = write_all_marks(&sink, h);
         if (ret == 0)
                 ret = flush(&sink, 0);
         byte_buffer_fini(&sink.buffer);
@@ -128,14 +208,25 @@ static int encode(const struct store_snapshot *h, unsigned tables, store_write_f
 
 int store_snapshot_encode(const struct store_snapshot *h, store_write_fn write, void *arg)
 {
-        return encode(h, (1u << STORE_TABLE_COUNT) - 1, write, arg);
+        return encode(h, (1u << STORE_TABLE_COUNT) - 1, NULL, write, arg);
 }
 
 int store_snapshot_encode_catalog(const struct store_snapshot *h, store_write_fn write, void *arg)
 {
-        return encode(
-            h, 1u << STORE_NODES | 1u << STORE_SERVICES | 1u << STORE_CHECKS | 1u << STORE_QUERIES,
-            write, arg);
+        return encode(h, CATALOG_TABLES, NULL, write, arg);
+}
+
+int store_snapshot_encode_part(const struct store_snapshot *h, store_keep_fn keep,
+                               const void *keep_arg, store_write_fn write, void *arg)
+{
+        const struct part part = {keep, keep_arg, ordered_index_create(), ordered_index_create(),
+                                  ordered_index_create()};
+        int ret = encode(h, CATALOG_TABLES, &part, write, arg);
+
+        ordered_index_destroy(part.nodes);
+        ordered_index_destroy(part.instances);
+        ordered_index_destroy(part.service_names);
+        return ret;
 }
 
 int store_snapshot_write(struct store *s, store_write_fn write, void *arg)

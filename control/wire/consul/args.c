@@ -361,12 +361,13 @@ void consul_put_meta(struct byte_buffer *b, const struct consul_meta *meta)
         wire_pair_text(b, "ConsistencyLevel", meta->consistency != NULL ? meta->consistency : "");
         wire_pair_bool(b, "NotModified", meta->not_modified);
         wire_pair_uint(b, "Backend", 0);
+        wire_pair_bool(b, "ResultsFilteredByACLs", meta->is_filtered);
 }
 
 struct packed_meta {
         uint64_t index;
         int64_t last_contact_ns;
-        bool known_leader, not_modified;
+        bool known_leader, not_modified, is_filtered;
 };
 
 int consul_meta_get(struct pack_slice body, struct consul_meta *out)
@@ -376,6 +377,7 @@ int consul_meta_get(struct pack_slice body, struct consul_meta *out)
             PACK_FIELD(struct packed_meta, last_contact_ns, "LastContact", PACK_I64),
             PACK_FIELD(struct packed_meta, known_leader, "KnownLeader", PACK_BOOL),
             PACK_FIELD(struct packed_meta, not_modified, "NotModified", PACK_BOOL),
+            PACK_FIELD(struct packed_meta, is_filtered, "ResultsFilteredByACLs", PACK_BOOL),
         };
         struct packed_meta packed = {0};
         struct msgpack_reader r = pack_reader_of(body);
@@ -387,6 +389,7 @@ int consul_meta_get(struct pack_slice body, struct consul_meta *out)
             .last_contact_ms =
                 packed.last_contact_ns > 0 ? (uint64_t)packed.last_contact_ns / 1000000 : 0,
             .known_leader = packed.known_leader,
-            .not_modified = packed.not_modified};
+            .not_modified = packed.not_modified,
+            .is_filtered = packed.is_filtered};
         return 0;
 }

@@ -108,12 +108,13 @@ struct consul_meta {
         uint64_t last_contact_ms;
         bool known_leader;
         bool not_modified;
+        bool is_filtered; /* by ACLs */
         const char
             *consistency; /* "leader", "stale" or "consistent"; NULL: not told, also by read */
 };
 
 /** The pairs of its encoding. */
-#define CONSUL_META_PAIRS 6u
+#define CONSUL_META_PAIRS 7u
 
 /** Append the pairs, without the head of a map. */
 void consul_put_meta(struct byte_buffer *b, const struct consul_meta *meta);

@@ -1,4 +1,5 @@
 #include "control/wire/consul/rows.h"
+#include "control/state/acl/visible.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -253,9 +254,21 @@ void consul_put_coordinate_pairs(struct byte_buffer *b, const struct catalog_coo
         wire_put(b, coordinate_fields, COUNT(coordinate_fields), &coordinate->at);
 }
 
-void consul_put_node_info(struct byte_buffer *b, const struct store *store,
-                          const struct node_record *record)
+// Counts a record as shown or as hidden. returns  whether it is shown.
+static bool tally(const struct acl_identity *identity, const struct record *record, uint32_t *shown,
+                  uint32_t *hidden)
 {
+        bool is_shown = acl_sees(identity, record);
+
+        ++*(is_shown ? shown : hidden);
+        return is_shown;
+}
+
+bool consul_put_node_view(struct byte_buffer *b, const struct store *store,
+                          const struct node_record *record, const struct acl_identity *identity)
+{
+        const struct check_record *check;
+        uint32_t hidden = 0;
         const struct service_record *service;
         struct store_iter it;
         uint32_t count = 0;
@@ -268,11 +281,20 @@ void consul_put_node_info(struct byte_buffer *b, const struct store *store,
                  &record->node);
         at = consul_begin_list(b, "Services");
         store_services_of_node(store, record->node.name, &it);
-        for (; (service = store_next_service(&it)) != NULL; count++)
-                consul_put_service(b, service);
+        while ((service = store_next_service(&it)) != NULL) {
+                if (tally(identity, &service->head, &count, &hidden))
+                        consul_put_service(b, service);
+        }
         consul_end_list(b, at, count);
+        count = 0;
+        at = consul_begin_list(b, "Checks");
         store_checks_of_node(store, record->node.name, &it);
-        consul_put_checks(b, &it);
+        while ((check = store_next_check(&it)) != NULL) {
+                if (tally(identity, &check->head, &count, &hidden))
+                        consul_put_check(b, check);
+        }
+        consul_end_list(b, at, count);
+        return hidden > 0;
 }
 
 // --- Reading.

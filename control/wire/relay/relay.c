@@ -6,7 +6,6 @@
 #include <string.h>
 #include <sys/random.h>
 
-#include "control/state/fsm/result_codec.h"
 #include "control/state/store/store_write.h"
 #include "control/wire/relay/relay_internal.h"
 #include "lictor/random.h"
@@ -120,6 +119,27 @@ static struct relay_area *find_area(struct relay *relay, const char *datacenter)
         area->next = relay->areas;
         relay->areas = area;
         return area;
+}
+
+// The bytes that an ENVELOPE puts before a question's own; 0 when it needs none.
+static size_t envelope_len(const struct relay_question *question)
+{
+        return question->token != NULL && *question->token != '\0' ? strlen(question->token) + 2
+                                                                   : 0;
+}
+
+static void put_message(struct relay_call *call, const struct relay_question *question)
+{
+        size_t head_len = envelope_len(question);
+
+        if (head_len > 0) {
+                call->bytes[0] = call->kind;
+                memcpy(call->bytes + 1, question->token, head_len - 1);
+                call->kind = RELAY_ENVELOPE;
+                call->len += (uint32_t)head_len;
+        }
+        if (question->len > 0)
+                memcpy(call->bytes + head_len, question->bytes, question->len);
 }
 
 // --- Trying.
@@ -236,7 +256,7 @@ static struct relay_call *start_call(struct relay *relay, const struct relay_que
                                      const struct relay_events *events)
 {
         struct relay_area *area = find_area(relay, question->datacenter);
-        struct relay_call *call = malloc(sizeof(*call) + question->len);
+        struct relay_call *call = malloc(sizeof(*call) + question->len + envelope_len(question));
 
         if (area == NULL || call == NULL) {
                 free(call);
@@ -250,8 +270,7 @@ static struct relay_call *start_call(struct relay *relay, const struct relay_que
                                     .kind = (uint8_t)question->kind,
                                     .repeatable = question->repeatable,
                                     .len = (uint32_t)question->len};
-        if (question->len > 0)
-                memcpy(call->bytes, question->bytes, question->len);
+        put_message(call, question);
         if (question->timeout_ms > 0)
                 deadlines_set(&relay->deadlines, &call->deadline,
                               uv_now(relay->options.loop) + question->timeout_ms);
@@ -356,60 +375,6 @@ void relay_server_failed(struct relay *relay, const char *address)
                 rotation_fail(&area->rotation, address, uv_now(relay->options.loop));
 }
 
-// --- Changes.
-
-struct proposal {
-        propose_done_fn done;
-        void *arg;
-};
-
-static void on_proposed(void *arg, enum relay_error error, const uint8_t *bytes, size_t len)
-{
-        struct proposal *proposal = arg;
-        struct fsm_result result;
-
-        if (error != RELAY_OK || fsm_result_decode(bytes, len, &result) < 0) {
-                if (error == RELAY_OK)
-                        fsm_result_fini(&result);
-                fsm_result_init(&result);
-                store_error_set(&result.error, "%s",
-                                error != RELAY_OK ? relay_error_text(error, true)
-                                                  : "the server's answer cannot be read");
-        }
-        if (proposal->done != NULL)
-                proposal->done(proposal->arg, &result);
-        fsm_result_fini(&result);
-        free(proposal);
-}
-
-static int propose(struct log_proposer *self, const uint8_t *bytes, size_t len,
-                   propose_done_fn done, void *arg)
-{
-        struct relay *relay = (struct relay *)((char *)self - offsetof(struct relay, proposer));
-        const struct relay_question question = {
-            .kind = RELAY_PROPOSE, .datacenter = "", .bytes = bytes, .len = len};
-        struct proposal *proposal;
-
-        if (len > COMMAND_BYTES_MAX)
-                return -E2BIG;
-        proposal = malloc(sizeof(*proposal));
-        if (proposal == NULL)
-                return -ENOMEM;
-        *proposal = (struct proposal){done, arg};
-        if (relay_start(relay, &question,
-                        &(struct relay_events){.arg = proposal, .done = on_proposed}) == NULL) {
-                free(proposal);
-                return -ENOMEM;
-        }
-        // cppcheck-suppress memleak ; it comes back with the answer
-        return 0;
-}
-
-struct log_proposer *relay_proposer(struct relay *relay)
-{
-        return &relay->proposer;
-}
-
 // --- Life.
 
 static void free_relay(struct relay *relay)
@@ -448,7 +413,7 @@ struct relay *relay_create(const struct relay_options *options)
         TAILQ_INIT(&relay->ending);
         if (options->transport == NULL)
                 relay->options.transport = &relay_own_transport;
-        relay->proposer.propose = propose;
+
         if (getrandom(&relay->random, sizeof(relay->random), 0) < 0)
                 relay->random = uv_hrtime();
         rate_limit_init(&relay->limit, options->rate, options->burst, uv_now(options->loop));

@@ -93,6 +93,7 @@ struct relay_question {
         uint64_t timeout_ms;    /* 0: as long as the server is there */
         const void *bytes;      /* copied */
         size_t len;
+        const char *token; /* sent in an ENVELOPE, which older servers refuse; NULL or "": none */
 };
 
 /**
@@ -116,6 +117,10 @@ const char *relay_error_text(enum relay_error error, bool own_datacenter);
 
 /** A proposer that has a server propose the command. */
 struct log_proposer *relay_proposer(struct relay *relay);
+
+/** Likewise for a prepared command, in the name of its token. */
+int relay_propose_with_token(struct relay *relay, const struct command *command,
+                             propose_done_fn done, void *arg);
 
 struct relay_stats {
         uint64_t calls;

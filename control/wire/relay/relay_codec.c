@@ -59,6 +59,19 @@ const struct relay_framing relay_own_framing = {.first_byte = RELAY_BYTE,
                                                 .put = put_own_frame,
                                                 .get_head = relay_head_decode};
 
+struct relay_envelope relay_envelope_open(enum relay_kind kind, const uint8_t *bytes, size_t len)
+{
+        const uint8_t *end;
+
+        if (kind != RELAY_ENVELOPE)
+                return (struct relay_envelope){kind, "", bytes, len};
+        end = len > 1 ? memchr(bytes + 1, '\0', len - 1) : NULL;
+        if (end == NULL)
+                return (struct relay_envelope){.token = ""};
+        return (struct relay_envelope){(enum relay_kind)bytes[0], (const char *)bytes + 1, end + 1,
+                                       len - (size_t)(end + 1 - bytes)};
+}
+
 static void put_bytes(struct byte_buffer *out, const struct relay_text *in)
 {
         msgpack_put_bytes(out, in->text, (uint32_t)in->len);
@@ -104,6 +117,15 @@ static int get_headers(struct msgpack_reader *r, struct relay_header headers[], 
 static struct relay_text rest_of(const struct msgpack_reader *r)
 {
         return (struct relay_text){(const char *)r->at, (size_t)(r->end - r->at)};
+}
+
+void relay_request_add_token(struct relay_request *request, const char *token)
+{
+        static const char name[] = "X-Consul-Token";
+
+        if (token != NULL && *token != '\0' && request->header_count < RELAY_HEADER_MAX)
+                request->headers[request->header_count++] =
+                    (struct relay_header){{name, sizeof(name) - 1}, {token, strlen(token)}};
 }
 
 void relay_request_encode(const struct relay_request *in, struct byte_buffer *out)

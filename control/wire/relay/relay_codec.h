@@ -27,6 +27,7 @@
  *      DNS        1 byte, bit 0 for TCP and bit 1 for WAN addresses; the longest answer allowed (2
  *                 bytes); the query: a DNS message or nothing
  *      CALL       a method of Consul's RPC (control/wire/consul/relayed.h): its outcome
+ *     ENVELOPE   a kind (1 byte), an ACL token and a NUL, a message of that kind: as that kind
  *      LOADS      changed loads (control/cluster/loads/load_table.h): those of the server
  *      SUBSCRIBE  a SubscribeRequest (control/cluster/subscribe/subscribe_codec.h): ITEMs with
  *                 events as gRPC frames them, until it ends with a status code and a text in
@@ -65,6 +66,7 @@ enum relay_kind {
         RELAY_SUBSCRIBE = 9,
         RELAY_MORE = 10,
         RELAY_LOADS = 11,
+        RELAY_ENVELOPE = 12,
         RELAY_ANSWER = 0x81,
         RELAY_ITEM = 0x82,
         RELAY_PONG = 0x86,
@@ -82,6 +84,17 @@ void relay_head_encode(const struct relay_head *head, uint8_t out[RELAY_HEAD_SIZ
 
 /** Read and check a head. returns  0; -EPROTONOSUPPORT; -EMSGSIZE; -EBADMSG. */
 int relay_head_decode(const uint8_t in[RELAY_HEAD_SIZE], struct relay_head *out);
+
+/* A call with the token in whose name it is made. */
+struct relay_envelope {
+        enum relay_kind kind;
+        const char *token; /* "": anonymous */
+        const uint8_t *bytes;
+        size_t len;
+};
+
+/** Unwrap an ENVELOPE; other kinds come out as they are. A malformed one gets the kind 0. */
+struct relay_envelope relay_envelope_open(enum relay_kind kind, const uint8_t *bytes, size_t len);
 
 /* How a protocol puts messages in frames. */
 struct relay_framing {
@@ -135,6 +148,9 @@ struct relay_answer {
         uint32_t header_count;
         struct relay_text body; /* any bytes */
 };
+
+/** Add the header of an ACL token, which is borrowed; none for NULL and "". */
+void relay_request_add_token(struct relay_request *request, const char *token);
 
 /** Append an encoding. */
 void relay_request_encode(const struct relay_request *in, struct byte_buffer *out);

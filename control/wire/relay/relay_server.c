@@ -169,6 +169,7 @@ static void on_message(void *arg, enum relay_kind kind, uint64_t id, const uint8
         case RELAY_CALL:
         case RELAY_SUBSCRIBE:
         case RELAY_LOADS:
+        case RELAY_ENVELOPE:
                 if (known == NULL) {
                         begin_call(connection, kind, id, bytes, len);
                         return;

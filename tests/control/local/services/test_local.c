@@ -273,11 +273,11 @@ Test(local, maintenance_works_for_the_longest_of_ids)
         snprintf(definition, sizeof(definition), "{\"Name\":\"%s\"}", id);
         local_fixture_start(&f, "{}");
         local_fixture_service(&f, definition);
-        local_set_maintenance(f.local, id, true, "", local_fixture_done, &f);
+        local_set_maintenance(f.local, id, true, "", "", local_fixture_done, &f);
         cr_expect_eq(f.last.status, 200, "%s", f.last.text);
         snprintf(definition, sizeof(definition), "_service_maintenance:%s", id);
         cr_expect_str_eq(local_fixture_catalog(&f, definition), "critical");
-        local_set_maintenance(f.local, id, false, "", local_fixture_done, &f);
+        local_set_maintenance(f.local, id, false, "", "", local_fixture_done, &f);
         cr_expect_str_eq(local_fixture_catalog(&f, definition), "-");
         local_fixture_stop(&f);
 }
@@ -288,7 +288,7 @@ Test(local, replacing_the_checks_of_a_service_ends_its_maintenance)
 
         local_fixture_start(&f, "{}");
         local_fixture_service(&f, "{\"Name\":\"web\",\"Check\":{\"TTL\":\"10s\"}}");
-        local_set_maintenance(f.local, "web", true, "", local_fixture_done, &f);
+        local_set_maintenance(f.local, "web", true, "", "", local_fixture_done, &f);
         local_fixture_service(&f, "{\"Name\":\"web\",\"Check\":{\"TTL\":\"10s\"}}");
         cr_expect_str_eq(local_fixture_catalog(&f, "_service_maintenance:web"), "critical");
         local_fixture_replace(&f, "{\"Name\":\"web\",\"Check\":{\"TTL\":\"10s\"}}");
@@ -378,7 +378,7 @@ Test(local, what_was_registered_over_http_survives_a_restart)
             &f, "{\"Name\":\"quiet\",\"Check\":{\"TTL\":\"1h\",\"Status\":\"passing\"}}");
         local_fixture_check(&f, "{\"CheckID\":\"own\",\"Name\":\"own\",\"TTL\":\"1h\"}");
         heartbeat(&f, "c", "ok");
-        local_set_maintenance(f.local, "", true, "disk", NULL, NULL);
+        local_set_maintenance(f.local, "", true, "disk", "", NULL, NULL);
         restart(&f, "{}");
         cr_expect_str_eq(status(&f, "service:quiet"), "critical");
         // Only checks with a definition of their own show their times.
@@ -390,7 +390,7 @@ Test(local, what_was_registered_over_http_survives_a_restart)
         cr_expect_eq(store_service_get(f.store, "node1", "a/b")->service.port, 80);
         // Those of files are not remembered.
         cr_expect_null(local_service(f.local, "w1"));
-        local_set_maintenance(f.local, "", false, "", NULL, NULL);
+        local_set_maintenance(f.local, "", false, "", "", NULL, NULL);
         local_deregister_service(f.local, "a/b", NULL, NULL);
         restart(&f, "{}");
         cr_expect_null(local_service(f.local, "a/b"));
@@ -428,7 +428,7 @@ Test(local, texts_that_are_no_utf8_survive_a_restart_repaired)
         local_fixture_start(&f, "{}");
         local_fixture_check(&f, "{\"Name\":\"m\",\"TTL\":\"1h\"}");
         heartbeat(&f, "m", "a\xff");
-        local_set_maintenance(f.local, "", true, "b\xc3", local_fixture_done, &f);
+        local_set_maintenance(f.local, "", true, "b\xc3", "", local_fixture_done, &f);
         local_fixture_save(&f);
         cr_expect_eq(f.last.status, 200, "%s", f.last.text);
         restart(&f, "{}");

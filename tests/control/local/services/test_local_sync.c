@@ -229,7 +229,7 @@ Test(local_sync, what_the_catalog_refuses_has_it_read_again)
 
         start(&f);
         deregister_behind(&f, "web", "");
-        local_set_maintenance(f.local, "web", true, "", local_fixture_done, &f);
+        local_set_maintenance(f.local, "web", true, "", "", local_fixture_done, &f);
         cr_expect_eq(f.last.status, 200);
         cr_expect_null(store_service_get(f.store, "node1", "web"));
         cr_assert(uv_is_active((uv_handle_t *)&f.local->retry_timer));

@@ -1,0 +1,20 @@
+#ifndef CONTROL_AGENT_RIGHTS_OWN_RIGHTS_H
+#define CONTROL_AGENT_RIGHTS_OWN_RIGHTS_H
+
+// Applies the agent's own tokens to the parts that work without a request: DNS, health answers, the
+// copy of the catalog and anti-entropy.
+
+#include "control/agent/rights/rights.h"
+#include "control/local/services/local.h"
+
+/** Make agent->own_rights if ACLs are on, and put the tokens into the local state's options. */
+void own_rights_start(struct agent *agent, struct local_options *options);
+/** Stop following changes; the last rights stay in force. NULL is allowed, as below. */
+void own_rights_stop(struct own_rights *own);
+/** After the loop has ended. */
+void own_rights_free(struct own_rights *take_own);
+
+/** Whose view DNS and the health port give; NULL with ACLs off. */
+const struct acl_identity *own_rights_of_dns(const struct agent *agent);
+
+#endif

@@ -1,0 +1,87 @@
+#ifndef CONTROL_AGENT_RIGHTS_RIGHTS_H
+#define CONTROL_AGENT_RIGHTS_RIGHTS_H
+
+// Resolving a caller's token: once for a request, or continuously for a stream. Control thread
+// only.
+
+#include "control/agent/agent.h"
+#include "control/agent/tokens/tokens.h"
+#include "control/state/acl/identity.h"
+
+#pragma weak tokens_enabled
+#pragma weak tokens_default_allows
+#pragma weak tokens_own
+#pragma weak tokens_resolve
+#pragma weak tokens_resolve_later
+#pragma weak tokens_cancel
+#pragma weak tokens_listen
+#pragma weak tokens_unlisten
+
+#define RIGHTS_BUSY_TEXT "rate limit exceeded: too many tokens are being resolved"
+
+static inline bool rights_enforced(const struct agent *agent)
+{
+        return agent->tokens != NULL && tokens_enabled(agent->tokens);
+}
+
+/** Whether listing keys needs the right `list`. */
+static inline bool rights_govern_key_lists(const struct agent *agent)
+{
+        return json_is_true(json_object_get(json_object_get(agent->config->merged, "acl"),
+                                            "enable_key_list_policy"));
+}
+
+/** tokens_own(), also before agent->tokens exists. */
+static inline const char *rights_own_secret(const struct agent *agent, enum own_token which)
+{
+        return agent->tokens != NULL ? tokens_own(agent->tokens, which) : "";
+}
+
+/** A token for relay_question, which only servers with ACLs are sure to understand. */
+static inline const char *rights_relay_secret(const struct agent *agent, enum own_token which)
+{
+        return rights_enforced(agent) ? tokens_own(agent->tokens, which) : "";
+}
+
+// A resolution that may be under way. All zero: none is.
+struct rights_lookup {
+        struct tokens_wait *wait;
+        tokens_resolved_fn done;
+        void *arg;
+};
+
+/**
+ * Resolve a secret, instead of what @lookup was resolving.
+ * @done  called once unless cancelled, usually before return. With ACLs off it gets two NULLs; with
+ *        an error the identity is acl_nobody().
+ */
+void rights_resolve(struct rights_lookup *lookup, const struct agent *agent, const char *secret,
+                    tokens_resolved_fn done, void *arg);
+void rights_cancel(struct rights_lookup *lookup);
+
+// A secret whose identity is kept up to date. All zero: not in use.
+struct rights_hold {
+        struct acl_identity *identity; // NULL with ACLs off; acl_nobody() while unresolved
+        const struct agent *agent;
+        char *secret;
+        void (*changed)(void *arg, const char *error);
+        void *arg;
+        bool has_reported;
+        struct rights_lookup lookup;
+        struct tokens_listener listener;
+};
+
+/**
+ * @changed  called with the first outcome, usually before return, and whenever the rights change.
+ *           @error is NULL while the secret resolves. It may end the hold.
+ */
+void rights_hold_begin(struct rights_hold *hold, const struct agent *agent, const char *secret,
+                       void (*changed)(void *arg, const char *error), void *arg);
+/** Resolve the secret again, unless that is under way. */
+void rights_hold_refresh(struct rights_hold *hold);
+void rights_hold_end(struct rights_hold *hold);
+
+/** A copy to be freed; never NULL. */
+char *rights_copy_secret(const char *secret);
+
+#endif

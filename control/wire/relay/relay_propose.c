@@ -1,0 +1,81 @@
+// Commands that a server proposes for this agent.
+
+#include <errno.h>
+#include <stdlib.h>
+
+#include "control/state/fsm/result_codec.h"
+#include "control/state/store/store_write.h"
+#include "control/wire/relay/relay.h"
+#include "control/wire/relay/relay_internal.h"
+
+struct proposal {
+        propose_done_fn done;
+        void *arg;
+};
+
+static void on_proposed(void *arg, enum relay_error error, const uint8_t *bytes, size_t len)
+{
+        struct proposal *proposal = arg;
+        struct fsm_result result;
+
+        if (error != RELAY_OK || fsm_result_decode(bytes, len, &result) < 0) {
+                if (error == RELAY_OK)
+                        fsm_result_fini(&result);
+                fsm_result_init(&result);
+                store_error_set(&result.error, "%s",
+                                error != RELAY_OK ? relay_error_text(error, true)
+                                                  : "the server's answer cannot be read");
+        }
+        if (proposal->done != NULL)
+                proposal->done(proposal->arg, &result);
+        fsm_result_fini(&result);
+        free(proposal);
+}
+
+static int send_proposal(struct relay *relay, const char *token, const uint8_t *bytes, size_t len,
+                         propose_done_fn done, void *arg)
+{
+        const struct relay_question question = {
+            .kind = RELAY_PROPOSE, .datacenter = "", .bytes = bytes, .len = len, .token = token};
+        struct proposal *proposal;
+
+        if (len > COMMAND_BYTES_MAX)
+                return -E2BIG;
+        proposal = malloc(sizeof(*proposal));
+        if (proposal == NULL)
+                return -ENOMEM;
+        *proposal = (struct proposal){done, arg};
+        if (relay_start(relay, &question,
+                        &(struct relay_events){.arg = proposal, .done = on_proposed}) == NULL) {
+                free(proposal);
+                return -ENOMEM;
+        }
+        // cppcheck-suppress memleak ; it comes back with the answer
+        return 0;
+}
+
+static int propose(struct log_proposer *self, const uint8_t *bytes, size_t len,
+                   propose_done_fn done, void *arg)
+{
+        struct relay *relay = (struct relay *)((char *)self - offsetof(struct relay, proposer));
+
+        return send_proposal(relay, NULL, bytes, len, done, arg);
+}
+
+int relay_propose_with_token(struct relay *relay, const struct command *command,
+                             propose_done_fn done, void *arg)
+{
+        struct byte_buffer bytes = BYTE_BUFFER_INIT;
+        int ret = command_encode(command, &bytes);
+
+        if (ret == 0)
+                ret = send_proposal(relay, command->token, bytes.bytes, bytes.len, done, arg);
+        byte_buffer_fini(&bytes);
+        return ret;
+}
+
+struct log_proposer *relay_proposer(struct relay *relay)
+{
+        relay->proposer.propose = propose;
+        return &relay->proposer;
+}
