@@ -265,6 +265,8 @@ void burst_answer_datagrams(struct burst *b, const struct port_queue *queue,
         const unsigned n = b->count;
 
         b->send_count = 0;
+        if (n == 0)
+                return;
         for (unsigned i = 0; i < n; i++) {
                 messages[i] = (struct dns_message){
                     .data = b->packets[i].data,
