@@ -1,4 +1,5 @@
 add_subdirectory(connect)
+add_subdirectory(front)
 add_subdirectory(health)
 
 lictor_shell(ct_agent

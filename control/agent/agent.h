@@ -24,6 +24,7 @@ struct relay;
 struct remote_serving;
 struct consul_service;
 struct follower;
+struct front;
 struct loads;
 struct consul_servers;
 struct server;
@@ -101,6 +102,7 @@ struct agent {
         struct members *members;               /* gossip */
         struct server *server;                 /* NULL for a client */
         struct follower *follower;             /* the copy of the catalog; NULL for a server */
+        struct front *front;                   /* with -follow, in place of the three above */
         struct relay *relay;                   /* calls to servers elsewhere */
         struct upstream *federation;           /* a server's calls to Consul's datacenters */
         struct loads *loads;                   /* NULL until one is heard of */

@@ -229,6 +229,13 @@ struct local_catalog *consul_servers_catalog(struct consul_servers *servers)
 
 // --- The copy.
 
+static const char *dns_token(void *arg)
+{
+        const struct agent *agent = arg;
+
+        return rights_own_secret(agent, OWN_TOKEN_DNS);
+}
+
 void consul_servers_wait(struct consul_servers *servers, local_catalog_ready_fn done, void *arg)
 {
         replica_wait(servers->replica, done, arg);
@@ -248,7 +255,9 @@ struct consul_servers *consul_servers_create(struct agent *agent, const struct r
         struct replica_options options = {.loop = following->loop,
                                           .log = following->log,
                                           .store = following->store,
-                                          .node = agent->config->node_name,
+                                          .tls = calls->tls,
+                                          .token = dns_token,
+                                          .token_arg = agent,
                                           .arg = following->arg,
                                           .synced = following->synced,
                                           .lost = following->lost};

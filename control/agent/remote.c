@@ -6,12 +6,14 @@
 
 #include "control/agent/consul_servers.h"
 #include "control/agent/dns_freshness.h"
+#include "control/agent/front/front.h"
 #include "control/agent/rights/rights.h"
 #include "control/cluster/follow/follower.h"
 #include "control/cluster/loads/loads.h"
 #include "control/cluster/server/discovery.h"
 #include "control/cluster/server/server.h"
 #include "control/cluster/upstream/upstream.h"
+#include "control/dns/publisher/publisher.h"
 #include "control/gossip/member/members.h"
 #include "control/gossip/serf.h"
 #include "control/local/services/local.h"
@@ -190,6 +192,13 @@ const char *agent_leader_address(const struct agent *agent)
         return agent->server != NULL ? server_leader_address(agent->server) : "";
 }
 
+void remote_on_copied(struct agent *agent)
+{
+        publisher_set_ready(agent->publisher);
+        uv_timer_stop(&agent->catch_up_timer);
+        dns_freshness_check(agent->dns_freshness);
+}
+
 // Services that could not be registered without a server are registered now.
 static void on_synced(void *arg)
 {
@@ -197,7 +206,10 @@ static void on_synced(void *arg)
 
         if (agent->local != NULL)
                 local_sync(agent->local);
-        dns_freshness_check(agent->dns_freshness);
+        if (consul_servers_in_use(agent->consul_servers))
+                remote_on_copied(agent);
+        else
+                dns_freshness_check(agent->dns_freshness);
 }
 
 static const char *feed_token(void *agent)
@@ -215,7 +227,10 @@ static int follow_servers(struct agent *agent, struct relay_options calls,
                 return -ENOMEM;
         calls.servers = tell_consul_servers;
         agent->consul_servers = consul_servers_create(agent, &calls, &options);
-        return agent->consul_servers != NULL ? 0 : -ENOMEM;
+        if (agent->consul_servers == NULL)
+                return -ENOMEM;
+        agent->proposer = consul_servers_proposer(agent->consul_servers);
+        return 0;
 }
 
 static int federate(struct agent *agent, struct relay_options calls)
@@ -227,6 +242,7 @@ static int federate(struct agent *agent, struct relay_options calls)
 
 void remote_stop(struct agent *agent)
 {
+        front_destroy(agent->front);
         loads_destroy(agent->loads);
         agent->loads = NULL;
         consul_servers_destroy(agent->consul_servers);
@@ -244,6 +260,8 @@ void remote_wait(void *arg, local_catalog_ready_fn done, void *done_arg)
 
         if (agent->server != NULL)
                 server_read(agent->server, SERVER_READ_DEFAULT, done, done_arg);
+        else if (agent->front != NULL)
+                front_wait(agent->front, done, done_arg);
         else if (consul_servers_in_use(agent->consul_servers))
                 consul_servers_wait(agent->consul_servers, done, done_arg);
         else
@@ -252,7 +270,9 @@ void remote_wait(void *arg, local_catalog_ready_fn done, void *done_arg)
 
 void remote_copy_state(const struct agent *agent, struct follower_state *out)
 {
-        if (consul_servers_in_use(agent->consul_servers))
+        if (agent->front != NULL)
+                front_copy_state(agent->front, out);
+        else if (consul_servers_in_use(agent->consul_servers))
                 consul_servers_state(agent->consul_servers, out);
         else
                 follower_state(agent->follower, out);
@@ -310,5 +330,11 @@ int remote_start(struct agent *agent)
                 return -ENOMEM;
         if (config->server)
                 return federate(agent, options);
-        return follow_servers(agent, options, following);
+        if (config->follow.url == NULL)
+                return follow_servers(agent, options, following);
+        agent->front = front_create(agent);
+        if (agent->front == NULL)
+                return -ENOMEM;
+        agent->proposer = front_proposer(agent->front);
+        return 0;
 }

@@ -14,7 +14,8 @@
 struct rights_hold;
 
 /**
- * Make agent->relay, and a client's agent->follower and agent->consul_servers.
+ * Make agent->relay, and a client's agent->proposer with agent->follower and agent->consul_servers,
+ * or with agent->front.
  * returns  0 or a negative errno.
  */
 int remote_start(struct agent *agent);
@@ -40,6 +41,9 @@ struct upstream_call *remote_call_json(const struct agent *agent, const char *da
 
 /** Wait until the store shows all changes acknowledged before this call. @arg  the agent. */
 void remote_wait(void *arg, local_catalog_ready_fn done, void *done_arg);
+
+/** A copy of a Consul's catalog is complete: a name that it lacks does not exist. */
+void remote_on_copied(struct agent *agent);
 
 struct follower_state;
 struct relay_stats;

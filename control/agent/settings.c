@@ -14,6 +14,8 @@ void agent_publisher_settings(const struct config *config, struct publisher_conf
             .only_passing = config->dns.only_passing,
             .translate_wan = config->translate_wan_addresses};
         config_zone(config, &out->zone);
+        // A followed Consul may have queries that it does not list.
+        out->zone.query_templates = config->follow.url != NULL;
         out->zone.datacenters = true;
 }
 

@@ -25,6 +25,7 @@ lictor_shell(ct_api
     catalog_read.c
     catalog_write.c
     coordinate.c
+    front.c
     gate.c
     health.c
     event.c

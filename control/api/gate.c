@@ -1,6 +1,7 @@
 #include "control/api/gate.h"
 
 #include "control/api/context.h"
+#include "control/api/front.h"
 #include "control/api/read.h"
 #include "control/api/relay.h"
 #include "control/api/request_log.h"
@@ -134,7 +135,7 @@ void api_dispatch(struct http_request *request, const struct http_route *route, 
         unescape_name(api, request);
         (void)route;
         api_attach_caller(api, request);
-        if (!check_parts(request) || api_relay(api, request))
+        if (api_front_refuses(api, request) || !check_parts(request) || api_relay(api, request))
                 return;
         if (api->agent->server == NULL || !(reads_cluster(request) || checks_change(request)) ||
             api_asks_consul(api, request)) {

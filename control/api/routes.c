@@ -2,6 +2,7 @@
 
 #include "control/agent/remote_query.h"
 #include "control/api/connect/handlers.h"
+#include "control/api/front.h"
 #include "control/api/handlers.h"
 
 // A line of the table ends with the last member it needs.
@@ -61,6 +62,7 @@ const struct api_route api_routes[] = {
     {HTTP_GET, "/v1/agent/self", api_agent_self, AGENT_READ, AGENT},
     {HTTP_GET, "/v1/agent/members", api_agent_members, NODE_READ, AGENT},
     {HTTP_GET, "/v1/agent/host", api_agent_host, OPERATOR_READ, AGENT},
+    {HTTP_GET, "/v1/agent/follow", api_agent_follow, AGENT_READ, AGENT | HEALTH},
     {HTTP_GET, "/v1/agent/version", api_agent_version, ANYONE, AGENT},
     {HTTP_GET, "/v1/agent/metrics", api_agent_metrics, AGENT_READ, AGENT},
     {HTTP_GET, "/v1/agent/metrics/stream", api_agent_metrics_stream, AGENT_READ, AGENT},

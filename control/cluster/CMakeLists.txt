@@ -1,3 +1,3 @@
-foreach(module IN ITEMS authority subscribe follow snapshot leader loads server upstream)
+foreach(module IN ITEMS authority subscribe follow snapshot leader loads mirror server upstream)
   add_subdirectory(${module})
 endforeach()

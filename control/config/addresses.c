@@ -275,8 +275,9 @@ static int set_beat(struct build *build)
 static int set_bind(struct build *build)
 {
         struct config *config = build->config;
-        const char *bind =
-            setting_string(build->merged, "bind_addr", config->dev_mode ? "127.0.0.1" : "0.0.0.0");
+        const char *bind = setting_string(
+            build->merged, "bind_addr",
+            config->dev_mode || config->follow.url != NULL ? "127.0.0.1" : "0.0.0.0");
         struct sockaddr_storage parsed;
 
         config->bind_address = address_copy(bind);

@@ -33,7 +33,7 @@ static int check_data_dir(struct build *build)
         struct stat info;
 
         if (*path == '\0')
-                return build->config->dev_mode
+                return build->config->dev_mode || build->config->follow.url != NULL
                            ? 0
                            : lines_add(&build->errors, "data_dir cannot be empty");
         if (stat(path, &info) == 0 && !S_ISDIR(info.st_mode))

@@ -137,12 +137,12 @@ static int build_all(struct build *build)
         static const struct {
                 int (*run)(struct build *);
                 bool listed;
-        } steps[] = {{build_templates, true},  {build_general, true},  {build_definitions, true},
-                     {build_process, false},   {build_dns, false},     {build_tls, false},
-                     {build_addresses, false}, {build_check, false},   {build_limits, false},
-                     {build_cluster, false},   {build_gossip, false},  {build_dataplane, false},
-                     {build_features, false},  {build_reflect, false}, {build_probes, false},
-                     {build_connect, false},   {build_guard, false}};
+        } steps[] = {{build_templates, true},  {build_general, true},    {build_definitions, true},
+                     {build_process, false},   {build_dns, false},       {build_follow, false},
+                     {build_tls, false},       {build_addresses, false}, {build_check, false},
+                     {build_limits, false},    {build_cluster, false},   {build_gossip, false},
+                     {build_dataplane, false}, {build_features, false},  {build_reflect, false},
+                     {build_probes, false},    {build_connect, false},   {build_guard, false}};
         int ret = schema_check_durations(config_schema, build->merged, &build->errors);
 
         build->listed = true;
@@ -284,6 +284,7 @@ void config_destroy(struct config *config)
         json_decref(config->checks);
         json_decref(config->reflect.entries);
         free(config->reflect.bindings);
+        json_decref(config->follow.settings);
         json_decref(config->merged);
         config_dataplane_fini(&config->dataplane);
         free(config);
@@ -323,20 +324,26 @@ static void swap_merged(struct config *running, struct config *fresh)
         }
 }
 
-void config_swap_reloadable(struct config *running, struct config *fresh)
+void config_swap_dns(struct config *running, struct config *fresh)
 {
-        swap_merged(running, fresh);
-        SWAP(running->node_meta, fresh->node_meta);
-        SWAP(running->node_meta_count, fresh->node_meta_count);
         SWAP(running->dns, fresh->dns);
-        SWAP(running->reflect, fresh->reflect);
-        SWAP(running->dataplane.guard, fresh->dataplane.guard);
-        SWAP(running->panic_share, fresh->panic_share);
         SWAP(running->recursors, fresh->recursors);
         SWAP(running->recursor_hosts, fresh->recursor_hosts);
         SWAP(running->recursor_count, fresh->recursor_count);
         SWAP(running->recursor_timeout_ms, fresh->recursor_timeout_ms);
         SWAP(running->recursor_random, fresh->recursor_random);
+}
+
+void config_swap_reloadable(struct config *running, struct config *fresh)
+{
+        swap_merged(running, fresh);
+        config_swap_dns(running, fresh);
+        SWAP(running->follow, fresh->follow);
+        SWAP(running->node_meta, fresh->node_meta);
+        SWAP(running->node_meta_count, fresh->node_meta_count);
+        SWAP(running->reflect, fresh->reflect);
+        SWAP(running->dataplane.guard, fresh->dataplane.guard);
+        SWAP(running->panic_share, fresh->panic_share);
         SWAP(running->services, fresh->services);
         SWAP(running->checks, fresh->checks);
         SWAP(running->check_update_interval_ms, fresh->check_update_interval_ms);

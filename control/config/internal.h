@@ -162,12 +162,16 @@ int build_cluster(struct build *build);
 int build_gossip(struct build *build); /* after build_addresses */
 int build_dataplane(struct build *build);
 int build_reflect(struct build *build); /* after build_dataplane */
+int build_follow(struct build *build);  /* after build_dns */
 int build_probes(struct build *build);
 int build_connect(struct build *build);
 int build_guard(struct build *build);
 
 /** Checks of several settings together, the most important first. */
 int build_check(struct build *build);
+
+/** Exchange what build_dns has set. */
+void config_swap_dns(struct config *running, struct config *fresh);
 
 /** Free what build_gossip allocated. */
 void config_gossip_fini(struct config_gossip *gossip);

@@ -179,6 +179,20 @@ static const struct schema_field ui_fields[] = {
     END,
 };
 
+static const struct schema_field follow_fields[] = {
+    STRING("url"),
+    STRING("token"),
+    STRING("token_file"),
+    STRING("ca_file"),
+    STRING("cert_file"),
+    STRING("key_file"),
+    STRING("tls_server_name"),
+    STRINGS("datacenters"),
+    DURATION("max_stale"),
+    INT("watches"),
+    END,
+};
+
 static const struct schema_field dataplane_reflect_fields[] = {
     STRING("address"),
     STRING("service"),
@@ -296,6 +310,7 @@ const struct schema_field config_schema[] = {
     BOOL("encrypt_verify_incoming"),
     BOOL("encrypt_verify_outgoing"),
     LATER("experiments", STRINGS),
+    OBJECT("follow", follow_fields),
     OBJECT("gossip_lan", gossip_fields),
     OBJECT("gossip_wan", gossip_fields),
     OBJECT("http_config", http_fields),

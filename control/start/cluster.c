@@ -65,6 +65,8 @@ int agent_start_members(struct agent *agent, char *error, size_t error_size)
             .failed = agent_on_failed,
         };
 
+        if (agent->config->follow.url != NULL)
+                return 0;
         return members_create(&agent->members, &options, error, error_size);
 }
 
@@ -101,6 +103,8 @@ int agent_leave(struct agent *agent, void (*left)(void *arg), void *arg)
         agent->left_arg = arg;
         if (agent->server != NULL)
                 server_leave(agent->server, on_left, agent);
+        else if (agent->members == NULL)
+                on_left(agent);
         else
                 members_leave(agent->members, on_left, agent);
         return 0;

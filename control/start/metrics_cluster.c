@@ -214,7 +214,7 @@ void metrics_add_cluster(struct metric_list *list, const struct agent *agent)
                 add_pool(list, agent->members, MEMBER_WAN, "wan");
         }
         add_datacenters(list, agent);
-        if (agent->follower != NULL)
+        if (agent->follower != NULL || agent->front != NULL)
                 add_follower(list, agent);
         if (agent->server != NULL && agent->serving != NULL)
                 add_server_port(list, agent);

@@ -5,6 +5,7 @@
 
 #include "control/agent/datacenters.h"
 #include "control/agent/dns_freshness.h"
+#include "control/agent/front/front.h"
 #include "control/agent/health/health_answers.h"
 #include "control/agent/remote.h"
 #include "control/agent/settings.h"
@@ -52,6 +53,8 @@ static int apply_again(struct agent *agent, char *error, size_t error_size)
         // A reload brings new bound addresses, but the ports and the driver stay.
         ret = config_reflect_check(agent->config, error, error_size);
         if (ret == 0)
+                ret = front_configure(agent, error, error_size);
+        if (ret == 0)
                 ret = local_configure(agent->local, agent->config, error, error_size);
         if (ret == 0) {
                 agent_publisher_settings(agent->config, &settings);
@@ -68,7 +71,7 @@ static int apply_again(struct agent *agent, char *error, size_t error_size)
         }
         if (ret == 0 && agent->runtime != NULL)
                 ret = runtime_set_guard(agent->runtime, &agent->config->dataplane.guard);
-        if (ret == 0 && agent->relay != NULL && !agent->config->server)
+        if (ret == 0 && agent->consul_servers != NULL)
                 remote_set_limit(agent);
         if (ret == 0 && agent->started)
                 ret = health_answers_configure(agent, error, error_size);

@@ -12,6 +12,7 @@
 #include "control/agent/consul_servers.h"
 #include "control/agent/datacenters.h"
 #include "control/agent/dns_freshness.h"
+#include "control/agent/front/front.h"
 #include "control/agent/health/health_answers.h"
 #include "control/agent/remote.h"
 #include "control/agent/remote_query.h"
@@ -121,12 +122,8 @@ static int start_log(struct agent *agent, char *error, size_t error_size)
 
         snprintf(error, error_size, "out of memory");
         ret = remote_start(agent);
-        if (ret < 0)
+        if (ret < 0 || !agent->config->server)
                 return ret;
-        if (!agent->config->server) {
-                agent->proposer = consul_servers_proposer(agent->consul_servers);
-                return 0;
-        }
         ret = server_create(&agent->server, &options, error, error_size);
         if (ret == 0)
                 agent->proposer = server_proposer(agent->server);
@@ -143,6 +140,7 @@ static int start_local(struct agent *agent, char *error, size_t error_size)
             .log = agent->log,
             .node_id = agent->node_id,
             .catalog = agent->consul_servers != NULL ? consul_servers_catalog(agent->consul_servers)
+                       : agent->front != NULL        ? NULL
                                                      : &agent->local_catalog.catalog,
             .on_load = agent_loads_set,
             .load_arg = agent,
@@ -235,6 +233,8 @@ static int start_resolver(struct agent *agent, char *error, size_t error_size)
         settings.recursors.log = agent->log;
         remote_dns(agent, &settings.elsewhere);
         remote_query_dns(agent, &failover);
+        if (agent->front != NULL)
+                front_dns(agent->front, &settings.elsewhere, &failover);
         ret = shared_failover_create(&agent->loop, &failover, &agent->shared_failover);
         if (ret == 0) {
                 shared_failover_set_age(agent->shared_failover, agent->config->dns.cache_age_ms);

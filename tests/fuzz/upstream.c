@@ -1,9 +1,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "control/cluster/mirror/http_answer.h"
+#include "control/cluster/mirror/rows.h"
 #include "control/cluster/upstream/change.h"
 #include "control/cluster/upstream/dump.h"
-#include "control/cluster/upstream/queries.h"
+#include "control/cluster/upstream/stream_events.h"
 #include "control/state/store/store_write.h"
 #include "control/wire/rpc/rpc_codec.h"
 
@@ -44,26 +46,13 @@ static void try_answers(const uint8_t *data, size_t size)
         byte_buffer_fini(&cut);
 }
 
-// Applied twice, a dump changes nothing the second time, and a store never has more than it tells.
 static void try_dump(const uint8_t *data, size_t size)
 {
-        struct store *store = store_create();
         struct arena arena = ARENA_INIT;
         struct upstream_dump dump;
-        uint64_t index;
 
-        if (upstream_dump_get((struct pack_slice){data, (uint32_t)size}, "dc1", &arena, &dump) ==
-            0) {
-                upstream_dump_apply(store, &dump);
-                if (store_count(store, STORE_NODES) > dump.node_count)
-                        abort();
-                index = store_table_index(store, STORE_NODES);
-                if (upstream_dump_apply(store, &dump) == 0 &&
-                    store_table_index(store, STORE_NODES) != index && dump.node_count == 1)
-                        abort();
-        }
+        (void)upstream_dump_get((struct pack_slice){data, (uint32_t)size}, "dc1", &arena, &dump);
         arena_fini(&arena);
-        store_destroy(store);
 }
 
 static void try_change(enum upstream_answer answer, const uint8_t *data, size_t size)
@@ -75,21 +64,57 @@ static void try_change(enum upstream_answer answer, const uint8_t *data, size_t 
         fsm_result_fini(&result);
 }
 
-// Applied twice, queries change nothing the second time.
-static void try_queries(const uint8_t *data, size_t size)
+static void ignore(void *arg, const char *service, bool was_overwritten)
 {
-        const struct pack_slice body = {data, (uint32_t)size};
-        struct store *store = store_create();
-        uint64_t index;
+        (void)arg, (void)service, (void)was_overwritten;
+}
 
-        if (upstream_queries_apply(store, body, &index) == 0) {
-                size_t count = store_count(store, STORE_QUERIES);
+// Whatever was read can be written twice, and a store never has more than it tells.
+static void write_part(enum mirror_kind kind, const struct mirror_answer *answer)
+{
+        struct mirror_rows rows = {.store = store_create(), .suspect = ignore};
 
-                if (upstream_queries_apply(store, body, &index) < 0 ||
-                    store_count(store, STORE_QUERIES) != count)
-                        abort();
+        mirror_rows_init(&rows);
+        for (int i = 0; i < 2; i++) {
+                if (kind == MIRROR_SERVICE && answer->count > 0)
+                        mirror_rows_set_service(&rows, answer->instances[0].service.name, answer);
+                else if (kind == MIRROR_NODES)
+                        mirror_rows_set_nodes(&rows, answer);
+                else if (kind == MIRROR_CRITICAL)
+                        mirror_rows_set_failing(&rows, kind, answer);
+                else if (kind == MIRROR_QUERIES)
+                        mirror_rows_set_queries(rows.store, answer->queries);
         }
-        store_destroy(store);
+        if (store_count(rows.store, STORE_NODES) > answer->count)
+                abort();
+        mirror_rows_fini(&rows);
+        store_destroy(rows.store);
+}
+
+// The same bytes as each part of the catalog in each of the three encodings.
+static void try_parts(const uint8_t *data, size_t size)
+{
+        json_t *json = json_loadb((const char *)data, size, 0, NULL);
+        struct stream_events events = {.index = 0};
+        struct arena arena = ARENA_INIT;
+        struct mirror_answer answer;
+
+        for (enum mirror_kind kind = MIRROR_NAMES; kind <= MIRROR_SERVICE; kind++) {
+                if (upstream_part_get(kind, (struct pack_slice){data, (uint32_t)size}, &arena,
+                                      &answer) == 0)
+                        write_part(kind, &answer);
+                json_decref(answer.queries);
+                answer = (struct mirror_answer){.index = 1};
+                if (http_answer_get(kind, json, &arena, &answer) == 0)
+                        write_part(kind, &answer);
+        }
+        if (stream_events_add(&events, data, size) == 0)
+                write_part(MIRROR_SERVICE, &(struct mirror_answer){.index = events.index,
+                                                                   .count = events.instance_count,
+                                                                   .instances = events.instances});
+        stream_events_clear(&events);
+        arena_fini(&arena);
+        json_decref(json);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
@@ -104,7 +129,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
                 try_answers(data + 1, size - 1);
                 break;
         case 2:
-                try_queries(data + 1, size - 1);
+                try_parts(data + 1, size - 1);
                 break;
         default:
                 try_change((enum upstream_answer)(data[0] % 6 - 3 + UPSTREAM_APPLIED), data + 1,

@@ -130,7 +130,7 @@ static void refresh(uv_timer_t *timer)
         // As for DNS: until the store has caught up, a missing service or key proves nothing.
         if (plane_zone(keys->agent->dataplane)->unready)
                 uv_timer_start(timer, refresh, PAUSE_MS, 0);
-        else if (keys->agent->server != NULL)
+        else if (keys->agent->server != NULL || keys->agent->front != NULL)
                 read_store(keys);
         else
                 ask_servers(keys);

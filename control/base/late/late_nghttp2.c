@@ -58,3 +58,16 @@ LATE(lib, int, nghttp2_submit_trailer,
 LATE(lib, int, nghttp2_submit_rst_stream,
      (nghttp2_session * session, uint8_t flags, int32_t stream, uint32_t code),
      (session, flags, stream, code), NGHTTP2_ERR_NOMEM)
+
+LATE(lib, int, nghttp2_session_client_new,
+     (nghttp2_session * *out, const nghttp2_session_callbacks *callbacks, void *arg),
+     (out, callbacks, arg), NGHTTP2_ERR_NOMEM)
+LATE(lib, uint32_t, nghttp2_session_get_remote_settings,
+     (nghttp2_session * session, nghttp2_settings_id id), (session, id), 0)
+LATE(lib, int, nghttp2_session_set_local_window_size,
+     (nghttp2_session * session, uint8_t flags, int32_t stream, int32_t size),
+     (session, flags, stream, size), NGHTTP2_ERR_NOMEM)
+LATE(lib, int32_t, nghttp2_submit_request,
+     (nghttp2_session * session, const nghttp2_priority_spec *priority, const nghttp2_nv *headers,
+      size_t count, const nghttp2_data_provider *provider, void *data),
+     (session, priority, headers, count, provider, data), NGHTTP2_ERR_NOMEM)

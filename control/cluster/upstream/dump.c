@@ -1,14 +1,11 @@
 #include "control/cluster/upstream/dump.h"
 
 #include <errno.h>
-#include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 
-#include "control/base/bytes/ascii.h"
-#include "control/state/store/store_write.h"
+#include "control/cluster/mirror/rows.h"
 
-// --- Reading.
+// --- Nodes with all that is on them.
 
 // Grow a list by its items, as the count that an answer announces may be hostile.
 static void *grow(struct arena *arena, void *items, size_t count, size_t size)
@@ -123,129 +120,98 @@ int upstream_dump_get(struct pack_slice body, const char *datacenter, struct are
         return 0;
 }
 
-// --- Applying.
+// --- Parts of the catalog.
 
-struct names {
-        const char **items;
-        size_t count;
-        int (*compare)(const void *a, const void *b);
+static int get_name_item(struct msgpack_reader *r, struct arena *arena, void *item)
+{
+        return wire_get_text(r, arena, item) < 0 ? -EBADMSG : pack_skip(r);
+}
+
+static int get_node_item(struct msgpack_reader *r, struct arena *arena, void *item)
+{
+        struct catalog_node *node = item;
+
+        return consul_get_node(r, arena, node, NULL) < 0 || *node->name == '\0' ? -EBADMSG : 0;
+}
+
+static int get_check_item(struct msgpack_reader *r, struct arena *arena, void *item)
+{
+        struct catalog_check *check = item;
+
+        return consul_get_check(r, arena, check, NULL) < 0 || *check->id == '\0' ? -EBADMSG : 0;
+}
+
+struct packed_instance {
+        struct pack_slice node, service, checks;
 };
 
-static int compare_names(const void *a, const void *b)
+static int get_instance_item(struct msgpack_reader *r, struct arena *arena, void *item)
 {
-        const char *const *x = a, *const *y = b;
+        static const struct wire_field fields[] = {
+            WIRE_FIELD(struct packed_instance, node, "Node", WIRE_VALUE),
+            WIRE_FIELD(struct packed_instance, service, "Service", WIRE_VALUE),
+            WIRE_FIELD(struct packed_instance, checks, "Checks", WIRE_VALUE),
+        };
+        struct packed_instance packed = {.node = {NULL, 0}};
+        struct upstream_node lists = {.checks = NULL};
+        struct mirror_instance *out = item;
+        struct msgpack_reader node, service;
 
-        return strcasecmp(*x, *y);
+        if (wire_get(r, fields, 3, arena, &packed) < 0)
+                return -EBADMSG;
+        node = wire_reader_of(packed.node);
+        service = wire_reader_of(packed.service);
+        if (consul_get_node(&node, arena, &out->node, NULL) < 0 ||
+            consul_get_service(&service, arena, &out->service, NULL) < 0 ||
+            get_checks(packed.checks, out->node.name, arena, &lists) < 0)
+                return -EBADMSG;
+        out->checks = lists.checks;
+        out->check_count = lists.check_count;
+        return mirror_instance_complete(out);
 }
 
-static struct names names_of(struct arena *arena, size_t count,
-                             int (*compare)(const void *a, const void *b))
-{
-        return (struct names){arena_get(arena, (count + 1) * sizeof(const char *)), 0, compare};
-}
+static const struct {
+        const char *member;
+        size_t item_size;
+        int (*get)(struct msgpack_reader *r, struct arena *arena, void *item);
+} part_forms[] = {
+    [MIRROR_NAMES] = {"Services", sizeof(const char *), get_name_item},
+    [MIRROR_NODES] = {"Nodes", sizeof(struct catalog_node), get_node_item},
+    [MIRROR_CRITICAL] = {"HealthChecks", sizeof(struct catalog_check), get_check_item},
+    [MIRROR_WARNING] = {"HealthChecks", sizeof(struct catalog_check), get_check_item},
+    [MIRROR_QUERIES] = {"Queries", 0, NULL},
+    [MIRROR_SERVICE] = {"Nodes", sizeof(struct mirror_instance), get_instance_item},
+};
 
-static void sort_names(struct names *names)
+int upstream_part_get(enum mirror_kind kind, struct pack_slice body, struct arena *arena,
+                      struct mirror_answer *out)
 {
-        qsort(names->items, names->count, sizeof(*names->items), names->compare);
-}
+        const struct wire_field field = {part_forms[kind].member, WIRE_VALUE, 0};
+        const size_t size = part_forms[kind].item_size;
+        struct pack_slice list = {NULL, 0};
+        struct msgpack_reader r;
+        struct consul_meta meta;
+        uint32_t count;
 
-static bool has_name(const struct names *names, const char *name)
-{
-        return bsearch(&name, names->items, names->count, sizeof(*names->items), names->compare) !=
-               NULL;
-}
-
-// Remember a name to be deleted: a walk of the store ends with the first change.
-static void note(struct arena *arena, struct names *gone, const char *name)
-{
-        gone->items = grow(arena, gone->items, gone->count, sizeof(*gone->items));
-        gone->items[gone->count++] = arena_text(arena, name, strlen(name));
-}
-
-static void delete_nodes(struct store *store, const struct upstream_dump *dump, struct arena *arena)
-{
-        struct names there = names_of(arena, dump->node_count, compare_names), gone = {0};
-        const struct node_record *record;
-        struct store_iter it;
-
-        for (size_t i = 0; i < dump->node_count; i++)
-                there.items[there.count++] = dump->nodes[i].node.name;
-        sort_names(&there);
-        store_nodes(store, &it);
-        while ((record = store_next_node(&it)) != NULL) {
-                if (!has_name(&there, record->node.name))
-                        note(arena, &gone, record->node.name);
+        *out = (struct mirror_answer){.queries = NULL};
+        if (consul_meta_get(body, &meta) < 0 || wire_get_value(body, &field, 1, arena, &list) < 0)
+                return -EBADMSG;
+        out->index = meta.index;
+        out->last_contact_ms = meta.last_contact_ms;
+        out->known_leader = meta.known_leader;
+        if (!wire_is_there(list))
+                return 0;
+        r = pack_reader_of(list);
+        if (kind == MIRROR_QUERIES)
+                return wire_get_json(&r, &out->queries) == 0 && json_is_array(out->queries)
+                           ? 0
+                           : -EBADMSG;
+        if ((kind == MIRROR_NAMES ? pack_get_map(&r, &count) : pack_get_array(&r, &count)) < 0)
+                return -EBADMSG;
+        for (; out->count < count; out->count++) {
+                out->items = grow(arena, out->items, out->count, size);
+                if (part_forms[kind].get(&r, arena, (char *)out->items + out->count * size) < 0)
+                        return -EBADMSG;
         }
-        for (size_t i = 0; i < gone.count; i++)
-                store_delete_node(store, gone.items[i]);
-}
-
-static void delete_services(struct store *store, const struct upstream_node *from,
-                            struct arena *arena)
-{
-        struct names there = names_of(arena, from->service_count, text_order), gone = {0};
-        const struct service_record *record;
-        struct store_iter it;
-
-        for (size_t i = 0; i < from->service_count; i++)
-                there.items[there.count++] = from->services[i].id;
-        sort_names(&there);
-        store_services_of_node(store, from->node.name, &it);
-        while ((record = store_next_service(&it)) != NULL) {
-                if (!has_name(&there, record->service.id))
-                        note(arena, &gone, record->service.id);
-        }
-        for (size_t i = 0; i < gone.count; i++)
-                store_delete_service(store, from->node.name, gone.items[i]);
-}
-
-static void delete_checks(struct store *store, const struct upstream_node *from,
-                          struct arena *arena)
-{
-        struct names there = names_of(arena, from->check_count, text_order), gone = {0};
-        const struct check_record *record;
-        struct store_iter it;
-
-        for (size_t i = 0; i < from->check_count; i++)
-                there.items[there.count++] = from->checks[i].id;
-        sort_names(&there);
-        store_checks_of_node(store, from->node.name, &it);
-        while ((record = store_next_check(&it)) != NULL) {
-                if (!has_name(&there, record->check.id))
-                        note(arena, &gone, record->check.id);
-        }
-        for (size_t i = 0; i < gone.count; i++)
-                store_delete_check(store, from->node.name, gone.items[i]);
-}
-
-static size_t set_rows(struct store *store, const struct upstream_node *from)
-{
-        struct store_error error;
-        size_t refused = 0;
-
-        if (store_set_node(store, &from->node, &error) < 0)
-                return 1 + from->service_count + from->check_count;
-        for (size_t i = 0; i < from->service_count; i++)
-                refused += store_set_service(store, &from->services[i], &error) < 0;
-        for (size_t i = 0; i < from->check_count; i++)
-                refused += store_set_check(store, &from->checks[i], &error) < 0;
-        return refused;
-}
-
-size_t upstream_dump_apply(struct store *store, const struct upstream_dump *dump)
-{
-        struct arena arena = ARENA_INIT;
-        size_t refused = 0;
-
-        store_begin(store, store_applied_index(store) + 1);
-        delete_nodes(store, dump, &arena);
-        for (size_t i = 0; i < dump->node_count; i++) {
-                delete_services(store, &dump->nodes[i], &arena);
-                delete_checks(store, &dump->nodes[i], &arena);
-                refused += set_rows(store, &dump->nodes[i]);
-                arena_reset(&arena);
-        }
-        store_commit(store);
-        arena_fini(&arena);
-        return refused;
+        return 0;
 }

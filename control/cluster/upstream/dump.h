@@ -3,9 +3,11 @@
 
 /**
  * Reads nodes with their services and checks, as Consul's servers answer Internal.NodeDump (all
- * nodes) and Internal.NodeInfo (one). Pure; bytes may be hostile.
+ * nodes) and Internal.NodeInfo (one), and the parts that a mirror asks for. Pure; bytes may be
+ * hostile.
  */
 
+#include "control/cluster/mirror/source.h"
 #include "control/wire/consul/args.h"
 
 struct upstream_node {
@@ -31,10 +33,11 @@ int upstream_dump_get(struct pack_slice body, const char *datacenter, struct are
                       struct upstream_dump *out);
 
 /**
- * Replace a store's nodes, services and checks by those of a dump of all nodes, as one command.
- * Rows that are equal keep their indexes.
- * returns  how many rows the store refused.
+ * Read the answer to the call for a part of the catalog.
+ * @out     its queries are to be released in any case.
+ * returns  0 or -EBADMSG.
  */
-size_t upstream_dump_apply(struct store *store, const struct upstream_dump *dump);
+int upstream_part_get(enum mirror_kind kind, struct pack_slice body, struct arena *arena,
+                      struct mirror_answer *out);
 
 #endif

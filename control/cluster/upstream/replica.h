@@ -2,13 +2,9 @@
 #define CONTROL_CLUSTER_UPSTREAM_REPLICA_H
 
 /**
- * A client agent's copy of the catalog of Consul's servers. They have no stream of changes, so a
- * blocking call fetches all nodes with their services and checks whenever one of them has changed,
- * and the differences are written to the store. A small call once a second tells how far the server
- * is behind its leader. The copy stays while there is no server.
- *
- * After each answer the copy pauses for 5 ms and five times the processor time that applying it
- * took (15 us an instance), so that frequent changes of a large catalog keep neither side busy.
+ * A client agent's copy of the catalog of Consul's servers. It is a mirror
+ * (../mirror/README.md) that reads gRPC streams of each service and of their names from the leader,
+ * and uses blocking calls for the rest and where a server has no such stream.
  *
  * context  the loop's thread.
  */
@@ -22,8 +18,10 @@ struct replica_options {
         uv_loop_t *loop; /* borrowed, as all below */
         const struct log *log;
         struct upstream *upstream;
-        struct store *store; /* only the replica writes to it while the servers are Consul's */
-        const char *node;    /* this agent's, for the small call */
+        struct tls_context *tls; /* for streams; NULL: plain text */
+        struct store *store;     /* only the replica writes to it while the servers are Consul's */
+        const char *(*token)(void *token_arg); /* what the catalog is read with; it may change */
+        void *token_arg;
         void *arg;
         void (*synced)(void *arg); /* as follower_options has them */
         void (*lost)(void *arg);

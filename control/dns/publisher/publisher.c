@@ -76,7 +76,7 @@ int publisher_set_zone(const struct publisher *p, const struct lictor_zone *conf
 {
         struct lictor_zone zone = *configured;
 
-        zone.query_templates = p->open_count > 0 || p->rights.lacks_queries;
+        zone.query_templates |= p->open_count > 0 || p->rights.lacks_queries;
         zone.unready |= p->rights.identity == acl_nobody();
         return lictor_zone_set(p->dp, &zone);
 }

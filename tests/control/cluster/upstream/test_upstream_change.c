@@ -3,8 +3,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "control/cluster/mirror/rows.h"
 #include "control/cluster/upstream/change.h"
-#include "control/cluster/upstream/queries.h"
+#include "control/cluster/upstream/dump.h"
 #include "lictor/bytes.h"
 
 static struct pack_slice slice_of(const struct byte_buffer *b)
@@ -249,6 +250,20 @@ static void put_query(struct byte_buffer *b, const char *json)
         json_decref(value);
 }
 
+static int apply_queries(struct store *store, struct pack_slice body, uint64_t *index)
+{
+        struct arena arena = ARENA_INIT;
+        struct mirror_answer answer;
+        int ret = upstream_part_get(MIRROR_QUERIES, body, &arena, &answer);
+
+        if (ret == 0)
+                mirror_rows_set_queries(store, answer.queries);
+        *index = answer.index;
+        json_decref(answer.queries);
+        arena_fini(&arena);
+        return ret;
+}
+
 Test(upstream_queries, a_store_s_queries_become_those_of_the_servers)
 {
         static const char one[] =
@@ -270,7 +285,7 @@ Test(upstream_queries, a_store_s_queries_become_those_of_the_servers)
         put_query(&b, one);
         put_query(&b, two);
         put_query(&b, none);
-        cr_assert_eq(upstream_queries_apply(store, slice_of(&b), &index), 0);
+        cr_assert_eq(apply_queries(store, slice_of(&b), &index), 0);
         cr_expect_eq(index, 9);
         cr_expect_eq(store_count(store, STORE_QUERIES), 2);
         cr_assert_not_null(store_query_find(store, "a"));
@@ -281,11 +296,11 @@ Test(upstream_queries, a_store_s_queries_become_those_of_the_servers)
         wire_put_name(&b, "Queries");
         pack_put_array(&b, 1);
         put_query(&b, two);
-        cr_assert_eq(upstream_queries_apply(store, slice_of(&b), &index), 0);
+        cr_assert_eq(apply_queries(store, slice_of(&b), &index), 0);
         cr_expect_eq(store_count(store, STORE_QUERIES), 1);
         cr_expect_null(store_query_find(store, "a"));
         b.len = 1;
-        cr_expect_eq(upstream_queries_apply(store, slice_of(&b), &index), -EBADMSG);
+        cr_expect_eq(apply_queries(store, slice_of(&b), &index), -EBADMSG);
         cr_expect_eq(store_count(store, STORE_QUERIES), 1);
         byte_buffer_fini(&b);
         store_destroy(store);

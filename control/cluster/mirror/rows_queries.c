@@ -1,25 +1,19 @@
-#include "control/cluster/upstream/queries.h"
+#include "control/cluster/mirror/rows.h"
 
 #include <errno.h>
 #include <string.h>
 #include <strings.h>
 
 #include "control/base/text/duration.h"
+#include "control/base/text/json_text.h"
 #include "control/state/query/query.h"
 #include "control/state/store/record_json.h"
 #include "control/state/store/store_write.h"
 
-static const char *text_at(const json_t *object, const char *name)
-{
-        const char *text = json_string_value(json_object_get(object, name));
-
-        return text != NULL ? text : "";
-}
-
 // @out  the TTL in seconds, -1 without one. returns  0 or -EINVAL.
 static int read_ttl(const json_t *definition, int32_t *out)
 {
-        const char *ttl = text_at(json_object_get(definition, "DNS"), "TTL");
+        const char *ttl = json_text(json_object_get(definition, "DNS"), "TTL");
         int64_t ns = 0;
 
         *out = -1;
@@ -42,6 +36,8 @@ static void set_query(struct store *store, json_t *definition)
         json_object_del(definition, "CreateIndex");
         json_object_del(definition, "ModifyIndex");
         query_definition_read(definition, &arena, &query);
+        // Sessions are not copied: Consul deletes the query when its session ends.
+        query.session = "";
         query.raw_json = record_json(definition, &arena);
         if (query.raw_json != NULL && *query.id != '\0' && *query.service != '\0' &&
             read_ttl(definition, &query.dns_ttl_s) == 0 &&
@@ -57,7 +53,7 @@ static bool has_query(const json_t *list, const char *id)
 
         json_array_foreach(list, i, query)
         {
-                if (strcasecmp(text_at(query, "ID"), id) == 0)
+                if (strcasecmp(json_text(query, "ID"), id) == 0)
                         return true;
         }
         return false;
@@ -79,7 +75,7 @@ static void delete_others(struct store *store, const json_t *list)
         }
 }
 
-static void apply(struct store *store, const json_t *list)
+void mirror_rows_set_queries(struct store *store, json_t *list)
 {
         json_t *definition;
         size_t i;
@@ -92,31 +88,4 @@ static void apply(struct store *store, const json_t *list)
                         set_query(store, definition);
         }
         store_commit(store);
-}
-
-int upstream_queries_apply(struct store *store, struct pack_slice body, uint64_t *index)
-{
-        static const struct wire_field fields[] = {{"Queries", WIRE_VALUE, 0}};
-        struct msgpack_reader r = pack_reader_of(body);
-        struct pack_slice value = {NULL, 0};
-        struct arena arena = ARENA_INIT;
-        struct consul_meta meta;
-        json_t *list = NULL;
-        int ret = -EBADMSG;
-
-        if (consul_meta_get(body, &meta) == 0 && wire_get(&r, fields, 1, &arena, &value) == 0) {
-                r = pack_reader_of(value);
-                ret = value.length == 0 || pack_peek(&r) == PACK_IS_NIL ? 0
-                                                                        : wire_get_json(&r, &list);
-        }
-        if (ret == 0 && list == NULL)
-                list = json_array();
-        if (ret == 0 && !json_is_array(list))
-                ret = -EBADMSG;
-        if (ret == 0)
-                apply(store, list);
-        *index = ret == 0 ? meta.index : 0;
-        json_decref(list);
-        arena_fini(&arena);
-        return ret;
 }
