@@ -82,8 +82,10 @@ int grpc_ports_open(struct agent *agent, char *error, size_t error_size)
         struct config *config = agent->config;
         const struct port plain = {"grpc", &config->ports.grpc, &config->grpc_listen,
                                    grpc_server_accept};
+        const struct port secure = {"grpc_tls", &config->ports.grpc_tls, &config->grpc_tls_listen,
+                                    grpc_server_accept_tls};
         struct grpc_server_options options = {
-            .loop = &agent->loop, .log = agent->log, .per_source_max = UINT_MAX};
+            .tls = agent->tls, .loop = &agent->loop, .log = agent->log, .per_source_max = UINT_MAX};
         struct grpc_ports *ports;
         int ret;
 
@@ -100,7 +102,9 @@ int grpc_ports_open(struct agent *agent, char *error, size_t error_size)
         options.methods = ports->methods;
         options.method_count = 1;
         ret = grpc_server_create(&options, &ports->server);
-        return ret == 0 ? open_port(ports, &plain, error, error_size) : ret;
+        if (ret == 0)
+                ret = open_port(ports, &plain, error, error_size);
+        return ret == 0 ? open_port(ports, &secure, error, error_size) : ret;
 }
 
 void grpc_ports_close(struct grpc_ports *take_ports)

@@ -8,7 +8,7 @@
 
 #include "control/wire/grpc/grpc_session.h"
 #include "control/wire/rpc/chunk_writer.h"
-#include "control/wire/tls/stream.h"
+#include "control/wire/tls/context.h"
 #include "lictor/address.h"
 
 #define CONNECTIONS_MAX 4096u
@@ -31,6 +31,7 @@ struct grpc_link {
         uint64_t since_ms;  // the beginning, or that of a write that waits
         const char *broken; // why it will be closed, "" without a complaint; NULL: open
         bool is_dirty;
+        bool is_open; // it is read and written: any handshake is over
         struct sockaddr_storage source;
         char source_text[ADDRESS_TEXT_MAX];
 };
@@ -109,7 +110,8 @@ static void close_link(struct grpc_link *take_link)
         struct grpc_server *server = take_link->server;
 
         // Send the GOAWAY frame that says why.
-        chunk_writer_say_good_bye(&take_link->writer, server->chunk, CHUNK_SIZE);
+        if (take_link->is_open)
+                chunk_writer_say_good_bye(&take_link->writer, server->chunk, CHUNK_SIZE);
         untouch(take_link);
         LIST_REMOVE(take_link, entry);
         server->stats.connections_open--;
@@ -250,9 +252,10 @@ static const char *over_limit(const struct grpc_server *server,
                                                                                  : NULL;
 }
 
-void grpc_server_accept(void *arg, uv_tcp_t *take_connection, const char *peer)
+// returns  NULL when the connection is refused.
+static struct grpc_link *add_link(struct grpc_server *server, uv_tcp_t *take_connection,
+                                  const char *peer)
 {
-        struct grpc_server *server = arg;
         struct grpc_link *link = calloc(1, sizeof(*link));
         struct grpc_session_options options = {.methods = server->options.methods,
                                                .method_count = server->options.method_count,
@@ -274,7 +277,7 @@ void grpc_server_accept(void *arg, uv_tcp_t *take_connection, const char *peer)
                 complain(server, peer, why);
                 free(link);
                 tls_stream_close((uv_handle_t *)take_connection, free_handle);
-                return;
+                return NULL;
         }
         link->server = server;
         link->tcp = take_connection;
@@ -294,9 +297,43 @@ void grpc_server_accept(void *arg, uv_tcp_t *take_connection, const char *peer)
         uv_tcp_nodelay(take_connection, 1);
         if (!uv_is_active((uv_handle_t *)&server->timer))
                 uv_timer_start(&server->timer, on_tick, TICK_MS, TICK_MS);
-        if (tls_stream_read_start((uv_stream_t *)take_connection, on_alloc, on_read) < 0)
+        return link;
+}
+
+static void open_link(void *arg, const char *error)
+{
+        struct grpc_link *link = arg;
+
+        link->is_open = error == NULL;
+        if (error != NULL)
+                break_link(link, "failed the TLS handshake");
+        else if (tls_stream_read_start((uv_stream_t *)link->tcp, on_alloc, on_read) < 0)
                 break_link(link, "");
         touch(link);
+}
+
+void grpc_server_accept(void *arg, uv_tcp_t *take_connection, const char *peer)
+{
+        struct grpc_link *link = add_link(arg, take_connection, peer);
+
+        if (link != NULL)
+                open_link(link, NULL);
+}
+
+void grpc_server_accept_tls(void *arg, uv_tcp_t *take_connection, const char *peer)
+{
+        struct grpc_server *server = arg;
+        struct grpc_link *link = add_link(server, take_connection, peer);
+        struct tls_terms terms;
+
+        if (link == NULL)
+                return;
+        if (!tls_context_terms(server->options.tls, TLS_GRPC, &terms))
+                break_link(link, "wants TLS, for which there is no certificate");
+        else if (tls_stream_secure((uv_stream_t *)link->tcp,
+                                   tls_context_handshaker(server->options.tls), &terms, open_link,
+                                   link) < 0)
+                break_link(link, "was one handshake too many");
 }
 
 // --- The server.

@@ -15,10 +15,12 @@
 #include "control/wire/rpc/demux.h"
 
 struct grpc_server;
+struct tls_context;
 
 struct grpc_server_options {
         uv_loop_t *loop;                   /* borrowed, as all below */
         struct demux *demux;               /* outlives it; may be NULL */
+        struct tls_context *tls;           /* for grpc_server_accept_tls() */
         const struct log *log;             /* may be NULL */
         const struct grpc_method *methods; /* with their owners */
         size_t method_count;
@@ -32,6 +34,8 @@ int grpc_server_create(const struct grpc_server_options *options, struct grpc_se
 
 /** Serve a connection; a demux_accept_fn. @arg  the server. */
 void grpc_server_accept(void *arg, uv_tcp_t *take_connection, const char *peer);
+/** Likewise, after a handshake on the terms of tls.grpc. */
+void grpc_server_accept_tls(void *arg, uv_tcp_t *take_connection, const char *peer);
 
 struct grpc_server_stats {
         uint64_t connections; /* taken, since the start */
