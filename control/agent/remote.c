@@ -85,7 +85,7 @@ void remote_tell_servers(void *arg, const char *datacenter, relay_server_fn tell
                 tell_those(arg, datacenter, false, failed_lately, tell, tell_arg);
 }
 
-static void tell_consul_servers(void *arg, const char *datacenter, relay_server_fn tell,
+void remote_tell_consul_servers(void *arg, const char *datacenter, relay_server_fn tell,
                                 void *tell_arg)
 {
         if (tell_those(arg, datacenter, true, is_there, tell, tell_arg) == 0)
@@ -111,7 +111,8 @@ bool agent_knows_datacenter(const struct agent *agent, const char *datacenter)
 
         remote_tell_servers((void *)(uintptr_t)agent, datacenter, note_server, &known);
         if (!known)
-                tell_consul_servers((void *)(uintptr_t)agent, datacenter, note_server, &known);
+                remote_tell_consul_servers((void *)(uintptr_t)agent, datacenter, note_server,
+                                           &known);
         return known;
 }
 
@@ -131,7 +132,7 @@ bool agent_asks_consul(const struct agent *agent, const char *datacenter)
                 return consul_servers_in_use(agent->consul_servers);
         if (agent->federation == NULL || is_own_datacenter(agent, datacenter))
                 return false;
-        tell_consul_servers((void *)(uintptr_t)agent, datacenter, note_server, &theirs);
+        remote_tell_consul_servers((void *)(uintptr_t)agent, datacenter, note_server, &theirs);
         if (theirs)
                 tell_those(agent, datacenter, false, is_there, note_server, &ours);
         return theirs && !ours;
@@ -225,7 +226,7 @@ static int follow_servers(struct agent *agent, struct relay_options calls,
         agent->follower = follower_create(&options);
         if (agent->follower == NULL)
                 return -ENOMEM;
-        calls.servers = tell_consul_servers;
+        calls.servers = remote_tell_consul_servers;
         agent->consul_servers = consul_servers_create(agent, &calls, &options);
         if (agent->consul_servers == NULL)
                 return -ENOMEM;
@@ -235,7 +236,7 @@ static int follow_servers(struct agent *agent, struct relay_options calls,
 
 static int federate(struct agent *agent, struct relay_options calls)
 {
-        calls.servers = tell_consul_servers;
+        calls.servers = remote_tell_consul_servers;
         agent->federation = upstream_create(&calls, agent->config->datacenter);
         return agent->federation != NULL ? 0 : -ENOMEM;
 }

@@ -71,4 +71,8 @@ void remote_dns_serve(struct agent *agent, struct relay_incoming *take_incoming,
 /** List Lictor's servers of a datacenter, as relay_options.servers. @arg  the agent. */
 void remote_tell_servers(void *arg, const char *datacenter, relay_server_fn tell, void *tell_arg);
 
+/** Likewise Consul's. */
+void remote_tell_consul_servers(void *arg, const char *datacenter, relay_server_fn tell,
+                                void *tell_arg);
+
 #endif

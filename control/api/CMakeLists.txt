@@ -65,8 +65,10 @@ lictor_shell(ct_api
     ${CMAKE_CURRENT_BINARY_DIR}/ui_page.c
     upstream.c
     upstream_answer.c
+    upstream_autopilot.c
     upstream_order.c
     upstream_rows.c
+    upstream_snapshot.c
     upstream_state.c
     upstream_table.c
     wait.c

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "control/agent/remote.h"
+#include "control/api/handlers.h"
 #include "control/api/read.h"
 #include "control/api/relay.h"
 #include "control/api/rights/rights.h"
@@ -112,6 +113,7 @@ static void fill_query(struct asking *asking)
                 query->separator = param_of(asking, "seperator");
         query->limit = strtoll(param_of(asking, "limit"), NULL, 10);
         query->connect = asking->read->connect || strcmp(param_of(asking, "connect"), "true") == 0;
+        query->ingress = asking->read->handler == api_health_ingress;
         query->agent =
             (struct consul_source){config->datacenter, arena_text(&asking->arena, config->node_name,
                                                                   strlen(config->node_name))};
@@ -125,7 +127,7 @@ static void fill_query(struct asking *asking)
 
 // --- The answer.
 
-static void reply_headers(struct http_request *request, const struct consul_meta *meta)
+void upstream_reply_meta(struct http_request *request, const struct consul_meta *meta)
 {
         http_reply_header_uint(request, "X-Consul-Index", meta->index > 0 ? meta->index : 1);
         http_reply_header(request, "X-Consul-KnownLeader", meta->known_leader ? "true" : "false");
@@ -159,10 +161,7 @@ static bool is_too_old(const struct asking *asking, const struct consul_meta *me
 
 bool upstream_is_filtered(struct upstream_reply *reply)
 {
-        struct msgpack_reader r = wire_reader_of(upstream_member(reply, "ResultsFilteredByACLs"));
-        bool flag;
-
-        return pack_get_bool(&r, &flag) == 0 && flag;
+        return wire_is_true(upstream_member(reply, "ResultsFilteredByACLs"));
 }
 
 static void print(struct asking *asking, struct pack_slice body)
@@ -179,7 +178,7 @@ static void print(struct asking *asking, struct pack_slice body)
                         upstream_refuse(&reply, NULL);
                         return;
                 }
-                reply_headers(asking->request, &meta);
+                upstream_reply_meta(asking->request, &meta);
                 if (upstream_is_filtered(&reply))
                         http_reply_header(asking->request, "X-Consul-Results-Filtered-By-ACLs",
                                           "true");
@@ -259,9 +258,12 @@ static void ask(struct api *api, struct http_request *request, const struct upst
 bool api_upstream(struct api *api, struct http_request *request)
 {
         const struct upstream_read *read = upstream_find(request);
+        http_handler handler = api_route_of(request)->handler;
 
         if (read != NULL)
                 ask(api, request, read);
+        else if (handler == api_snapshot_save || handler == api_snapshot_restore)
+                upstream_snapshot(api, request);
         else if (api_route_of(request)->rules & COMMANDS)
                 return false;
         else

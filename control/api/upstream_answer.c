@@ -16,15 +16,7 @@ void upstream_refuse(struct upstream_reply *reply, struct json_writer *take_json
 
 struct pack_slice upstream_member(struct upstream_reply *reply, const char *name)
 {
-        const struct wire_field fields[] = {{name, WIRE_VALUE, 0}};
-        struct msgpack_reader r = pack_reader_of(reply->body), value;
-        struct pack_slice found = {NULL, 0};
-
-        if (wire_get(&r, fields, 1, &reply->arena, &found) < 0)
-                return (struct pack_slice){NULL, 0};
-        value = pack_reader_of(found);
-        return found.length > 0 && pack_peek(&value) == PACK_IS_NIL ? (struct pack_slice){NULL, 0}
-                                                                    : found;
+        return wire_member(reply->body, name);
 }
 
 static int write_json(struct json_writer *w, const json_t *value)

@@ -41,6 +41,8 @@ const struct upstream_read *upstream_find(const struct http_request *request);
 struct pack_slice upstream_member(struct upstream_reply *reply, const char *name);
 // Whether the servers have left out what the token may not see.
 bool upstream_is_filtered(struct upstream_reply *reply);
+// Set the headers of an answer with an index.
+void upstream_reply_meta(struct http_request *request, const struct consul_meta *meta);
 // Reply that the answer cannot be read.
 void upstream_refuse(struct upstream_reply *reply, struct json_writer *take_json);
 // Write a msgpack value as JSON. returns  0 or -EBADMSG.
@@ -76,5 +78,11 @@ void upstream_print_sessions(struct upstream_reply *reply);
 void upstream_print_renewed(struct upstream_reply *reply);
 void upstream_print_coordinates(struct upstream_reply *reply);
 void upstream_print_coordinate(struct upstream_reply *reply);
+// upstream_autopilot.c
+void upstream_print_server_health(struct upstream_reply *reply);
+void upstream_print_autopilot_state(struct upstream_reply *reply);
+
+// upstream_snapshot.c: save or restore a snapshot, by the request's method.
+void upstream_snapshot(const struct api *api, struct http_request *request);
 
 #endif

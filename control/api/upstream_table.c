@@ -38,6 +38,8 @@ static const struct upstream_read reads[] = {
          .missing = "Missing check state"),
     READ(api_health_service, "Health.ServiceNodes", AT(service_name), upstream_print_instances,
          .missing = "Missing service name"),
+    READ(api_health_ingress, "Health.ServiceNodes", AT(service_name), upstream_print_instances,
+         .missing = "Missing service name"),
     READ(api_health_connect, "Health.ServiceNodes", AT(service_name), upstream_print_instances,
          .missing = "Missing service name", .connect = true),
 
@@ -73,6 +75,10 @@ static const struct upstream_read reads[] = {
          upstream_print_value, .plain = true),
     READ(api_operator_autopilot_configuration, "Operator.AutopilotGetConfiguration", NO_NAME,
          upstream_print_autopilot, .plain = true),
+    READ(api_operator_autopilot_health, "Operator.ServerHealth", NO_NAME,
+         upstream_print_server_health, .plain = true),
+    READ(api_operator_autopilot_state, "Operator.AutopilotState", NO_NAME,
+         upstream_print_autopilot_state, .plain = true),
 };
 
 static bool ends_with(const char *text, const char *ending)

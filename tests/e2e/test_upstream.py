@@ -94,7 +94,7 @@ class Upstream(TestCase):
         executed = self.client.get("/v1/query/q/execute")
         self.assertEqual([entry["Node"]["Node"] for entry in executed[1]["Nodes"]], ["ext"])
         self.assertEqual(self.client.get("/v1/query/none/execute")[0], 404)
-        self.assertEqual(self.client.get("/v1/snapshot")[0], 501)
+        self.assertEqual(self.client.get("/v1/internal/ui/services")[0], 501)
         self.server.request("DELETE", f"/v1/query/{query}")
         self.server.put("/v1/catalog/deregister", {"Node": "ext"})
 

@@ -253,8 +253,7 @@ void consul_session_renew(struct consul_call *call);
 
 extern const struct consul_read_kind consul_usage, consul_exported_to_peer;
 void consul_catalog_overview(struct consul_call *call);
-// Go's binary form of a time: a version, seconds since the year 1, nanoseconds, no time zone.
-json_t *consul_binary_time(int64_t unix_s, uint32_t ns);
+
 void consul_raft_configuration(struct consul_call *call);
 
 // --- operator.c

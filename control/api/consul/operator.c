@@ -66,18 +66,6 @@ static json_t *duration_of(const json_t *object, const char *name)
 // Seconds from the year 1 to 1970.
 #define UNIX_EPOCH_S INT64_C(62135596800)
 
-json_t *consul_binary_time(int64_t unix_s, uint32_t ns)
-{
-        char bytes[15] = {1, [13] = '\xff', [14] = '\xff'};
-        uint64_t seconds = (uint64_t)(UNIX_EPOCH_S + unix_s);
-
-        for (unsigned i = 0; i < 8; i++)
-                bytes[1 + i] = (char)(seconds >> (56 - 8 * i));
-        for (unsigned i = 0; i < 4; i++)
-                bytes[9 + i] = (char)(ns >> (24 - 8 * i));
-        return json_stringn_nocheck(bytes, sizeof(bytes));
-}
-
 static json_t *time_of(const json_t *object, const char *name)
 {
         struct tm tm = {0};

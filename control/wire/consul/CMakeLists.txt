@@ -8,4 +8,5 @@ lictor_core(ct_consul_wire
     txn.c
     wire.c
     wire_json.c
+    wire_value.c
   DEPENDS PkgConfig::JANSSON)

@@ -64,6 +64,20 @@ struct msgpack_reader wire_reader_of(struct pack_slice value);
 /** Whether a WIRE_VALUE is neither absent nor nil. */
 bool wire_is_there(struct pack_slice value);
 
+/** Whether a WIRE_VALUE is true. */
+bool wire_is_true(struct pack_slice value);
+
+/** A member of a map; empty when it is missing or nil, and when there is no map. */
+struct pack_slice wire_member(struct pack_slice map, const char *name);
+
+/** Take the next value whole. returns  0 or -EBADMSG. */
+int wire_next_value(struct msgpack_reader *r, struct pack_slice *out);
+
+/** Go's binary form of a time, for wire_put_json(). */
+json_t *consul_binary_time(int64_t unix_s, uint32_t ns);
+/** Read it as Unix seconds; 0 for an earlier time, and for what is no time. */
+int64_t consul_time_get(struct pack_slice value);
+
 /** Append the pairs of a structure, without the head of a map. */
 void wire_put(struct byte_buffer *b, const struct wire_field fields[], size_t field_count,
               const void *structure);
