@@ -299,6 +299,7 @@ static void on_interval(uv_timer_t *timer)
                 return;
         json_writer_init(&w, true);
         write_document(&w, metrics, count);
+        json_writer_finish(&w);
         free(metrics);
         free(stream->text);
         stream->text = json_writer_take(&w, &stream->len);

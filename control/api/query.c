@@ -16,31 +16,10 @@
 #include "control/state/query/query.h"
 #include "control/state/store/record_json.h"
 
-static void add_missing(json_t *object, json_t *take_members)
-{
-        json_object_update_missing(object, take_members);
-        json_decref(take_members);
-}
-
-// Stored definitions have these members only where they are set; answers always do.
-static void add_unset_members(json_t *service)
-{
-        json_t *failover = json_object_get(service, "Failover"), *target;
-        size_t i;
-
-        add_missing(service, json_pack("{s:s, s:s}", "SamenessGroup", "", "Peer", ""));
-        add_missing(failover, json_pack("{s:n}", "Targets"));
-        json_array_foreach(json_object_get(failover, "Targets"), i, target)
-        {
-                add_missing(target, json_pack("{s:s, s:s}", "Peer", "", "Datacenter", ""));
-        }
-}
-
 void api_write_query(struct json_writer *w, json_t *definition, const struct query_record *record)
 {
         char *text;
 
-        add_unset_members(json_object_get(definition, "Service"));
         query_add_indexes(definition, record);
         text = json_dumps(definition, JSON_COMPACT);
         if (text != NULL)

@@ -96,7 +96,6 @@ int command_snapshot_restore(int argc, char *const argv[]);
 int command_snapshot_save(int argc, char *const argv[]);
 int command_tls_ca_create(int argc, char *const argv[]);
 int command_tls_cert_create(int argc, char *const argv[]);
-int command_troubleshoot_envoy(int argc, char *const argv[]);
 int command_troubleshoot_ports(int argc, char *const argv[]);
 int command_validate(int argc, char *const argv[]);
 int command_version(int argc, char *const argv[]);

@@ -82,8 +82,8 @@ static const struct command peering_commands[] = {
 
 static const struct command troubleshoot_commands[] = {
     COMMAND("ports", "Tells which ports of a host are open", troubleshoot_ports),
-    REFUSED("proxy", "Inspects an Envoy proxy", troubleshoot_envoy),
-    REFUSED("upstreams", "Lists the upstreams of an Envoy proxy", troubleshoot_envoy),
+    REFUSED("proxy", "Inspects an Envoy proxy", refuse_envoy),
+    REFUSED("upstreams", "Lists the upstreams of an Envoy proxy", refuse_envoy),
     END,
 };
 

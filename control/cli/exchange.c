@@ -82,6 +82,23 @@ static char *parameter(const char *name, const char *value)
         return text;
 }
 
+// The path in "http://host/path", below which a reverse proxy serves the API. returns  its length.
+static int find_prefix(const struct client_options *options, const char **prefix)
+{
+        const char *address = setting(options->http_addr, "HTTP_ADDR");
+        const char *scheme_end = address != NULL ? strstr(address, "://") : NULL;
+        size_t len;
+
+        *prefix = "";
+        if (scheme_end != NULL && strncmp(address, "unix://", 7) != 0)
+                *prefix = strchrnul(scheme_end + 3, '/');
+        len = strcspn(*prefix, "?#&");
+        while (len > 0 && (*prefix)[len - 1] == '/')
+                len--;
+        // Earlier releases dropped any path, so addresses that end in the API's own are in use.
+        return len == 3 && strncmp(*prefix, "/v1", 3) == 0 ? 0 : (int)len;
+}
+
 // The path, with the datacenter, namespace and consistency of the options in its query.
 static char *full_path(const struct client_options *options, const char *path)
 {
@@ -90,9 +107,12 @@ static char *full_path(const struct client_options *options, const char *path)
         char *partition = parameter("partition", setting(options->partition, "PARTITION"));
         const char *stale = options->stale ? "&stale=" : "";
         char *full = NULL, *first;
+        const char *prefix;
+        int prefix_len = find_prefix(options, &prefix);
 
         if (datacenter != NULL && namespace != NULL && partition != NULL &&
-            asprintf(&full, "%s%s%s%s%s", path, datacenter, namespace, partition, stale) < 0)
+            asprintf(&full, "%.*s%s%s%s%s%s", prefix_len, prefix, path, datacenter, namespace,
+                     partition, stale) < 0)
                 full = NULL;
         // The first parameter of all begins the query.
         if (full != NULL && strchr(path, '?') == NULL) {

@@ -19,6 +19,7 @@ if(TARGET lictor)
     health_port
     metrics
     names
+    reports
     bad_input
     idle
     client_agent

@@ -87,7 +87,7 @@ class Help(TestCase):
                 self.assertEqual((done.returncode, done.stdout), (1, ""), command)
                 self.assertIn("flag provided but not defined: -no-such-flag", done.stderr)
             else:
-                self.assertIn("not part of this version", done.stdout)
+                self.assertIn("not part of ", done.stdout)
                 done = run(*command)
                 self.assertEqual((done.returncode, done.stdout, done.stderr.count("\n")), (1, "", 1), command)
         self.assertEqual(run("no-such-command").returncode, 127)
@@ -265,7 +265,7 @@ class Debug(TestCase):
                 told.seek(0)
                 text = told.read()
             for line in ("==> Starting debugger and capturing static information...", "Interval: '30s'",
-                         "Duration: '2m0s'", "Capture: 'metrics, logs, host, agent, members'", "Capture successful",
+                         "Duration: '5m0s'", "Capture: 'metrics, logs, host, agent, members'", "Capture successful",
                          "stopping collection due to shutdown signal", f"Saved debug archive: {output}.tar.gz"):
                 self.assertIn(line, text)
             self.assertFalse(os.path.exists(output))

@@ -235,7 +235,7 @@ class Contract(TestCase):
                 "Name": "web", "Datacenter": "dc1", "Tags": None, "Nodes": ["node1"],
                 "ExternalSources": None, "InstanceCount": 1, "ChecksPassing": 1,
                 "ChecksWarning": 0, "ChecksCritical": 0, "GatewayConfig": {},
-                "TransparentProxy": False, "ConnectedWithProxy": True,
+                "TransparentProxy": False, "ConnectNative": False, "ConnectedWithProxy": True,
                 "ConnectedWithGateway": False})
             node = agent.get("/v1/internal/ui/node/node1")[1]
             self.assertEqual(sorted(s["ID"] for s in node["Services"]),

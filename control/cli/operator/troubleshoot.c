@@ -111,10 +111,3 @@ int command_troubleshoot_ports(int argc, char *const argv[])
         free(host);
         return status;
 }
-
-int command_troubleshoot_envoy(int argc, char *const argv[])
-{
-        (void)argc, (void)argv;
-        fputs("This command inspects Envoy, which Lictor does not configure.\n", stderr);
-        return 1;
-}

@@ -51,7 +51,7 @@ int query_template_render(const json_t *definition, const char *name, const char
  */
 const struct query_record *query_find(const struct store *s, const char *id_or_name);
 
-/** Add a record's indexes to its definition, as clients are shown it. */
+/** Make a definition an answer: add the record's indexes, and the members that are not set. */
 void query_add_indexes(json_t *definition, const struct query_record *record);
 
 /** Whether a query is a template. */

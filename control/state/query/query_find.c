@@ -56,8 +56,29 @@ bool query_fails_over(const json_t *definition)
                json_array_size(json_object_get(wishes, "Targets")) > 0;
 }
 
+static void add_missing(json_t *object, json_t *take_members)
+{
+        json_object_update_missing(object, take_members);
+        json_decref(take_members);
+}
+
+// Stored definitions have these members only where they are set; answers always do.
+static void add_unset_members(json_t *service)
+{
+        json_t *failover = json_object_get(service, "Failover"), *target;
+        size_t i;
+
+        add_missing(service, json_pack("{s:s, s:s}", "SamenessGroup", "", "Peer", ""));
+        add_missing(failover, json_pack("{s:n}", "Targets"));
+        json_array_foreach(json_object_get(failover, "Targets"), i, target)
+        {
+                add_missing(target, json_pack("{s:s, s:s}", "Peer", "", "Datacenter", ""));
+        }
+}
+
 void query_add_indexes(json_t *definition, const struct query_record *record)
 {
+        add_unset_members(json_object_get(definition, "Service"));
         json_object_set_new(definition, "CreateIndex",
                             json_integer((json_int_t)record->head.create_index));
         json_object_set_new(definition, "ModifyIndex",

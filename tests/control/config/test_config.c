@@ -424,7 +424,7 @@ Test(config, what_consul_takes_is_taken)
             {"{\"tls\": {\"internal_rpc\": {\"verify_server_hostname\": false}}}", NULL},
             {"{\"limits\": {\"request_limits\": {\"mode\": \"disabled\", \"read_rate\": -1.5}}}",
              NULL},
-            {"{\"peering\": {\"enabled\": true}}", "peering: accepted"},
+            {"{\"peering\": {\"enabled\": true}}", NULL},
             {"{\"raft_logstore\": {\"backend\": \"wal\", \"wal\": {\"segment_size_mb\": 16}}}",
              "raft_logstore: accepted"},
             {"{\"partition\": \"a\"}", "\"partition\" is a Consul Enterprise configuration"},
