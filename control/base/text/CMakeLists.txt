@@ -16,6 +16,7 @@ lictor_core(ct_text
     json_writer.c
     service_rules.c
     strconv.c
+    timestamp.c
     uri.c
     utf8.c
     wide_json.c
