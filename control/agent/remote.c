@@ -92,6 +92,15 @@ void remote_tell_consul_servers(void *arg, const char *datacenter, relay_server_
                 tell_those(arg, datacenter, true, failed_lately, tell, tell_arg);
 }
 
+static void tell_servers_or_leader(void *arg, const char *datacenter, relay_server_fn tell,
+                                   void *tell_arg)
+{
+        if (strcmp(datacenter, RELAY_LEADER) != 0)
+                remote_tell_servers(arg, datacenter, tell, tell_arg);
+        else if (*agent_leader_address(arg) != '\0')
+                tell(tell_arg, agent_leader_address(arg));
+}
+
 static bool has_not_left(const struct serf_member *member)
 {
         return member->status != SERF_LEFT;
@@ -314,7 +323,7 @@ int remote_start(struct agent *agent)
             .rate = config->server ? 0 : config->cluster.rpc_rate,
             .burst = config->cluster.rpc_max_burst,
             .arg = agent,
-            .servers = remote_tell_servers,
+            .servers = tell_servers_or_leader,
             .tls = agent->tls,
             .crosses_datacenters = config->server,
             .divert = divert,

@@ -11,7 +11,6 @@ const size_t api_ui_page_size = sizeof(api_ui_page);
 
 lictor_shell(ct_api
   SOURCES
-    acl.c
     agent_beat.c
     agent_check.c
     agent_cluster.c
@@ -78,3 +77,4 @@ lictor_shell(ct_api
 add_subdirectory(connect)
 add_subdirectory(consul)
 add_subdirectory(grpc)
+add_subdirectory(tokens)

@@ -166,7 +166,7 @@ static void write_cluster_stats(const struct api *api, struct json_writer *w)
         const struct agent *agent = api->agent;
 
         begin_group(w, "consul");
-        json_writer_put_string(w, "acl", "disabled");
+        json_writer_put_string(w, "acl", agent->config->acl.enabled ? "enabled" : "disabled");
         put_flag_text(w, "bootstrap", agent->config->bootstrap);
         put_number_text(w, "known_datacenters", members_datacenters(agent->members, NULL, 0));
         put_flag_text(w, "leader", agent->server != NULL && server_leads(agent->server));

@@ -137,12 +137,13 @@ static int build_all(struct build *build)
         static const struct {
                 int (*run)(struct build *);
                 bool listed;
-        } steps[] = {{build_templates, true},  {build_general, true},    {build_definitions, true},
-                     {build_process, false},   {build_dns, false},       {build_follow, false},
-                     {build_tls, false},       {build_addresses, false}, {build_check, false},
-                     {build_limits, false},    {build_cluster, false},   {build_gossip, false},
-                     {build_dataplane, false}, {build_features, false},  {build_reflect, false},
-                     {build_probes, false},    {build_connect, false},   {build_guard, false}};
+        } steps[] = {{build_templates, true}, {build_general, true},    {build_definitions, true},
+                     {build_process, false},  {build_dns, false},       {build_follow, false},
+                     {build_tls, false},      {build_acl, false},       {build_addresses, false},
+                     {build_check, false},    {build_limits, false},    {build_cluster, false},
+                     {build_gossip, false},   {build_dataplane, false}, {build_features, false},
+                     {build_reflect, false},  {build_probes, false},    {build_connect, false},
+                     {build_guard, false}};
         int ret = schema_check_durations(config_schema, build->merged, &build->errors);
 
         build->listed = true;
@@ -280,6 +281,7 @@ void config_destroy(struct config *config)
         json_decref(config->http_response_headers);
         json_decref(config->http_block_endpoints);
         json_decref(config->http_allow_write_from);
+        json_decref(config->acl.tokens);
         json_decref(config->services);
         json_decref(config->checks);
         json_decref(config->reflect.entries);
@@ -344,6 +346,7 @@ void config_swap_reloadable(struct config *running, struct config *fresh)
         SWAP(running->reflect, fresh->reflect);
         SWAP(running->dataplane.guard, fresh->dataplane.guard);
         SWAP(running->panic_share, fresh->panic_share);
+        SWAP(running->acl.tokens, fresh->acl.tokens);
         SWAP(running->services, fresh->services);
         SWAP(running->checks, fresh->checks);
         SWAP(running->check_update_interval_ms, fresh->check_update_interval_ms);

@@ -16,6 +16,7 @@
 #include <sys/socket.h>
 
 #include "control/base/log/log.h"
+#include "control/config/acl.h"
 #include "control/config/follow.h"
 #include "control/config/tls.h"
 #include "dataplane/port/net_address.h"
@@ -210,6 +211,7 @@ struct config {
         struct config_cluster cluster;
         struct config_follow follow;
         struct config_gossip gossip;
+        struct config_acl acl;
         struct config_tls tls; /* as at the start; strings borrowed from `merged` */
         struct config_request_limits request_limits;
         struct config_reflect reflect;

@@ -49,8 +49,10 @@ static int set_names(struct build *build)
         if (ret < 0)
                 return ret;
         lower(config->datacenter);
-        ret = set_string(&config->primary_datacenter,
-                         setting_string(build->merged, "primary_datacenter", config->datacenter));
+        ret = set_string(
+            &config->primary_datacenter,
+            setting_string(build->merged, "primary_datacenter",
+                           setting_string(build->merged, "acl_datacenter", config->datacenter)));
         if (ret == 0)
                 ret =
                     set_string(&config->domain, setting_string(build->merged, "domain", "consul"));

@@ -156,6 +156,7 @@ int build_features(struct build *build);   /* settings that have no effect */
 int build_process(struct build *build);    /* logging, sockets in the file system, the interface */
 int build_deprecated(struct build *build); /* warns of old keys and flags */
 int build_addresses(struct build *build);
+int build_acl(struct build *build);
 int build_tls(struct build *build);
 int build_tls_ports(struct build *build); /* part of build_addresses, after build_tls */
 int build_cluster(struct build *build);

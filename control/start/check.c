@@ -9,38 +9,6 @@
 #include "control/local/watch/handler.h"
 #include "lictor/bytes.h"
 
-static bool is_one_of(const char *text, const char *const list[], size_t count)
-{
-        for (size_t i = 0; i < count; i++) {
-                if (strcmp(text, list[i]) == 0)
-                        return true;
-        }
-        return false;
-}
-
-// An agent that silently ignored its ACLs would be open to everybody.
-static int check_acl(const json_t *merged, char *error, size_t error_size)
-{
-        static const char *const defaults[] = {"allow", "deny"};
-        static const char *const downs[] = {"allow", "deny", "extend-cache", "async-cache"};
-        const char *policy = setting_string(merged, "acl.default_policy",
-                                            setting_string(merged, "acl_default_policy", "allow"));
-        const char *down = setting_string(merged, "acl.down_policy",
-                                          setting_string(merged, "acl_down_policy", "deny"));
-        const char *datacenter = setting_string(merged, "acl_datacenter", "");
-
-        if (!setting_bool(merged, "acl.enabled", *datacenter != '\0'))
-                return 0;
-        if (!is_one_of(policy, defaults, ARRAY_LEN(defaults)))
-                return error_set(error, error_size, "Unsupported default ACL policy: %s", policy);
-        if (!is_one_of(down, downs, ARRAY_LEN(downs)))
-                return error_set(error, error_size, "Unsupported down ACL policy: %s", down);
-        return error_set(error, error_size,
-                         "%s: this version does not enforce ACLs and will not run where they are "
-                         "expected; remove the setting to run an agent that is open to everybody",
-                         *datacenter != '\0' ? "acl_datacenter is set" : "acl.enabled is true");
-}
-
 static bool is_rate(const json_t *value)
 {
         return json_is_number(value) && json_number_value(value) >= 0;
@@ -101,7 +69,7 @@ static int check_sockets(const struct config *config, char *error, size_t error_
 int start_check(const struct config *config, char *error, size_t error_size)
 {
         const json_t *watches = setting_get(config->merged, "watches");
-        int ret = check_acl(config->merged, error, error_size);
+        int ret = config_acl_check(config, error, error_size);
 
         if (ret == 0)
                 ret = check_rates(config->merged, error, error_size);

@@ -5,6 +5,7 @@
 
 #include "control/agent/remote.h"
 #include "control/agent/settings.h"
+#include "control/agent/tokens/tokens.h"
 #include "control/cluster/server/server.h"
 #include "control/start/start_internal.h"
 #include "control/state/fsm/propose.h"
@@ -67,7 +68,8 @@ int agent_await_registry(struct agent *agent, char *error, size_t error_size)
         uv_timer_start(&turn, on_turn, 1, 1);
         // A server leads once it has applied its log.
         while (!agent->stopping && uv_now(&agent->loop) < deadline_ms &&
-               !(server_leads(agent->server) && server_is_registered(agent->server))) {
+               !(server_leads(agent->server) && server_is_registered(agent->server) &&
+                 tokens_are_ready(agent->tokens))) {
                 uv_run(&agent->loop, UV_RUN_ONCE);
                 if (store_applied_index(agent->store) > applied) {
                         applied = store_applied_index(agent->store);

@@ -9,6 +9,7 @@
 #include "control/agent/health/health_answers.h"
 #include "control/agent/remote.h"
 #include "control/agent/settings.h"
+#include "control/agent/tokens/tokens.h"
 #include "control/api/api.h"
 #include "control/config/reflect.h"
 #include "control/dns/resolver.h"
@@ -122,10 +123,12 @@ static void take_over(struct reloading *reloading)
                                                        reloading->error, sizeof(reloading->error));
                 reloading->tls_files = NULL;
         }
-        if (reloading->result < 0)
+        if (reloading->result < 0) {
                 config_swap_reloadable(agent->config, reloading->fresh);
-        else
-                agent->log->level = agent->config->log_level;
+                return;
+        }
+        agent->log->level = agent->config->log_level;
+        tokens_reload(agent->tokens);
 }
 
 static void begin(struct reloading *reloading);

@@ -18,6 +18,7 @@
 #include "control/agent/remote_query.h"
 #include "control/agent/rights/own_rights.h"
 #include "control/agent/settings.h"
+#include "control/agent/tokens/tokens.h"
 #include "control/api/api.h"
 #include "control/api/consul/service.h"
 #include "control/api/grpc/grpc_api.h"
@@ -91,6 +92,7 @@ static void on_leadership(void *arg, bool leading)
 
         if (agent->leader != NULL)
                 leader_set(agent->leader, leading);
+        tokens_set_leading(agent->tokens, leading);
 }
 
 static void on_renew_session(void *arg, const char *id)
@@ -327,6 +329,7 @@ int agent_start(struct agent *agent, char *error, size_t error_size)
             agent_start_handles,
             watch_loop,
             start_names,
+            tokens_create,
             grpc_ports_open,
             agent_start_members,
             start_log,
@@ -434,6 +437,7 @@ static void free_parts(struct agent *agent)
                 publisher_destroy(agent->publisher);
         if (agent->dataplane != NULL)
                 lictor_dataplane_destroy(agent->dataplane);
+        tokens_destroy(agent->tokens);
         if (agent->fsm != NULL)
                 fsm_destroy(agent->fsm);
         if (agent->store != NULL)
@@ -473,6 +477,7 @@ bool agent_stop(struct agent *agent)
                 leader_destroy(agent->leader);
         agent->leader = NULL;
         datacenters_stop(agent->datacenters);
+        tokens_stop(agent->tokens);
         remote_stop(agent);
         if (agent->server != NULL)
                 server_close(agent->server, NULL, NULL);

@@ -78,9 +78,9 @@ class ConfigFiles(TestCase):
             self.assertLogged("][C] 'lictor.", agent)
             self.assertEqual(agent.get("/v1/status/leader")[0], 200)
 
-    def test_acls_that_would_not_be_enforced_stop_the_agent(self):
-        agent = Agent({"acl": {"enabled": True}})
-        with self.assertRaisesRegex(AssertionError, "does not enforce ACLs"):
+    def test_an_unknown_acl_policy_stops_the_agent(self):
+        agent = Agent({"acl": {"enabled": True, "default_policy": "maybe"}})
+        with self.assertRaisesRegex(AssertionError, "Unsupported default ACL policy"):
             agent.start()
         agent.clean()
 

@@ -16,6 +16,8 @@
 #include <stdint.h>
 #include <sys/queue.h>
 
+#include "control/config/acl.h"
+
 struct acl_identity;
 struct agent;
 struct tokens;
@@ -63,18 +65,14 @@ struct tokens_wait *tokens_resolve_later(struct tokens *tokens, const char *secr
 /** Cancel a wait; its function is not called. */
 void tokens_cancel(struct tokens_wait *take_wait);
 
-enum own_token {
-        OWN_TOKEN_DEFAULT,      /* for requests without one */
-        OWN_TOKEN_AGENT,        /* node, coordinates, deregistrations; else the default token */
-        OWN_TOKEN_RECOVERY,     /* resolved by the agent itself */
-        OWN_TOKEN_REPLICATION,  /* a secondary datacenter's at the primary */
-        OWN_TOKEN_REGISTRATION, /* services and checks of the configuration; else the default */
-        OWN_TOKEN_DNS,          /* else the default token */
-        OWN_TOKEN_COUNT,
-};
-
 /** A secret of the agent, "" without one; borrowed until control returns to the loop. */
 const char *tokens_own(const struct tokens *tokens, enum own_token which);
+/** Replace one. @done  called once, perhaps before return, when it has been saved; or with an
+ * error. */
+void tokens_set_own(struct tokens *tokens, enum own_token which, const char *secret,
+                    void (*done)(void *arg, const char *error), void *arg);
+/** Take the tokens of a reloaded configuration, before the former is freed. */
+void tokens_reload(struct tokens *tokens);
 
 /* Notified when any secret may resolve differently: a token, role or policy has changed, a token
    has expired, or one of the agent's own has been replaced. Changes of one turn of the loop give
@@ -96,11 +94,12 @@ uint64_t tokens_generation(struct tokens *tokens);
 /** On a server: the Raft index of the last change to tokens, roles or policies. */
 uint64_t tokens_index(const struct tokens *tokens);
 
-/** Reports a policy, or the rules that an identity or template stands for. @role  "" for none. */
-typedef void (*tokens_policy_fn)(void *arg, const char *name, const char *role, const char *rules);
+/** On a server: a token's secret, borrowed until the store changes; NULL for an unknown one. */
+const char *tokens_secret_of(struct tokens *tokens, const char *accessor);
 
-/** On a server: list what applies to a token in this datacenter. returns  whether it exists. */
-bool tokens_list_policies(struct tokens *tokens, const char *accessor, tokens_policy_fn tell,
-                          void *arg);
+/** Begin or end the leader's duties. NULL is allowed. */
+void tokens_set_leading(struct tokens *tokens, bool leading);
+/** On the leader: whether the built-in policies and tokens exist, or are not its to create. */
+bool tokens_are_ready(const struct tokens *tokens);
 
 #endif

@@ -1,6 +1,7 @@
 lictor_shell(ct_consul
   SOURCES
     absent.c
+    acl.c
     call.c
     catalog.c
     change.c

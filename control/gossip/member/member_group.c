@@ -38,6 +38,7 @@ static void describe(const struct member_group *group, struct member_info *info)
             .bootstrap = config->bootstrap || config->dev_mode || config->bootstrap_expect == 1,
             .use_tls = config->server && (config->tls.listeners[TLS_RPC].ca_file != NULL ||
                                           config->tls.listeners[TLS_RPC].ca_path != NULL),
+            .acls = config->acl.enabled,
             .command_version = config->server ? COMMAND_VERSION : 0,
         };
         if (!config->server)

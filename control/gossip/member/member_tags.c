@@ -66,7 +66,7 @@ void member_tags_put(const struct member_info *info, bool wan, struct byte_buffe
         struct tag_list list = {.count = 0};
         char kept[DURATION_TEXT_MAX];
 
-        add(&list, "acls", "0");
+        add(&list, "acls", info->acls ? "1" : "0");
         add(&list, "build", info->build);
         add(&list, "dc", info->datacenter);
         add(&list, "id", info->node_id);

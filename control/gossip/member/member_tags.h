@@ -29,6 +29,7 @@ struct member_info {
         uint32_t expect;
         bool bootstrap;
         bool use_tls;
+        bool acls;
         bool nonvoter;
         char raft_version[8];
         uint32_t command_version;      /* the newest command a server reads; 0: it does not say */

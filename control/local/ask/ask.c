@@ -231,6 +231,8 @@ static void set_options(struct ask *ask, const struct ask_spec *spec)
         curl_easy_setopt(easy, CURLOPT_HTTPHEADER, ask->headers);
         if (spec->tls_skip_verify)
                 transfer_trust_any(ask->transfer);
+        else if (spec->ca_pem != NULL && *spec->ca_pem != '\0')
+                transfer_trust_only(ask->transfer, spec->ca_pem);
         curl_easy_setopt(easy, CURLOPT_HEADERFUNCTION, on_header);
         curl_easy_setopt(easy, CURLOPT_HEADERDATA, ask);
         curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, on_body);

@@ -59,6 +59,8 @@ struct ask_spec {
         size_t body_max;     /* of the answer, in bytes */
         bool keep_tail;      /* keep the end of a longer body instead of failing */
         bool tls_skip_verify;
+        const char *ca_pem; /* to trust instead of the host's authorities, unless empty; borrowed
+                               until the answer */
         /** Called once, after ask_begin() has returned. The ask is freed afterwards. */
         void (*done)(void *arg, const struct ask_answer *answer);
         void *arg;

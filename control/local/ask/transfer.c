@@ -84,6 +84,7 @@ struct transfer *transfer_create(struct transfers *transfers, transfer_done_fn d
         transfer->error[0] = '\0';
         transfer->is_tunnel = false;
         transfer->is_trusting = false;
+        transfer->ca_pem = NULL;
         curl_easy_setopt(transfer->easy, CURLOPT_PRIVATE, transfer);
         curl_easy_setopt(transfer->easy, CURLOPT_ERRORBUFFER, transfer->error);
         curl_easy_setopt(transfer->easy, CURLOPT_NOSIGNAL, 1L);
@@ -109,6 +110,11 @@ CURL *transfer_handle(struct transfer *transfer)
 void transfer_trust_any(struct transfer *transfer)
 {
         transfer->is_trusting = true;
+}
+
+void transfer_trust_only(struct transfer *transfer, const char *pem)
+{
+        transfer->ca_pem = pem;
 }
 
 void transfer_set_tunnel(struct transfer *transfer)
@@ -145,6 +151,10 @@ static int begin(struct transfer *transfer)
 {
         if (transfer->is_trusting || !transfer->route.is_https)
                 return send_request(transfer);
+        if (transfer->ca_pem != NULL) {
+                transfer->store = trust_of_pem(transfer->ca_pem);
+                return transfer->store != NULL ? send_request(transfer) : -ENOMEM;
+        }
         transfer->waiting = trust_await(transfer->transfers->trust, on_trust, transfer);
         return transfer->waiting != NULL ? 0 : -ENOMEM;
 }

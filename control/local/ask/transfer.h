@@ -45,6 +45,8 @@ CURL *transfer_handle(struct transfer *transfer);
 
 /** Accept any certificate of the server. */
 void transfer_trust_any(struct transfer *transfer);
+/** Accept only certificates of these authorities. @pem  borrowed until the transfer ends. */
+void transfer_trust_only(struct transfer *transfer, const char *pem);
 
 /** For what no HTTP proxy understands: it is asked for a tunnel, as for HTTPS. */
 void transfer_set_tunnel(struct transfer *transfer);

@@ -17,6 +17,7 @@ struct transfer {
         struct curl_slist *addresses; // what it found, in CURLOPT_RESOLVE's form
         struct trust_wait *waiting;   // for the store, after the look-up
         struct trust_store *store;    // NULL: any certificate will do, or there is none
+        const char *ca_pem;           // NULL: the host's authorities
         uint64_t until_ms;            // 0: the caller ends it
         bool is_under_way, is_tunnel, is_trusting;
         char error[CURL_ERROR_SIZE];

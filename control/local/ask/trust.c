@@ -156,6 +156,21 @@ void trust_cancel(struct trust_wait *take_wait)
         free(take_wait);
 }
 
+struct trust_store *trust_of_pem(const char *pem)
+{
+        const gnutls_datum_t data = {(unsigned char *)pem, (unsigned)strlen(pem)};
+        struct trust_store *store = malloc(sizeof(*store));
+
+        if (store == NULL || gnutls_certificate_allocate_credentials(&store->credentials) < 0) {
+                free(store);
+                return NULL;
+        }
+        store->holders = 1;
+        // If none can be read, no server is trusted.
+        (void)gnutls_certificate_set_x509_trust_mem(store->credentials, &data, GNUTLS_X509_FMT_PEM);
+        return store;
+}
+
 void trust_release(struct trust_store *take_store)
 {
         if (take_store == NULL || --take_store->holders > 0)

@@ -36,6 +36,9 @@ struct trust_wait *trust_await(struct trust *trust, trust_ready_fn ready, void *
 /** Wait no longer; @ready is not called. NULL is allowed. */
 void trust_cancel(struct trust_wait *take_wait);
 
+/** A store of just these authorities. returns NULL without memory. */
+struct trust_store *trust_of_pem(const char *pem);
+
 /** NULL is allowed. */
 void trust_release(struct trust_store *take_store);
 

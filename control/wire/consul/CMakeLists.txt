@@ -1,5 +1,6 @@
 lictor_core(ct_consul_wire
   SOURCES
+    acl_json.c
     args.c
     records.c
     relayed.c

@@ -21,6 +21,9 @@
 #define RELAY_NO_PATH_TEXT    "No path to datacenter"
 #define RELAY_RATE_TEXT       "RPC rate limit exceeded"
 
+/* In place of a datacenter, on a server: the leader of its own. */
+#define RELAY_LEADER "@leader"
+
 struct relay;
 struct relay_call;
 struct tls_context;

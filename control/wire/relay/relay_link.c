@@ -137,7 +137,10 @@ static struct relay_link *make_link(struct relay *relay, const char *address,
 
 int relay_link_put(struct relay *relay, const char *address, struct relay_call *call)
 {
-        const char *datacenter = relay->options.crosses_datacenters ? call->area->datacenter : "";
+        const char *datacenter =
+            relay->options.crosses_datacenters && strcmp(call->area->datacenter, RELAY_LEADER) != 0
+                ? call->area->datacenter
+                : "";
         struct relay_link *link = find_link(relay, address, datacenter);
         int ret;
 

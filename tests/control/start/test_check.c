@@ -11,11 +11,11 @@ static const struct {
 } rows[] = {
     {"{}", NULL},
     {"{\"acl\": {\"enabled\": false, \"default_policy\": \"bogus\"}}", NULL},
-    {"{\"acl\": {\"enabled\": true}}", "this version does not enforce ACLs"},
+    {"{\"acl\": {\"enabled\": true}}", NULL},
     {"{\"acl\": {\"enabled\": true, \"default_policy\": \"bogus\"}}",
      "Unsupported default ACL policy: bogus"},
     {"{\"acl\": {\"enabled\": true, \"down_policy\": \"x\"}}", "Unsupported down ACL policy: x"},
-    {"{\"acl_datacenter\": \"dc1\"}", "acl_datacenter is set"},
+    {"{\"acl_datacenter\": \"dc1\"}", NULL},
     {"{\"tls\": {\"defaults\": {\"verify_incoming\": false, \"ca_file\": \"\"}}}", NULL},
     {"{\"limits\": {\"request_limits\": {\"mode\": \"enforcing\", \"read_rate\": -1}}}", NULL},
     {"{\"limits\": {\"request_limits\": {\"mode\": \"permissive\", \"read_rate\": 9}}}", NULL},

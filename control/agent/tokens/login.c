@@ -1,0 +1,192 @@
+#include <stdio.h>
+
+#include "control/agent/tokens/login.h"
+#include "control/agent/tokens/tokens_internal.h"
+#include "control/state/login/auth_type.h"
+
+#define LOGINS_MAX     512
+#define REQUEST_MS     15000
+#define REPLY_MAX      ((size_t)1 << 20)
+#define RETRY_MS       UINT64_C(500) // doubled each time
+#define RETRIES_MAX    6
+#define KEY_SET_AGE_MS 300000 // how long a withdrawn key may still be accepted
+#define KEY_SETS_MAX   256
+
+struct login {
+        struct tokens *tokens;
+        json_t *method;
+        char *bearer;
+        login_done_fn done; // NULL once cancelled
+        void *arg;
+        struct auth_attempt attempt; // the pool's while is_working
+        enum auth_step step;
+        uv_work_t work;
+        uv_timer_t timer;
+        struct ask *ask;
+        unsigned retries;
+        bool is_working, from_cache;
+};
+
+static void free_login(uv_handle_t *timer)
+{
+        struct login *login = timer->data;
+
+        login->tokens->login_count--;
+        json_decref(login->attempt.config);
+        json_decref(login->attempt.replies);
+        json_decref(login->attempt.fields);
+        json_decref(login->attempt.request);
+        json_decref(login->method);
+        free(login->bearer);
+        free(login);
+}
+
+void login_cancel(struct login *take_login)
+{
+        if (take_login == NULL)
+                return;
+        take_login->done = NULL;
+        ask_cancel(take_login->ask);
+        if (!take_login->is_working)
+                uv_close((uv_handle_t *)&take_login->timer, free_login);
+}
+
+static void finish(struct login *login, const char *error)
+{
+        json_t *fields = login->bearer != NULL ? login->attempt.fields : json_true();
+
+        if (error == NULL && fields == NULL)
+                error = "out of memory";
+        login->done(login->arg, error == NULL ? fields : NULL, error);
+        login_cancel(login);
+}
+
+static void step_in_pool(uv_work_t *work)
+{
+        struct login *login = work->data;
+        struct auth_attempt *attempt = &login->attempt;
+
+        json_decref(attempt->config);
+        json_decref(attempt->fields);
+        json_decref(attempt->request);
+        *attempt = (struct auth_attempt){
+            .bearer = login->bearer, .now_s = time(NULL), .replies = attempt->replies};
+        attempt->config = auth_config_of(login->method, &attempt->error);
+        login->step = AUTH_REFUSED;
+        if (login->bearer != NULL && strlen(login->bearer) > AUTH_BEARER_MAX)
+                snprintf(attempt->error.text, sizeof(attempt->error.text),
+                         "the bearer token exceeds %zu bytes", AUTH_BEARER_MAX);
+        else if (attempt->config != NULL)
+                login->step = auth_type_of(login->method)->step(attempt);
+}
+
+static void on_stepped(uv_work_t *work, int status);
+static void send_request(uv_timer_t *timer);
+
+static void take_step(struct login *login)
+{
+        login->is_working = true;
+        uv_queue_work(&login->tokens->agent->loop, &login->work, step_in_pool, on_stepped);
+}
+
+static void on_reply(void *arg, const struct ask_answer *answer)
+{
+        struct login *login = arg;
+        bool may_pass = answer->status == 0 || answer->status == 429 || answer->status >= 500;
+
+        login->ask = NULL;
+        if (may_pass && login->retries < RETRIES_MAX &&
+            login->retries < json_schema_int(login->attempt.request, "Retries"))
+                uv_timer_start(&login->timer, send_request, RETRY_MS << login->retries++, 0);
+        else if (json_array_append_new(
+                     login->attempt.replies,
+                     json_pack("{siso}", "Status", (int)answer->status, "Body",
+                               json_string_nocheck(answer->status != 0 ? answer->body
+                                                                       : answer->error))) < 0)
+                finish(login, "out of memory");
+        else
+                take_step(login);
+}
+
+static void send_request(uv_timer_t *timer)
+{
+        struct login *login = timer->data;
+        struct tokens *tokens = login->tokens;
+        const json_t *request = login->attempt.request, *body = json_object_get(request, "Body");
+        const struct ask_spec spec = {.path = json_text(request, "URL"),
+                                      .method = body != NULL ? "POST" : "GET",
+                                      .headers = json_object_get(request, "Headers"),
+                                      .body = json_string_value(body),
+                                      .body_len = json_string_length(body),
+                                      .timeout_ms = REQUEST_MS,
+                                      .body_max = REPLY_MAX,
+                                      .ca_pem = json_text(request, "CA"),
+                                      .done = on_reply,
+                                      .arg = login};
+
+        if ((tokens->asker == NULL &&
+             asker_create(&tokens->agent->loop, tokens->agent->names, &tokens->asker) < 0) ||
+            ask_begin(tokens->asker, &spec, &login->ask) < 0)
+                finish(login, "the auth method's request cannot be sent");
+}
+
+static void keep_key_set(const struct login *login)
+{
+        json_t *sets = login->tokens->key_sets;
+
+        if (json_object_size(sets) >= KEY_SETS_MAX)
+                json_object_clear(sets);
+        json_object_set_new(sets, json_text(login->method, "Name"),
+                            json_pack("{sOsOsI}", "Method", login->method, "Replies",
+                                      login->attempt.replies, "Until",
+                                      (json_int_t)uv_now(login->timer.loop) + KEY_SET_AGE_MS));
+}
+
+static void on_stepped(uv_work_t *work, int status)
+{
+        struct login *login = work->data;
+
+        (void)status;
+        login->is_working = false;
+        if (login->done == NULL) {
+                login_cancel(login);
+        } else if (login->step == AUTH_ASKS) {
+                send_request(&login->timer);
+        } else if (login->from_cache && login->attempt.lacks_key) {
+                // The provider may have rotated its keys.
+                login->from_cache = false;
+                json_array_clear(login->attempt.replies);
+                take_step(login);
+        } else {
+                if (login->attempt.has_keys && !login->from_cache && login->bearer != NULL)
+                        keep_key_set(login);
+                finish(login, login->step == AUTH_ACCEPTED ? NULL : login->attempt.error.text);
+        }
+}
+
+struct login *login_start(struct tokens *tokens, const json_t *method, const char *bearer,
+                          login_done_fn done, void *arg)
+{
+        const json_t *cached = json_object_get(tokens->key_sets, json_text(method, "Name"));
+        struct login *login = tokens->login_count < LOGINS_MAX ? malloc(sizeof(*login)) : NULL;
+
+        if (login == NULL)
+                return NULL;
+        *login = (struct login){
+            .tokens = tokens, .method = json_deep_copy(method), .done = done, .arg = arg};
+        tokens->login_count++;
+        uv_timer_init(&tokens->agent->loop, &login->timer);
+        login->timer.data = login->work.data = login;
+        login->bearer = bearer != NULL ? strndup(bearer, AUTH_BEARER_MAX + 1) : NULL;
+        if (bearer != NULL && login->bearer == NULL) {
+                login_cancel(login);
+                return NULL;
+        }
+        login->from_cache = bearer != NULL &&
+                            json_equal(json_object_get(cached, "Method"), method) &&
+                            uv_now(login->timer.loop) < (uint64_t)json_schema_int(cached, "Until");
+        login->attempt.replies =
+            login->from_cache ? json_deep_copy(json_object_get(cached, "Replies")) : json_array();
+        take_step(login);
+        return login;
+}
