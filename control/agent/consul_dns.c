@@ -119,6 +119,7 @@ static bool fetch(struct consul_dns *lookup)
         } else {
                 question.method = "Health.ServiceNodes";
                 query.service_name = lookup->name.name;
+                query.connect = lookup->name.kind == PUBLISHER_MESH;
                 query.tag_filter = *tag != '\0';
                 query.tags = (struct text_list){&tag, query.tag_filter};
         }

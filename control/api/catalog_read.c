@@ -171,7 +171,7 @@ static void write_instances(const struct api_read *read, struct json_writer *w, 
         json_writer_begin_array(w);
         api_near_begin(&near, read, w, api_write_service_node);
         if (connect)
-                store_services(store, &it);
+                store_mesh_instances(store, read->name, &it);
         else
                 store_instances(store, read->name, &it);
         while ((record = store_next_service(&it)) != NULL) {

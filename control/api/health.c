@@ -130,7 +130,7 @@ static void write_entries(const struct api_read *read, struct json_writer *w, bo
         if (*api_param(read->request, "peer") != '\0')
                 store_instances(store, "", &it);
         else if (connect)
-                store_services(store, &it);
+                store_mesh_instances(store, read->name, &it);
         else
                 store_instances(store, read->name, &it);
         while ((record = store_next_service(&it)) != NULL) {

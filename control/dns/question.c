@@ -26,7 +26,8 @@ bool dns_question_name(const struct dns_query *query, struct publisher_name *out
         const uint8_t *labels = query->text + DNS_QUERY_NAME;
         size_t end, last = 0;
 
-        if (query->action != DNS_LOOK_UP || query->kind > DNS_KIND_NODE)
+        if ((query->action != DNS_LOOK_UP && query->action != DNS_SAY_CONNECT) ||
+            query->kind > DNS_KIND_NODE)
                 return false;
         end = query->key_length - 1u;
         if (query->kind != DNS_KIND_SERVICE) {
@@ -36,7 +37,7 @@ bool dns_question_name(const struct dns_query *query, struct publisher_name *out
         // The last label is the service's name, all before it one tag, which may have dots.
         while (last + labels[last] + 1u < end)
                 last += labels[last] + 1u;
-        out->kind = PUBLISHER_SERVICE;
+        out->kind = query->action == DNS_SAY_CONNECT ? PUBLISHER_MESH : PUBLISHER_SERVICE;
         return join_labels(labels, last, end, out->name) && join_labels(labels, 0, last, out->tag);
 }
 

@@ -81,18 +81,20 @@ static bool is_stale(const struct dns_job *job)
                job->query.action == DNS_LOOK_UP;
 }
 
-// Answer with WAN addresses, or with the asker's own rights. returns  false when the table will do,
-// or nothing is found here.
+// Answer for the mesh, with WAN addresses, or with the asker's own rights. returns  false when the
+// table will do, or nothing is found here.
 static bool respond_compiled(struct dns_job *job)
 {
         struct publisher_name name;
 
-        return (job->for_wan || job->identity != NULL) && !is_stale(job) &&
-               dns_question_name(&job->query, &name) &&
+        if (job->resolver->config.publisher == NULL)
+                return false;
+        return (job->for_wan || job->identity != NULL || job->query.action == DNS_SAY_CONNECT) &&
+               !is_stale(job) && dns_question_name(&job->query, &name) &&
                respond_with(job,
                             publisher_compile_as(job->resolver->config.publisher, job->identity,
                                                  &name, job->for_wan),
-                            true);
+                            job->for_wan);
 }
 
 static void finish(struct dns_job *job)
@@ -296,6 +298,10 @@ static void resolve(struct dns_job *job)
         job->when_stale = DNS_STALE_ANSWER;
         if (dns_question_name(&job->query, &name) && name.kind == PUBLISHER_QUERY) {
                 resolve_query(job, &name);
+                return;
+        }
+        if (job->query.action == DNS_SAY_CONNECT) {
+                finish_alone(job);
                 return;
         }
         if (!dns_question_datacenter(&job->query, datacenter))

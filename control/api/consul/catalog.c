@@ -27,7 +27,7 @@ void consul_watch_service(const struct consul_read *read)
 void consul_walk_service(const struct consul_read *read, struct store_iter *it)
 {
         if (read->query.connect)
-                store_services(read->store, it);
+                store_mesh_instances(read->store, read->query.service_name, it);
         else
                 store_instances(read->store, read->query.service_name, it);
 }

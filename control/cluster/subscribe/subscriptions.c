@@ -68,7 +68,7 @@ static struct grpc_message *make_snapshot(const struct subscribed *subscribed,
         size_t begun;
 
         if (subscribed->connect)
-                store_services(subscriptions->store, &it);
+                store_mesh_instances(subscriptions->store, subscribed->key, &it);
         else
                 store_instances(subscriptions->store, subscribed->key, &it);
         while ((change.record = store_next_service(&it)) != NULL) {

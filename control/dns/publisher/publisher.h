@@ -93,7 +93,7 @@ void publisher_flush_loads(struct publisher *p);
 
 /* The subject of a question. */
 struct publisher_name {
-        enum { PUBLISHER_NODE, PUBLISHER_SERVICE, PUBLISHER_QUERY } kind;
+        enum { PUBLISHER_NODE, PUBLISHER_SERVICE, PUBLISHER_QUERY, PUBLISHER_MESH } kind;
         char name[256];
         char tag[256]; /* of a service; "" for all instances */
 };

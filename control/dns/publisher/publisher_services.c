@@ -18,8 +18,9 @@ bool publisher_serves(enum store_health health, bool only_passing)
 }
 
 // Gather a service's instances: those a query selects, or without one all that are healthy.
+// @mesh  its proxies and native instances instead.
 static void gather(struct publisher *p, const char *name, const struct catalog_query *query,
-                   bool wan)
+                   bool wan, bool mesh)
 {
         const struct acl_identity *reader = publisher_reader(p, query);
         const struct service_record *service;
@@ -28,13 +29,13 @@ static void gather(struct publisher *p, const char *name, const struct catalog_q
         p->instances.count = 0;
         p->records.count = 0;
         p->walked = 0;
-        store_instances(p->store, name, &it);
+        (mesh ? store_mesh_instances : store_instances)(p->store, name, &it);
         while ((service = store_next_service(&it))) {
                 enum store_health health = store_instance_health(p->store, service, NULL);
                 struct lictor_instance *instance;
 
                 p->walked++;
-                if (!acl_sees(reader, &service->head))
+                if (!acl_sees(reader, &service->head) || (mesh && !query_is_mesh_of(service, name)))
                         continue;
                 if (query ? !query_selects(p->store, query, service, false, &health)
                           : !publisher_serves(health, p->config.only_passing))
@@ -125,7 +126,7 @@ static void gather_tags(struct publisher *p, const struct dirty_tag tags[], size
                         bool wan, struct lictor_service *set)
 {
         *set = (struct lictor_service){.kind = LICTOR_SERVICE, .name = tags[0].service};
-        gather(p, set->name, NULL, wan);
+        gather(p, set->name, NULL, wan, false);
         sort_members(p, tags, tag_count);
         set->ttl_s = publisher_service_ttl_s(&p->config, set->name, true);
 }
@@ -202,7 +203,7 @@ void publisher_query_head(const struct publisher *p, const struct catalog_query 
 static void fill_query_set(struct publisher *p, const struct catalog_query *query, bool wan,
                            struct lictor_service *set)
 {
-        gather(p, query->service, query, wan);
+        gather(p, query->service, query, wan, false);
         publisher_query_head(p, query, set);
         set->instances = p->instances.items;
         set->instance_count = p->instances.count;
@@ -266,6 +267,14 @@ struct svc_entry *publisher_compile(struct publisher *p, const struct publisher_
                 return plane_compile_node(p->dp, &node);
         case PUBLISHER_SERVICE:
                 gather_tags(p, &tag, 1, wan, &set);
+                fill_tag(p, &tag, 0, 0, &set);
+                return plane_compile_service(p->dp, &set);
+        case PUBLISHER_MESH:
+                gather(p, name->name, NULL, wan, true);
+                set = (struct lictor_service){
+                    .kind = LICTOR_SERVICE,
+                    .name = name->name,
+                    .ttl_s = publisher_service_ttl_s(&p->config, name->name, true)};
                 fill_tag(p, &tag, 0, 0, &set);
                 return plane_compile_service(p->dp, &set);
         case PUBLISHER_QUERY:

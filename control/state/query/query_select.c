@@ -12,9 +12,8 @@ static bool gather(const struct store *s, const struct query_plan *plan, struct 
         bool is_filtered = false;
         struct store_iter it;
 
-        // Any service may be a proxy of the query's.
         if (plan->connect)
-                store_services(s, &it);
+                store_mesh_instances(s, plan->query.service, &it);
         else
                 store_instances(s, plan->query.service, &it);
         while ((record = store_next_service(&it)) != NULL) {

@@ -4,6 +4,7 @@ lictor_core(ct_store
     coordinate_record.c
     document_record.c
     kv_record.c
+    mesh_key.c
     ordered_index.c
     ordered_index_build.c
     ordered_index_freeze.c

@@ -2,6 +2,7 @@
 #include "control/base/bytes/ascii.h"
 #include "control/base/bytes/memory.h"
 #include "control/state/store/address.h"
+#include "control/state/store/mesh_key.h"
 #include "control/state/store/record_key.h"
 #include "lictor/bytes.h"
 #include <assert.h>
@@ -172,6 +173,7 @@ static void pack_service(struct packer *p, const struct catalog_service *in,
 {
         const char *const parts[] = {in->name, in->node, in->id};
         struct catalog_service *s = &out->service;
+        char destination[MESH_KEY_SIZE];
         uint32_t prefix_len;
 
         *s = *in;
@@ -187,6 +189,10 @@ static void pack_service(struct packer *p, const struct catalog_service *in,
         prefix_len = pack_address(p, in->address, &out->address_key);
         out->name_key = pack_key(p, parts, ARRAY_LEN(parts), &out->name_key_len);
         out->address_key_len = prefix_len > 0 ? prefix_len + out->name_key_len : 0;
+        out->mesh_key_len = 0;
+        if (mesh_key_of_instance(in, destination))
+                pack_key(p, (const char *const[]){destination, in->node, in->id}, 3,
+                         &out->mesh_key_len);
         out->instance_key_len = out->name_key_len - (uint32_t)strlen(in->name) - 1;
         if (out->name_key != NULL)
                 out->instance_key = out->name_key + out->name_key_len - out->instance_key_len;

@@ -204,6 +204,7 @@ struct service_record {
         uint32_t instance_key_len;
         uint32_t name_key_len;
         uint32_t address_key_len; /* 0 when there is no address of its own */
+        uint32_t mesh_key_len; /* behind name_key: mesh_key.h NUL node NUL id; 0 outside the mesh */
 };
 
 struct check_record {

@@ -116,6 +116,9 @@ const struct document_record *store_next_document(struct store_iter *it);
 void store_service_names(const struct store *s, struct store_iter *it);
 const char *store_next_service_name(struct store_iter *it);
 
+/** The proxies and native instances of a service, and rarely others: ask query_is_mesh_of(). */
+void store_mesh_instances(const struct store *s, const char *service, struct store_iter *it);
+
 /** Nodes and services with an address, given as a key of address_key_make(). */
 void store_nodes_by_address(const struct store *s, const uint8_t *key, size_t key_len,
                             struct store_iter *it);

@@ -26,6 +26,7 @@ struct store_tables {
         struct ordered_index *services;         /* by node, id */
         struct ordered_index *services_by_name; /* by name, node, id */
         struct ordered_index *services_by_address;
+        struct ordered_index *services_in_mesh;
         struct ordered_index *checks;             /* by node, check id */
         struct ordered_index *checks_by_instance; /* by node, service id, check id */
         struct ordered_index *checks_by_service;  /* by service name, node, check id */
@@ -200,7 +201,7 @@ void store_retire_tables(struct store *s, const struct store_tables *tables);
  */
 size_t store_collect(struct store *s, size_t limit);
 
-#define STORE_INDEX_MAX 3
+#define STORE_INDEX_MAX 4
 
 /** A table's indexes; the first orders snapshots. */
 unsigned store_table_index_count(enum store_table table);

@@ -1,3 +1,4 @@
+#include "control/state/store/mesh_key.h"
 #include "control/state/store/store_internal.h"
 #include "lictor/bytes.h"
 #include <string.h>
@@ -90,6 +91,14 @@ void store_services_of_node(const struct store *s, const char *node, struct stor
 void store_instances(const struct store *s, const char *service, struct store_iter *it)
 {
         store_seek(s->tables.services_by_name, &service, 1, it);
+}
+
+void store_mesh_instances(const struct store *s, const char *service, struct store_iter *it)
+{
+        char key[MESH_KEY_SIZE];
+
+        mesh_key_of_name(service, key);
+        store_seek(s->tables.services_in_mesh, (const char *const[]){key}, 1, it);
 }
 
 void store_checks(const struct store *s, struct store_iter *it)

@@ -13,7 +13,9 @@ static const struct {
         size_t offsets[STORE_INDEX_MAX];
 } layout[STORE_TABLE_COUNT] = {
     [STORE_NODES] = {3, {AT(nodes), AT(nodes_by_id), AT(nodes_by_address)}},
-    [STORE_SERVICES] = {3, {AT(services), AT(services_by_name), AT(services_by_address)}},
+    [STORE_SERVICES] = {4,
+                        {AT(services), AT(services_by_name), AT(services_by_address),
+                         AT(services_in_mesh)}},
     [STORE_CHECKS] = {3, {AT(checks), AT(checks_by_instance), AT(checks_by_service)}},
     [STORE_QUERIES] = {3, {AT(queries), AT(queries_by_name), AT(queries_by_service)}},
     [STORE_SESSIONS] = {2, {AT(sessions), AT(sessions_by_node)}},
@@ -122,6 +124,8 @@ void store_row_keys(union store_row row, struct ordered_entry keys[STORE_INDEX_M
                 keys[0] = KEY(row.service, instance_key);
                 keys[1] = KEY(row.service, name_key);
                 keys[2] = KEY(row.service, address_key);
+                keys[3] = key_of(row.service->name_key + row.service->name_key_len + 1,
+                                 row.service->mesh_key_len, row.record);
                 break;
         case RECORD_CHECK:
                 keys[0] = KEY(row.check, check_key);
