@@ -5,12 +5,14 @@
 
 #include "control/api/handlers.h"
 #include "control/api/read.h"
+#include "control/api/rights/admit.h"
 #include "control/api/rights/local_rights.h"
 #include "control/api/write.h"
 #include "control/base/text/filter.h"
 #include "control/base/text/strconv.h"
 #include "control/local/services/definition.h"
 #include "control/local/services/local.h"
+#include "control/local/services/sidecar.h"
 #include "control/state/query/mesh_rules.h"
 
 // Whether a service speaks the mesh's protocol itself, without a proxy.
@@ -41,7 +43,7 @@ void api_write_agent_service(const struct api *api, struct json_writer *w,
         api_put_service_addresses(w, "TaggedAddresses", &service->tagged_addresses);
         api_put_weights(w, "Weights", service);
         json_writer_put_bool(w, "EnableTagOverride", service->enable_tag_override);
-        if (strcmp(service->kind, "connect-proxy") == 0)
+        if (service->kind[0] != '\0' && strcmp(service->kind, "typical") != 0)
                 api_put_json(w, "Proxy", service->proxy_json, "{}");
         if (is_native(service))
                 api_put_json(w, "Connect", "", "{\"Native\":true}");
@@ -148,29 +150,53 @@ void api_agent_service(struct http_request *request, void *app)
         api_read(app, request, &query, http_request_rest(request));
 }
 
+// A sidecar with a token of its own is judged by that, in a second run of the handler.
+static bool may_register(struct api *api, struct http_request *request, const json_t *service,
+                         const json_t *sidecar)
+{
+        if (!api_has_assumed_token(request) && !api_may_register_service(api, request, service))
+                return false;
+        return sidecar == NULL ||
+               ((api_has_assumed_token(request) ||
+                 api_assume_token(api, request, json_schema_string(sidecar, "Token"))) &&
+                api_may_register_service(api, request, sidecar));
+}
+
+static void register_service(struct api *api, struct http_request *request, const json_t *service,
+                             const json_t *sidecar)
+{
+        const char *replace = http_request_param(request, "replace-existing-checks");
+        bool replaces =
+            replace != NULL && strcmp(replace, "false") != 0 && strcmp(replace, "0") != 0;
+        struct api_pending *pending;
+
+        if (strstr(json_schema_string(service, "Kind"), "-gateway") != NULL)
+                http_reply_header(request, "Warning", "299 - \"" GATEWAY_WARNING "\"");
+        pending = api_pending_create(api, request);
+        if (pending != NULL)
+                local_register_with_sidecar(api->agent->local, service, sidecar, replaces,
+                                            api_answer_local, pending);
+}
+
 void api_agent_service_register(struct http_request *request, void *app)
 {
         struct api *api = app;
-        const char *replace = http_request_param(request, "replace-existing-checks");
+        const struct sidecar_context context = {
+            .local = api->agent->local, .config = api->agent->config, .source = DEFINITION_REMOTE};
         char error[MESH_RULES_ERROR_MAX];
-        struct api_pending *pending;
-        json_t *body;
+        json_t *body, *sidecar = NULL;
+        struct local_result refusal;
 
         if (!api_parse_body(request, &definition_service_body, 0, false, &body))
                 return;
-        if (*json_schema_string(body, "Name") != '\0' && !mesh_rules_check(body, error)) {
-                http_reply_text(request, 400, "Validation failed: %s", error);
-                json_decref(body);
-                return;
-        }
         api_take_token(request, body);
-        pending =
-            api_may_register_service(api, request, body) ? api_pending_create(api, request) : NULL;
-        if (pending != NULL)
-                local_register_service(api->agent->local, body,
-                                       replace != NULL && strcmp(replace, "false") != 0 &&
-                                           strcmp(replace, "0") != 0,
-                                       api_answer_local, pending);
+        if (*json_schema_string(body, "Name") != '\0' && !mesh_rules_check(body, error))
+                http_reply_text(request, 400, "Validation failed: %s", error);
+        else if (sidecar_split(body, &context, &sidecar, &refusal) < 0)
+                http_reply_text(request, refusal.status, "%s", refusal.text);
+        else if (may_register(api, request, body, sidecar))
+                register_service(api, request, body, sidecar);
+        json_decref(sidecar);
         json_decref(body);
 }
 

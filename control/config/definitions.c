@@ -105,13 +105,30 @@ static int check_service(struct build *build, json_t *service)
         return ret;
 }
 
+static int check_sidecar(struct build *build, const json_t *service)
+{
+        json_t *sidecar = json_object_get(json_object_get(service, "connect"), "sidecar_service");
+
+        if (sidecar == NULL)
+                return 0;
+        if (*setting_string(sidecar, "id", "") != '\0')
+                return lines_add(&build->errors, "sidecar_service can't specify an ID");
+        if (setting_get(sidecar, "connect.sidecar_service") != NULL)
+                return lines_add(&build->errors,
+                                 "sidecar_service can't have a nested sidecar_service");
+        return check_service(build, sidecar);
+}
+
 int build_definitions(struct build *build)
 {
         json_t *services = build->config->services;
         int ret = 0;
 
-        for (size_t i = 0; ret == 0 && i < json_array_size(services); i++)
+        for (size_t i = 0; ret == 0 && i < json_array_size(services); i++) {
                 ret = check_service(build, json_array_get(services, i));
+                if (ret == 0)
+                        ret = check_sidecar(build, json_array_get(services, i));
+        }
         if (ret == 0)
                 ret = check_checks(build, build->config->checks);
         return ret;

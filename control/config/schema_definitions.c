@@ -45,8 +45,8 @@ const struct schema_field schema_check[] = {
 
 static const struct schema_field tagged_address_fields[] = {STRING("address"), INT("port"), END};
 static const struct schema_field weight_fields[] = {INT("passing"), INT("warning"), END};
-static const struct schema_field service_connect_fields[] = {BOOL("native"), ANY("sidecar_service"),
-                                                             END};
+static const struct schema_field service_connect_fields[] = {
+    BOOL("native"), OBJECT("sidecar_service", schema_service), END};
 
 static const struct schema_field mesh_gateway_fields[] = {STRING("mode"), END};
 static const struct schema_field upstream_fields[] = {

@@ -114,8 +114,16 @@ bool api_assume_token(struct api *api, struct http_request *request, const char 
                 return true;
         free(caller->secret);
         caller->secret = rights_copy_secret(secret);
+        caller->has_assumed = true;
         api_admit(api, request);
         return false;
+}
+
+bool api_has_assumed_token(const struct http_request *request)
+{
+        const struct api_caller *caller = http_request_attached(request);
+
+        return caller != NULL && caller->has_assumed;
 }
 
 struct endless {

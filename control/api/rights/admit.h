@@ -26,6 +26,8 @@ void api_readmit_cancel(struct http_request *request);
  * returns  false when the handler must return, because it is run again with that token.
  */
 bool api_assume_token(struct api *api, struct http_request *request, const char *secret);
+/** Whether the handler runs again because of it. */
+bool api_has_assumed_token(const struct http_request *request);
 
 /** http_reply_stream() with 200, for an endless body: it ends with the route's permission. */
 void api_reply_endless(struct http_request *request, const char *content_type, http_stream_fn read,

@@ -10,6 +10,7 @@ struct api_caller {
         struct acl_identity *identity; // acl_nobody() until the secret is resolved
         bool is_marked;                // the answer has the header about filtered results
         bool is_anonymous;
+        bool has_assumed; // the secret is that of api_assume_token()
         char *secret;
         struct rights_lookup lookup;
         void (*done)(void *arg, bool is_admitted); // of api_readmit()

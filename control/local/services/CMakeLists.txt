@@ -23,4 +23,6 @@ lictor_shell(ct_services
     local_sync.c
     local_tables.c
     local_time.c
+    mesh_schema.c
+    sidecar.c
   DEPENDS PkgConfig::JANSSON PkgConfig::UV PkgConfig::URCU PkgConfig::DPDK PkgConfig::XXHASH PkgConfig::CURL)

@@ -1,4 +1,5 @@
 #include "control/local/services/definition.h"
+#include "control/local/services/sidecar.h"
 #include "control/state/bodies/decode.h"
 
 static const struct json_field check_common_fields[] = {
@@ -34,6 +35,7 @@ static const struct json_field service_fields[] = {
     {"Namespace", JSON_KIND_STRING, NULL},
     {"Check", JSON_KIND_OBJECT, &local_check_schema},
     {"Checks", JSON_KIND_OBJECTS, &local_check_schema},
+    {SIDECAR_MARK, JSON_KIND_BOOL, NULL},
 };
 const struct json_schema local_service_schema =
     JSON_SCHEMA_WITH(service_fields, .more = &api_instance_schema);

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "control/local/services/local_internal.h"
+#include "control/local/services/sidecar.h"
 
 static void on_closed(uv_handle_t *handle)
 {
@@ -141,6 +142,13 @@ static void touch_clock(struct local_state *local)
 void local_register_service(struct local_state *local, const json_t *definition,
                             bool replace_checks, local_done_fn done, void *arg)
 {
+        local_register_with_sidecar(local, definition, NULL, replace_checks, done, arg);
+}
+
+void local_register_with_sidecar(struct local_state *local, const json_t *definition,
+                                 const json_t *sidecar, bool replace_checks, local_done_fn done,
+                                 void *arg)
+{
         const struct definition_rules rules = {DEFINITION_REMOTE, local->scripts_remote,
                                                local->options.probes};
         const char *id = definition_service_id(definition);
@@ -148,18 +156,23 @@ void local_register_service(struct local_state *local, const json_t *definition,
         struct local_receipt *receipt;
 
         touch_clock(local);
-        if (definition_check_service(definition, &rules, &refusal) < 0) {
+        if (definition_check_service(definition, &rules, &refusal) < 0 ||
+            (sidecar != NULL && definition_check_service(sidecar, &rules, &refusal) < 0)) {
                 fail(done, arg, refusal.status, "%s", refusal.text);
                 return;
         }
         receipt = local_receipt_begin(local, done, arg);
         if (local_find_service(local, id) == NULL)
                 local_receipt_add(receipt, id, "");
-        if (local_put_service(local, definition, false, replace_checks) < 0) {
+        if (local_put_service(local, definition, false, replace_checks) < 0 ||
+            (sidecar != NULL && local_put_service(local, sidecar, false, replace_checks) < 0)) {
                 local_receipt_refuse(receipt);
                 return;
         }
         local_receipt_save(receipt);
+        if (sidecar != NULL)
+                local_push_service(local, local_find_service(local, definition_service_id(sidecar)),
+                                   NULL, NULL);
         local_push_service(local, local_find_service(local, id), local_receipt_pushed, receipt);
 }
 

@@ -5,6 +5,7 @@
 
 #include "control/base/text/utf8.h"
 #include "control/local/services/local_internal.h"
+#include "control/local/services/sidecar.h"
 
 static void set_record(struct local_state *local, struct local_check_entry *entry,
                        struct check_record *record)
@@ -264,6 +265,8 @@ static int fill_service(struct local_state *local, const json_t *definition, boo
         entry->record = record;
         entry->definition = json_incref((json_t *)(uintptr_t)definition);
         entry->from_config = from_config;
+        if (strstr(record->service.kind, "-gateway") != NULL)
+                log_warn(local->options.log, "agent", GATEWAY_WARNING ": service=%s", id);
         entry->marked = true;
         entry->generation = ++local->generation;
         edges_count_instance(local, entry);
@@ -310,7 +313,7 @@ void local_forget_check(struct local_state *local, struct local_check_entry *ent
         record_release(&record->head);
 }
 
-void local_forget_service(struct local_state *local, struct local_service_entry *entry)
+static void forget_service(struct local_state *local, struct local_service_entry *entry)
 {
         const struct service_record *record = entry->record;
 
@@ -324,4 +327,20 @@ void local_forget_service(struct local_state *local, struct local_service_entry 
                      strlen(record->service.id));
         local_touch_aliases(local, record->service.id);
         record_release(&record->head);
+}
+
+void local_forget_service(struct local_state *local, struct local_service_entry *entry)
+{
+        struct local_service_entry *sidecar = NULL;
+        char *id;
+
+        if (asprintf(&id, "%s" SIDECAR_SUFFIX, entry->record->service.id) >= 0) {
+                sidecar = local_find_service(local, id);
+                free(id);
+        }
+        if (sidecar != NULL && json_schema_bool(sidecar->definition, SIDECAR_MARK)) {
+                local_push_removal(local, sidecar->record->service.id, "", NULL, NULL);
+                forget_service(local, sidecar);
+        }
+        forget_service(local, entry);
 }

@@ -8,6 +8,7 @@
 #include "control/base/bytes/ascii.h"
 #include "control/config/settings.h"
 #include "control/local/services/local_internal.h"
+#include "control/local/services/sidecar.h"
 #include "lictor/version.h"
 
 // The definitions of a configuration, in canonical form and checked.
@@ -118,16 +119,41 @@ static int check_owners(const struct local_state *local, const struct definition
         return 0;
 }
 
-static int read_definitions(const struct config *config, const struct probes *probes,
+// Appends the sidecars that services ask for, as services of their own.
+static int add_sidecars(const struct local_state *local, const struct config *config,
+                        const struct definition_rules *rules, json_t *services, char *error,
+                        size_t error_size)
+{
+        const struct sidecar_context context = {local, services, config, DEFINITION_FILE};
+        size_t count = json_array_size(services);
+
+        for (size_t i = 0; i < count; i++) {
+                json_t *parent = json_array_get(services, i), *sidecar;
+                struct local_result refusal;
+
+                if (sidecar_split(parent, &context, &sidecar, &refusal) < 0)
+                        return error_set(error, error_size,
+                                         "Failed to validate sidecar for service \"%.80s\": %s",
+                                         json_schema_string(parent, "Name"), refusal.text);
+                if (sidecar != NULL && (json_array_append_new(services, sidecar) < 0 ||
+                                        check_service(sidecar, rules, error, error_size) < 0))
+                        return -EINVAL;
+        }
+        return 0;
+}
+
+static int read_definitions(const struct config *config, const struct local_state *local,
                             struct definitions *out, char *error, size_t error_size)
 {
         const struct definition_rules rules = {DEFINITION_FILE, config->enable_local_script_checks,
-                                               probes};
+                                               local->options.probes};
         int ret;
 
         *out = (struct definitions){0};
         ret = read_list(config->services, &local_service_schema, &rules, check_service, "service",
                         &out->services, error, error_size);
+        if (ret == 0)
+                ret = add_sidecars(local, config, &rules, out->services, error, error_size);
         if (ret == 0)
                 ret = read_list(config->checks, &local_check_schema, &rules, check_check, "check",
                                 &out->checks, error, error_size);
@@ -270,7 +296,7 @@ int local_configure(struct local_state *local, const struct config *config, char
 
         snprintf(error, error_size, "out of memory");
         local->now_ms = uv_now(local->options.loop);
-        ret = read_definitions(config, local->options.probes, &definitions, error, error_size);
+        ret = read_definitions(config, local, &definitions, error, error_size);
         if (ret == 0 && local->configured)
                 ret = check_owners(local, &definitions, error, error_size);
         if (ret == 0 && !local->configured)
