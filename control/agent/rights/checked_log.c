@@ -9,7 +9,6 @@
 #include "control/base/bytes/msgpack.h"
 #include "control/cluster/server/server.h"
 #include "control/state/acl/command_check.h"
-#include "control/state/acl/visible.h"
 
 #define LOG_OF(self, member)                                                                       \
         ((const struct checked_log *)((char *)(self)-offsetof(struct checked_log, member)))
@@ -20,7 +19,6 @@ struct proposal {
         const struct agent *agent;
         char *secret;
         struct rights_lookup lookup;
-        struct acl_identity *identity;
         propose_done_fn done;
         void *arg;
         uint8_t *bytes; // NULL once proposed
@@ -30,13 +28,9 @@ struct proposal {
 static void finish(void *take_proposal, const struct fsm_result *result)
 {
         struct proposal *proposal = take_proposal;
-        struct fsm_result visible;
-        void *rows = acl_filter_result(proposal->identity, result, &visible);
 
         if (proposal->done != NULL)
-                proposal->done(proposal->arg, &visible);
-        free(rows);
-        acl_identity_release(proposal->identity);
+                proposal->done(proposal->arg, result);
         free(proposal->bytes);
         free(proposal->secret);
         free(proposal);
@@ -51,6 +45,12 @@ static void refuse(struct proposal *take_proposal, const char *text)
         finish(take_proposal, &result);
 }
 
+// Other commands belong to endpoints, which choose their IDs and hold them to limits.
+static bool is_of_anti_entropy(const struct command *command)
+{
+        return command->type == COMMAND_REGISTER || command->type == COMMAND_DEREGISTER;
+}
+
 // The command is encoded anew, so that the log gets exactly what was checked.
 static void on_proposer_known(void *arg, const struct acl_identity *identity, const char *error)
 {
@@ -60,9 +60,10 @@ static void on_proposer_known(void *arg, const struct acl_identity *identity, co
         struct command command;
 
         proposal->bytes = NULL;
-        proposal->identity = acl_identity_hold(identity);
         if (error == NULL && command_decode(bytes, proposal->len, &arena, &command) < 0)
                 error = "a command that cannot be read";
+        if (error == NULL && !is_of_anti_entropy(&command) && !acl_is_management(identity))
+                error = ACL_NEEDS_MANAGEMENT_TEXT;
         if (error != NULL)
                 refuse(proposal, error);
         else

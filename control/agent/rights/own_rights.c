@@ -110,6 +110,9 @@ static void on_dns_rights(void *arg, const char *error)
                                                 .of_query = identity_of_query,
                                                 .arg = own};
 
+        // A flood of invented tokens must not switch DNS off.
+        if (rights_is_busy(error))
+                return;
         if (error != NULL && agent->started)
                 log_warn(agent->log, "agent.dns",
                          "DNS fails until its token resolves: error=\"%s\"", error);

@@ -5,6 +5,13 @@
 
 #include "control/base/bytes/memory.h"
 
+#define BUSY_TEXT "rate limit"
+
+bool rights_is_busy(const char *error)
+{
+        return error != NULL && strstr(error, BUSY_TEXT) != NULL;
+}
+
 char *rights_copy_secret(const char *secret)
 {
         return memcpy(memory_get(strlen(secret) + 1), secret, strlen(secret) + 1);
@@ -37,7 +44,8 @@ void rights_resolve(struct rights_lookup *lookup, const struct agent *agent, con
         }
         lookup->wait = tokens_resolve_later(agent->tokens, secret, on_resolved, lookup);
         if (lookup->wait == NULL)
-                on_resolved(lookup, NULL, RIGHTS_BUSY_TEXT);
+                on_resolved(lookup, NULL,
+                            BUSY_TEXT " exceeded: too many tokens are being resolved");
 }
 
 void rights_cancel(struct rights_lookup *lookup)
@@ -55,7 +63,7 @@ static void on_held_resolved(void *arg, const struct acl_identity *identity, con
         if (hold->has_reported && (former == acl_nobody()) == (identity == acl_nobody()) &&
             acl_same_rights(former, identity))
                 return;
-        hold->has_reported = true;
+        hold->has_reported = !rights_is_busy(error);
         hold->identity = acl_identity_hold(identity);
         hold->changed(hold->arg, error);
         acl_identity_release(former);
@@ -91,8 +99,8 @@ void rights_hold_refresh(struct rights_hold *hold)
 void rights_hold_end(struct rights_hold *hold)
 {
         rights_cancel(&hold->lookup);
-        if (hold->agent != NULL && rights_enforced(hold->agent))
-                tokens_unlisten(&hold->listener);
+
+        tokens_unlisten(&hold->listener);
         acl_identity_release(hold->identity);
         free(hold->secret);
         *hold = (struct rights_hold){0};

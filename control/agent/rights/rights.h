@@ -8,27 +8,18 @@
 #include "control/agent/tokens/tokens.h"
 #include "control/state/acl/identity.h"
 
-#pragma weak tokens_enabled
-#pragma weak tokens_default_allows
-#pragma weak tokens_own
-#pragma weak tokens_resolve
-#pragma weak tokens_resolve_later
-#pragma weak tokens_cancel
-#pragma weak tokens_listen
-#pragma weak tokens_unlisten
-
-#define RIGHTS_BUSY_TEXT "rate limit exceeded: too many tokens are being resolved"
+/** Whether a token was not resolved for lack of capacity, which says nothing about the token. */
+bool rights_is_busy(const char *error);
 
 static inline bool rights_enforced(const struct agent *agent)
 {
-        return agent->tokens != NULL && tokens_enabled(agent->tokens);
+        return tokens_enabled(agent->tokens);
 }
 
 /** Whether listing keys needs the right `list`. */
 static inline bool rights_govern_key_lists(const struct agent *agent)
 {
-        return json_is_true(json_object_get(json_object_get(agent->config->merged, "acl"),
-                                            "enable_key_list_policy"));
+        return agent->config->acl.key_list_policy;
 }
 
 /** tokens_own(), also before agent->tokens exists. */

@@ -124,7 +124,7 @@ static void write_node_info(const struct consul_read *read, struct byte_buffer *
         wire_put_name(b, "Dump");
         pack_put_array(b, node != NULL ? 1 : 0);
         if (node != NULL)
-                *read->is_filtered |= consul_put_node_view(b, read->store, node, read->identity);
+                *read->is_filtered |= consul_put_node_info(b, read->store, node, read->identity);
 }
 
 const struct consul_read_kind consul_node_info = {
@@ -133,7 +133,7 @@ const struct consul_read_kind consul_node_info = {
 static void put_node_info(const struct consul_items *items, const void *record)
 {
         *items->read->is_filtered |=
-            consul_put_node_view(items->b, items->read->store, record, items->read->identity);
+            consul_put_node_info(items->b, items->read->store, record, items->read->identity);
 }
 
 static void write_node_dump(const struct consul_read *read, struct byte_buffer *b)

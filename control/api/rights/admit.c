@@ -41,6 +41,13 @@ static bool has_permission(const struct http_request *request, const struct acl_
                                      caller->api->agent->config->node_name, error);
 }
 
+static unsigned status_of(const char *error)
+{
+        if (acl_is_refusal(error) || strcmp(error, TOKENS_ROOT_TEXT) == 0)
+                return 403;
+        return rights_is_busy(error) ? 429 : 500;
+}
+
 static void on_resolved(void *request, const struct acl_identity *identity, const char *error)
 {
         struct api_caller *caller = http_request_attached(request);
@@ -53,8 +60,7 @@ static void on_resolved(void *request, const struct acl_identity *identity, cons
                 error = refusal.text;
         if (error != NULL) {
                 http_request_on_cancel(request, NULL, NULL);
-                http_reply_text(request, strcmp(error, RIGHTS_BUSY_TEXT) == 0 ? 429 : 403, "%s",
-                                error);
+                http_reply_text(request, status_of(error), "%s", error);
         }
         before.done(before.arg, error == NULL);
 }

@@ -260,8 +260,7 @@ static bool allows_command(struct checker *c, const struct command *command)
         case COMMAND_COORDINATES:
                 return allows_coordinates(c, &command->coordinates);
         default:
-                return acl_is_management(c->identity) ||
-                       refuse(c, ACL_DENIED_TEXT ": this command needs a management token");
+                return acl_is_management(c->identity) || refuse(c, ACL_NEEDS_MANAGEMENT_TEXT);
         }
 }
 

@@ -6,6 +6,8 @@
 #include "control/state/acl/identity.h"
 #include "control/state/fsm/propose.h"
 
+#define ACL_NEEDS_MANAGEMENT_TEXT ACL_DENIED_TEXT ": this command needs a management token"
+
 /**
  * Prepare a command and check it against the rows that it names and those that it would replace.
  * Documents, settings, restores and the leader's housekeeping need full management.

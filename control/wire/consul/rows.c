@@ -264,7 +264,7 @@ static bool tally(const struct acl_identity *identity, const struct record *reco
         return is_shown;
 }
 
-bool consul_put_node_view(struct byte_buffer *b, const struct store *store,
+bool consul_put_node_info(struct byte_buffer *b, const struct store *store,
                           const struct node_record *record, const struct acl_identity *identity)
 {
         const struct check_record *check;

@@ -39,7 +39,7 @@ void consul_put_instance(struct byte_buffer *b, const struct store *store,
                          const struct service_record *record);
 /** Append a NodeInfo: a node with its services and checks. returns  whether ACLs hid any of them.
  */
-bool consul_put_node_view(struct byte_buffer *b, const struct store *store,
+bool consul_put_node_info(struct byte_buffer *b, const struct store *store,
                           const struct node_record *record, const struct acl_identity *identity);
 
 /** Append a list's name and head, whose count consul_end_list sets. returns  where the head is. */
@@ -67,11 +67,5 @@ int consul_get_kv(struct msgpack_reader *r, struct arena *arena, struct kv_entry
 int consul_get_session(struct msgpack_reader *r, struct arena *arena, struct catalog_session *out);
 /** @has  false for nil. returns  also -EINVAL for a coordinate of other dimensions. */
 int consul_get_coordinate(struct msgpack_reader *r, struct coordinate *out, bool *has);
-
-static inline void consul_put_node_info(struct byte_buffer *b, const struct store *store,
-                                        const struct node_record *record)
-{
-        consul_put_node_view(b, store, record, NULL);
-}
 
 #endif
