@@ -50,6 +50,7 @@ lictor_shell(ct_api
     rights/local_rights.c
     rights/permission.c
     rights/rights.c
+    rights/why.c
     routes.c
     session.c
     shape.c

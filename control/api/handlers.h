@@ -8,6 +8,7 @@ typedef void api_handler(struct http_request *request, void *app);
 
 api_handler api_root, api_ui;
 api_handler api_status_leader, api_status_peers;
+api_handler api_acl_why;
 
 api_handler api_agent_self, api_agent_host, api_agent_version, api_agent_reload;
 api_handler api_agent_members, api_agent_monitor, api_agent_metrics, api_agent_metrics_stream;

@@ -199,6 +199,7 @@ const struct api_route api_routes[] = {
     {HTTP_GET, "/v1/acl/auth-methods", api_acl_list, ANYONE, HERE | NS},
     {HTTP_PUT, "/v1/acl/auth-method", api_acl_object, ANYONE, HERE | NS},
     {HTTP_GET | HTTP_PUT | HTTP_DELETE, "/v1/acl/auth-method/", api_acl_object, ANYONE, HERE | NS},
+    {HTTP_GET, "/v1/acl/why", api_acl_why, ANY_TOKEN, FRESH},
     {HTTP_GET, "/v1/acl/tokens", api_acl_list, ANYONE, HERE | NS},
     {HTTP_PUT, "/v1/acl/token", api_acl_object, ANYONE, HERE | NS},
     {HTTP_GET, "/v1/acl/token/self", api_acl_token_self, ANYONE, HERE},

@@ -1,5 +1,6 @@
 lictor_shell(ct_cli
   SOURCES
+    acl_why.c
     agent_command.c
     agent_flags.c
     beat.c

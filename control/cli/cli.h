@@ -87,6 +87,7 @@ int command_refuse_config(int argc, char *const argv[]);
 int command_refuse_connect(int argc, char *const argv[]);
 int command_refuse_envoy(int argc, char *const argv[]);
 int command_reload(int argc, char *const argv[]);
+int command_acl_why(int argc, char *const argv[]);
 int command_rtt(int argc, char *const argv[]);
 int command_services_deregister(int argc, char *const argv[]);
 int command_services_export(int argc, char *const argv[]);
@@ -102,7 +103,7 @@ int command_version(int argc, char *const argv[]);
 int command_watch(int argc, char *const argv[]);
 
 /* The commands' flags. */
-extern const struct flag_set agent_flag_set, autopilot_get_config_flag_set,
+extern const struct flag_set acl_why_flag_set, agent_flag_set, autopilot_get_config_flag_set,
     autopilot_set_config_flag_set, autopilot_state_flag_set, beat_flag_set,
     catalog_datacenters_flag_set, catalog_nodes_flag_set, catalog_services_flag_set, debug_flag_set,
     event_flag_set, exec_flag_set, force_leave_flag_set, info_flag_set, join_flag_set,

@@ -117,6 +117,7 @@ static const struct command acl_commands[] = {
     REFUSED("set-agent-token", "Assign tokens for the agent's usage", refuse_acl),
     REFUSED("token", "Manage ACL tokens", refuse_acl),
     REFUSED("translate-rules", "Translate the legacy rule syntax", refuse_acl),
+    COMMAND("why", "Explain why a token has or lacks a right", acl_why),
     END,
 };
 
