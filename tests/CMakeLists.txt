@@ -15,6 +15,7 @@ foreach(module
   base/process
   base/text
   config
+  state/acl
   state/fsm
   state/query
   state/store

@@ -46,3 +46,4 @@ lictor_fuzz(upstream SOURCES upstream.c
   LIBS ct_upstream_core ct_query ct_acl ct_record_json ct_consul_wire ct_rpc_core ct_fsm ct_store ct_text
     ct_bytes ct_pack jansson pcre2-8 m)
 lictor_fuzz(grpc SOURCES grpc.c LIBS lictor-control)
+lictor_fuzz(acl_rules SOURCES acl_rules.c LIBS lictor-control)

@@ -1,0 +1,1 @@
+lictor_test(test_acl SOURCES test_commands.c test_rules.c LIBS lictor-control)
