@@ -159,11 +159,6 @@ static bool is_too_old(const struct asking *asking, const struct consul_meta *me
                meta->last_contact_ms > (uint64_t)(asking->max_stale_ns / NS_PER_MS);
 }
 
-bool upstream_is_filtered(struct upstream_reply *reply)
-{
-        return wire_is_true(upstream_member(reply, "ResultsFilteredByACLs"));
-}
-
 static void print(struct asking *asking, struct pack_slice body)
 {
         struct upstream_reply reply = {.api = asking->api,
@@ -179,9 +174,6 @@ static void print(struct asking *asking, struct pack_slice body)
                         return;
                 }
                 upstream_reply_meta(asking->request, &meta);
-                if (upstream_is_filtered(&reply))
-                        http_reply_header(asking->request, "X-Consul-Results-Filtered-By-ACLs",
-                                          "true");
                 reply.meta = &meta;
         }
         asking->read->print(&reply);

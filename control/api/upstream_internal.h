@@ -39,8 +39,6 @@ const struct upstream_read *upstream_find(const struct http_request *request);
 
 // A member of the body; empty when it is missing or nil.
 struct pack_slice upstream_member(struct upstream_reply *reply, const char *name);
-// Whether the servers have left out what the token may not see.
-bool upstream_is_filtered(struct upstream_reply *reply);
 // Set the headers of an answer with an index.
 void upstream_reply_meta(struct http_request *request, const struct consul_meta *meta);
 // Reply that the answer cannot be read.

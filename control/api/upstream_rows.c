@@ -370,7 +370,7 @@ static int write_executed(struct upstream_reply *reply, struct json_writer *w)
         json_writer_put_string(w, "ConsistencyLevel", api_consistency(reply->request));
         json_writer_put_bool(w, "NotModified", false);
         json_writer_put_uint(w, "Backend", 0);
-        json_writer_put_bool(w, "ResultsFilteredByACLs", upstream_is_filtered(reply));
+        json_writer_put_bool(w, "ResultsFilteredByACLs", reply->meta->is_filtered);
         json_writer_end_object(w);
         return 0;
 }

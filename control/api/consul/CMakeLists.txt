@@ -2,6 +2,7 @@ lictor_shell(ct_consul
   SOURCES
     absent.c
     acl.c
+    bridge.c
     call.c
     catalog.c
     change.c

@@ -7,6 +7,7 @@
 #include "control/agent/agent.h"
 #include "control/agent/rights/rights.h"
 #include "control/api/consul/service.h"
+#include "control/api/grpc/grpc_api.h"
 #include "control/api/rights/permission.h"
 #include "control/api/shape.h"
 #include "control/cluster/server/server.h"
@@ -29,7 +30,7 @@ struct consul_service {
         uint64_t random;           // state of the jitter's generator
         struct consul_calls calls; // not ended yet
         size_t kept;               // bytes of long arguments that waiting reads hold
-        struct grpc_method subscribe;
+        struct grpc_services grpc_services;
         struct grpc_server *grpc;
         struct subscriptions *subscriptions;
         struct consul_followings followings; // calls of it, not ended yet

@@ -3,6 +3,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "control/api/consul/bridge.h"
 #include "control/api/consul/consul_internal.h"
 #include "control/cluster/server/server.h"
 #include "control/wire/relay/relay.h"
@@ -18,7 +19,8 @@ struct following {
         struct grpc_call *call;          // from an agent, or
         struct relay_incoming *incoming; // from a server; both NULL once it is cancelled
         struct subscriber *subscriber;   // to services of this datacenter, or
-        struct relay_call *asked;        // of another one
+        struct relay_call *asked;        // of another one, or
+        struct bridge *bridge;           // of one of Consul's
         bool is_waiting;                 // until the store is fresh enough
         struct subscribe_request request;
         struct rights_hold rights;
@@ -35,6 +37,7 @@ static void release(struct following *take_following)
         if (take_following->asked != NULL)
                 relay_cancel(take_following->asked);
         rights_hold_end(&take_following->rights);
+        bridge_stop(take_following->bridge);
         LIST_REMOVE(take_following, entry);
         take_following->call = NULL;
         take_following->incoming = NULL;
@@ -210,7 +213,28 @@ static void follow_elsewhere(struct following *following, const uint8_t *bytes, 
                 finish(following, GRPC_RESOURCE_EXHAUSTED, CONSUL_MEMORY_TEXT);
 }
 
+static void on_bridge_failed(void *arg, const char *error)
+{
+        finish(arg, acl_is_refusal(error) ? GRPC_CODE_UNKNOWN : GRPC_UNAVAILABLE, error);
+}
+
+static void follow_at_consul(struct following *following)
+{
+        const struct bridge_subscriber subscriber = {following->call, on_bridge_failed, following};
+
+        following->bridge =
+            bridge_start(following->service->agent, &following->request, &subscriber);
+        if (following->bridge == NULL)
+                finish(following, GRPC_RESOURCE_EXHAUSTED, CONSUL_MEMORY_TEXT);
+}
+
 // --- Requests.
+
+static bool is_bridged(const struct following *following)
+{
+        return following->call != NULL &&
+               agent_asks_consul(following->service->agent, following->request.datacenter);
+}
 
 static bool is_here(const struct following *following)
 {
@@ -228,7 +252,7 @@ static void follow(struct following *following, const uint8_t *bytes, size_t len
         LIST_INSERT_HEAD(&following->service->followings, following, entry);
         if (subscribe_request_decode(bytes, len, request) < 0) {
                 finish(following, GRPC_INTERNAL, "grpc: the request cannot be read");
-        } else if (!is_here(following)) {
+        } else if (!is_here(following) && !is_bridged(following)) {
                 follow_elsewhere(following, bytes, len);
         } else if (request->topic != SUBSCRIBE_SERVICE_HEALTH &&
                    request->topic != SUBSCRIBE_SERVICE_HEALTH_CONNECT) {
@@ -238,6 +262,11 @@ static void follow(struct following *following, const uint8_t *bytes, size_t len
                 finish(following, GRPC_CODE_UNKNOWN, text);
         } else if (request->key[0] == '\0') {
                 finish(following, GRPC_CODE_UNKNOWN, "the request names no service");
+        } else if (is_bridged(following) && request->is_imported) {
+                finish(following, GRPC_UNIMPLEMENTED,
+                       "services of peers are not followed in other datacenters");
+        } else if (is_bridged(following)) {
+                follow_at_consul(following);
         } else {
                 following->is_waiting = true;
                 server_read(following->service->agent->server, SERVER_READ_STALE, on_readable,
@@ -280,11 +309,11 @@ void consul_service_subscribe(struct consul_service *service, struct relay_incom
 int consul_subscribe_start(struct consul_service *service)
 {
         const struct config_cluster *cluster = &service->agent->config->cluster;
+        struct grpc_services *services = &service->grpc_services;
         struct grpc_server_options options = {.loop = &service->agent->loop,
                                               .demux = server_demux(service->agent->server),
                                               .log = service->agent->log,
-                                              .methods = &service->subscribe,
-                                              .method_count = 1,
+                                              .methods = services->methods,
                                               .per_source_max =
                                                   cluster->rpc_max_conns_per_client > 0
                                                       ? (unsigned)cluster->rpc_max_conns_per_client
@@ -293,8 +322,10 @@ int consul_subscribe_start(struct consul_service *service)
 
         if (ret < 0)
                 return ret;
-        service->subscribe = (struct grpc_method){"/subscribe.StateChangeSubscription/Subscribe",
-                                                  serve_call, service};
+        grpc_services_init(services, service->agent, true);
+        services->methods[services->count++] = (struct grpc_method){
+            "/subscribe.StateChangeSubscription/Subscribe", serve_call, service};
+        options.method_count = services->count;
         return grpc_server_create(&options, &service->grpc);
 }
 

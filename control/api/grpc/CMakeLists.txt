@@ -1,5 +1,11 @@
 lictor_shell(ct_grpc_api
   SOURCES
+    certificates.c
     dns.c
+    endpoints.c
+    job.c
+    login.c
+    peering.c
     ports.c
+    servers.c
   DEPENDS PkgConfig::JANSSON PkgConfig::UV PkgConfig::URCU PkgConfig::DPDK PkgConfig::XXHASH)

@@ -12,58 +12,63 @@ enum { PROTOCOL_TCP = 1, PROTOCOL_UDP = 2 };
 
 struct resolving {
         struct dns_job job;
-        struct grpc_call *call; // NULL once it is cancelled
+        struct task *task; // NULL once it is cancelled
         uint8_t data[UINT16_MAX];
 };
 
-static void forget(void *arg)
+static void forget(struct task *task)
 {
-        struct resolving *resolving = arg;
+        struct resolving *resolving = task->awaited;
 
-        resolving->call = NULL;
+        resolving->task = NULL;
 }
 
 static void on_resolved(struct dns_job *job)
 {
         struct resolving *resolving = (struct resolving *)job;
-        struct byte_buffer answer = BYTE_BUFFER_INIT;
 
-        if (resolving->call != NULL && job->message.verdict == DNS_ANSWERED) {
-                pb_put_bytes(&answer, ANSWER_MESSAGE, job->message.data, job->message.length);
-                grpc_call_send_one(resolving->call, &answer);
-                grpc_call_finish(resolving->call, GRPC_OK, "");
-        } else if (resolving->call != NULL) {
-                grpc_call_finish(resolving->call, GRPC_INTERNAL, "failure decoding dns request");
-        }
-        byte_buffer_fini(&answer);
+        if (resolving->task != NULL && job->message.verdict == DNS_ANSWERED)
+                task_resume(
+                    resolving->task, NULL,
+                    json_stringn_nocheck((const char *)resolving->data, job->message.length));
+        else if (resolving->task != NULL)
+                task_resume(resolving->task, "failure decoding dns request", NULL);
         free(resolving);
 }
 
-void grpc_dns_query(void *owner, struct grpc_call *call, const uint8_t *request, size_t len)
+static void answer(struct task *task)
 {
-        const struct pb_field message = pb_find(request, len, QUERY_MESSAGE, PB_BYTES);
-        uint64_t protocol = pb_find(request, len, QUERY_PROTOCOL, PB_VARINT).value;
-        const struct agent *agent = owner;
+        struct byte_buffer message = BYTE_BUFFER_INIT;
+
+        pb_put_bytes(&message, ANSWER_MESSAGE, json_string_value(task->result),
+                     json_string_length(task->result));
+        grpc_answer(task, &message);
+}
+
+void grpc_dns_query(struct task *task)
+{
+        const struct pb_field message = grpc_field(task, QUERY_MESSAGE, PB_BYTES);
+        uint64_t protocol = grpc_field(task, QUERY_PROTOCOL, PB_VARINT).value;
+        uint16_t length = message.len <= UINT16_MAX ? (uint16_t)message.len : 0;
+        struct grpc_job *job = task->data;
         struct resolving *resolving;
 
-        if (!agent->started) {
-                grpc_call_finish(call, GRPC_UNAVAILABLE, "the agent is starting");
+        if (protocol != PROTOCOL_TCP && protocol != PROTOCOL_UDP) {
+                grpc_refuse(task, GRPC_INVALID_ARGUMENT,
+                            "error protocol type not set: PROTOCOL_UNSET_UNSPECIFIED");
                 return;
         }
-        if ((protocol != PROTOCOL_TCP && protocol != PROTOCOL_UDP) || message.len > UINT16_MAX) {
-                grpc_call_finish(call, GRPC_INVALID_ARGUMENT, "error protocol type not set");
-                return;
-        }
+        job->failure = GRPC_INTERNAL;
         resolving = memory_get(sizeof(*resolving));
-        resolving->call = call;
-        resolving->job = (struct dns_job){.message = {.data = resolving->data,
-                                                      .length = (uint16_t)message.len,
-                                                      .capacity = UINT16_MAX},
-                                          .transport = protocol == PROTOCOL_TCP ? DNS_TCP : DNS_UDP,
-                                          .done = on_resolved};
-        memcpy(resolving->data, message.bytes, message.len);
-        grpc_call_on_cancel(call, forget, resolving);
-        dns_resolver_parse(agent->dns_resolver, &resolving->job);
+        resolving->task = task;
+        resolving->job = (struct dns_job){
+            .message = {.data = resolving->data, .length = length, .capacity = UINT16_MAX},
+            .transport = protocol == PROTOCOL_TCP ? DNS_TCP : DNS_UDP,
+            .done = on_resolved};
+        memcpy(resolving->data, message.bytes, length);
+        task_suspend(task, forget, answer);
+        task->awaited = resolving;
+        dns_resolver_parse(task->agent->dns_resolver, &resolving->job);
         if (dns_resolver_answer(&resolving->job))
                 on_resolved(&resolving->job);
         else

@@ -3,14 +3,14 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "control/api/grpc/services.h"
+#include "control/api/grpc/grpc_api.h"
 #include "control/wire/grpc/grpc_listener.h"
 #include "control/wire/grpc/grpc_server.h"
 
 struct grpc_ports {
         struct agent *agent;
         struct grpc_server *server;
-        struct grpc_method methods[1];
+        struct grpc_services services;
         struct grpc_listener *listeners[2 * CONFIG_LISTEN_MAX];
         size_t listener_count;
 };
@@ -97,10 +97,9 @@ int grpc_ports_open(struct agent *agent, char *error, size_t error_size)
                 return -ENOMEM;
         agent->grpc_ports = ports;
         ports->agent = agent;
-        ports->methods[0] =
-            (struct grpc_method){"/hashicorp.consul.dns.DNSService/Query", grpc_dns_query, agent};
-        options.methods = ports->methods;
-        options.method_count = 1;
+        grpc_services_init(&ports->services, agent, false);
+        options.methods = ports->services.methods;
+        options.method_count = ports->services.count;
         ret = grpc_server_create(&options, &ports->server);
         if (ret == 0)
                 ret = open_port(ports, &plain, error, error_size);
