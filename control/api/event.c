@@ -59,7 +59,7 @@ void api_event_fire(struct http_request *request, void *app)
         }
         if (!api_check_datacenter(api, request))
                 return;
-        if (!acl_allows(api_identity(request), ACL_EVENT, ACL_WRITE, event.name)) {
+        if (!is_elsewhere && !acl_allows(api_identity(request), ACL_EVENT, ACL_WRITE, event.name)) {
                 api_reply_refusal(request, ACL_DENIED_TEXT);
                 return;
         }

@@ -126,6 +126,18 @@ static void unescape_name(const struct api *api, struct http_request *request)
         (void)http_request_unescape_rest(request, broken);
 }
 
+// Consul's servers judge a change of their data, by a token that may be known there alone. The
+// handler runs without any right here.
+static bool is_judged_by_consul(const struct api *api, const struct http_request *request)
+{
+        const struct api_route *route = api_route_of(request);
+
+        return (route->rules & COMMANDS) &&
+               (route->permission > BY_HANDLER || route->body == BODY_TXN) &&
+               api_is_elsewhere(api, api_wanted_datacenter(request)) &&
+               api_asks_consul(api, request);
+}
+
 void api_dispatch(struct http_request *request, const struct http_route *route, void *app)
 {
         struct api *api = app;
@@ -133,10 +145,13 @@ void api_dispatch(struct http_request *request, const struct http_route *route, 
 
         api_warn_of_habits(api, request);
         unescape_name(api, request);
-        (void)route;
         api_attach_caller(api, request);
         if (api_front_refuses(api, request) || !check_parts(request) || api_relay(api, request))
                 return;
+        if (is_judged_by_consul(api, request)) {
+                route->handler(request, api);
+                return;
+        }
         if (api->agent->server == NULL || !(reads_cluster(request) || checks_change(request)) ||
             api_asks_consul(api, request)) {
                 api_admit(api, request);

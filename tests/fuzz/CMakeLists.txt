@@ -42,8 +42,6 @@ lictor_fuzz(consul_rpc SOURCES consul_rpc.c
   LIBS ct_consul_wire ct_acl ct_fsm ct_store ct_text ct_bytes ct_pack jansson m)
 lictor_fuzz(guard SOURCES guard.c LIBS dp_guard)
 lictor_fuzz(beat SOURCES beat.c LIBS dp_beat dp_table ct_beat_record ct_pack ct_bytes)
-lictor_fuzz(upstream SOURCES upstream.c
-  LIBS ct_upstream_core ct_query ct_acl ct_record_json ct_consul_wire ct_rpc_core ct_fsm ct_store ct_text
-    ct_bytes ct_pack jansson pcre2-8 m)
+lictor_fuzz(upstream SOURCES upstream.c LIBS lictor-control)
 lictor_fuzz(grpc SOURCES grpc.c LIBS lictor-control)
 lictor_fuzz(acl_rules SOURCES acl_rules.c LIBS lictor-control)
