@@ -136,7 +136,7 @@ static int read_suites(struct build *build, const char *stanza, struct config_tl
 // @out  holds the version and suites of "defaults" before.
 static int read_stanza(struct build *build, const char *stanza, struct config_tls_listener *out)
 {
-        const json_t *merged = build->merged;
+        const json_t *merged = build->config->merged;
         int ret = read_version(build, stanza, &out->min_version);
 
         out->ca_file = path_of(merged, stanza, "ca_file");
@@ -163,7 +163,7 @@ static bool verifies_incoming(const json_t *merged, enum tls_listener listener)
 
 int build_tls(struct build *build)
 {
-        const json_t *merged = build->merged;
+        const json_t *merged = build->config->merged;
         struct config_tls *tls = &build->config->tls;
         struct config_tls_listener defaults = {.min_version = TLS_1_2};
         int ret = check_places(build);
