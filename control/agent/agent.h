@@ -132,6 +132,8 @@ struct agent {
         struct watches *watches;         /* `watches` of the configuration */
         struct remote_exec *remote_exec;
         struct health_answers *health_answers;
+        struct mesh_call *mesh_last_writer; /* of changes of config entries that go one by one */
+        bool mesh_bootstrapping;            /* config_entries.bootstrap is yet to be applied */
 
         char node_id[37];  /* UUID text */
         uint64_t start_ms; /* uv_now at start */

@@ -77,5 +77,6 @@ lictor_shell(ct_api
 
 add_subdirectory(connect)
 add_subdirectory(consul)
+add_subdirectory(entries)
 add_subdirectory(grpc)
 add_subdirectory(tokens)

@@ -48,10 +48,8 @@ api_handler api_operator_keyring, api_operator_keyring_change;
 api_handler api_keyring_remote; // for a server of another datacenter
 
 // The service mesh, which is disabled: mesh.c.
-api_handler api_connect_disabled, api_connect_match, api_connect_pair;
-api_handler api_discovery_chain, api_gateway_list, api_catalog_gateway_services, api_health_ingress,
+api_handler api_gateway_list, api_catalog_gateway_services, api_health_ingress,
     api_service_topology, api_metrics_proxy;
-api_handler api_config_get, api_config_put, api_config_delete;
 api_handler api_ui_nodes, api_ui_node, api_ui_services;
 
 // Whether a transaction changes nothing: api_route.only_reads.

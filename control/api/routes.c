@@ -2,6 +2,7 @@
 
 #include "control/agent/remote_query.h"
 #include "control/api/connect/handlers.h"
+#include "control/api/entries/endpoints.h"
 #include "control/api/front.h"
 #include "control/api/handlers.h"
 #include "control/api/tokens/endpoints.h"
@@ -150,19 +151,25 @@ const struct api_route api_routes[] = {
     {HTTP_GET, "/v1/connect/ca/roots", api_ca_roots, ANYONE, HERE},
     {HTTP_GET, "/v1/connect/ca/configuration", api_ca_configuration, BY_HANDLER, HERE},
     {HTTP_PUT, "/v1/connect/ca/configuration", api_ca_configure, BY_HANDLER, HERE},
-    {HTTP_GET | HTTP_POST, "/v1/connect/intentions", api_connect_disabled, ANYONE},
-    {HTTP_GET, "/v1/connect/intentions/match", api_connect_match, ANYONE},
-    {HTTP_GET, "/v1/connect/intentions/check", api_connect_pair, ANYONE},
-    {HTTP_GET | HTTP_PUT | HTTP_DELETE, "/v1/connect/intentions/exact", api_connect_pair, ANYONE},
-    {HTTP_GET | HTTP_PUT | HTTP_DELETE, "/v1/connect/intentions/", api_connect_disabled, ANYONE},
-    {HTTP_GET | HTTP_POST, "/v1/discovery-chain/", api_discovery_chain, ANYONE},
+    {HTTP_GET, "/v1/connect/intentions", api_intention_list, BY_HANDLER, COMMANDS | NS},
+    {HTTP_POST, "/v1/connect/intentions", api_intention_create, BY_HANDLER, COMMANDS | NS},
+    {HTTP_GET, "/v1/connect/intentions/match", api_intention_match, BY_HANDLER,
+     COMMANDS | NS | RENEWED, .cache_key = {"by", "name"}},
+    {HTTP_GET, "/v1/connect/intentions/check", api_intention_check, BY_HANDLER, COMMANDS | NS},
+    {HTTP_GET | HTTP_PUT | HTTP_DELETE, "/v1/connect/intentions/exact", api_intention_exact,
+     BY_HANDLER, COMMANDS | NS},
+    {HTTP_GET | HTTP_PUT | HTTP_DELETE, "/v1/connect/intentions/", api_intention_by_id, BY_HANDLER,
+     COMMANDS | NS},
+    {HTTP_GET | HTTP_POST, "/v1/discovery-chain/", api_discovery_chain, BY_HANDLER,
+     COMMANDS | NS | RENEWED, .cache_key = {"compile-dc"}},
+    {HTTP_PUT, "/v1/internal/service-virtual-ip", api_virtual_ip_assign, BY_HANDLER, COMMANDS | NS},
     {HTTP_POST, "/v1/agent/connect/authorize", api_agent_authorize, SERVICE_WRITE, AGENT},
     {HTTP_GET, "/v1/agent/connect/ca/roots", api_agent_ca_roots, ANYONE, AGENT},
     {HTTP_GET, "/v1/agent/connect/ca/leaf/", api_agent_ca_leaf, SERVICE_WRITE, AGENT | NS},
 
-    {HTTP_GET, "/v1/config/", api_config_get, ANYONE},
-    {HTTP_DELETE, "/v1/config/", api_config_delete, OPERATOR_WRITE},
-    {HTTP_PUT, "/v1/config", api_config_put, OPERATOR_WRITE},
+    {HTTP_GET, "/v1/config/", api_config_get, BY_HANDLER, COMMANDS | NS},
+    {HTTP_DELETE, "/v1/config/", api_config_delete, BY_HANDLER, COMMANDS | NS},
+    {HTTP_PUT, "/v1/config", api_config_put, BY_HANDLER, COMMANDS | NS},
 
     {HTTP_GET, "/v1/peerings", api_peering_list, PEERING_READ, FRESH},
     {HTTP_GET, "/v1/peering/", api_peering, PEERING_READ, FRESH},

@@ -25,6 +25,9 @@ lictor_shell(ct_cli
     connect/tunnel.c
     debug.c
     debug_archive.c
+    entries/config.c
+    entries/intention.c
+    entries/invocation.c
     environment.c
     event.c
     exchange.c

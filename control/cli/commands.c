@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "control/cli/connect/connect.h"
+#include "control/cli/entries/commands.h"
 
 #define COMMAND(name, about, id)                                                                   \
         {                                                                                          \
@@ -87,6 +88,24 @@ static const struct command troubleshoot_commands[] = {
     END,
 };
 
+static const struct command config_commands[] = {
+    COMMAND("delete", "Delete a config entry", config_delete),
+    COMMAND("list", "List the config entries of a kind", config_list),
+    COMMAND("read", "Read a config entry", config_read),
+    COMMAND("write", "Create or update a config entry", config_write),
+    END,
+};
+
+static const struct command intention_commands[] = {
+    COMMAND("check", "Check whether a connection is allowed", intention_check),
+    COMMAND("create", "Create intentions", intention_create),
+    COMMAND("delete", "Delete an intention", intention_delete),
+    COMMAND("get", "Show an intention", intention_get),
+    COMMAND("list", "List intentions", intention_list),
+    COMMAND("match", "Show the intentions of a source or destination", intention_match),
+    END,
+};
+
 static const struct command kv_commands[] = {
     COMMAND("delete", "Removes data from the KV store", kv_delete),
     COMMAND("export", "Exports a tree from the KV store as JSON", kv_export),
@@ -142,7 +161,7 @@ const struct command commands[] = {
     COMMAND("agent", "Runs a Lictor agent", agent),
     COMMAND("beat", "Renews TTL checks by UDP heartbeats", beat),
     GROUP("catalog", "Interact with the catalog", catalog),
-    REFUSED("config", "Interact with central configurations", refuse_config),
+    GROUP("config", "Interact with central configurations", config),
     GROUP("connect", "Interact with the service mesh", connect),
     COMMAND("debug", "Records a debugging archive for operators", debug),
     COMMAND("event", "Fire a new event", event),
@@ -150,7 +169,7 @@ const struct command commands[] = {
     COMMAND("force-leave", "Forces a member of the cluster to enter the \"left\" state",
             force_leave),
     COMMAND("info", "Provides debugging information for operators.", info),
-    REFUSED("intention", "Interact with the service mesh's intentions", refuse_connect),
+    GROUP("intention", "Interact with the service mesh's intentions", intention),
     COMMAND("join", "Tell the agent to join a cluster", join),
     COMMAND("keygen", "Generates a new encryption key", keygen),
     COMMAND("keyring", "Manages gossip layer encryption keys", keyring),

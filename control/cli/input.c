@@ -27,7 +27,7 @@ static int read_stream(FILE *stream, struct input *out)
         }
 }
 
-static int read_file(const char *path, struct input *out)
+static int read_file(const char *path, const char *prefix, struct input *out)
 {
         FILE *file = fopen(path, "re");
         int ret = file != NULL ? read_stream(file, out) : -errno;
@@ -35,7 +35,7 @@ static int read_file(const char *path, struct input *out)
         if (file != NULL)
                 fclose(file);
         if (ret < 0)
-                fprintf(stderr, "Error! Failed to read file: open %s: %s\n", path,
+                fprintf(stderr, "%s Failed to read file: open %s: %s\n", prefix, path,
                         ret == -ENOENT ? "no such file or directory" : strerror(-ret));
         return ret;
 }
@@ -45,7 +45,7 @@ int input_read(const char *argument, struct input *out)
         int ret = 0;
 
         if (argument != NULL && *argument == '@')
-                return read_file(argument + 1, out);
+                return read_file(argument + 1, "Error!", out);
         if (argument != NULL && strcmp(argument, "-") == 0) {
                 ret = read_stream(stdin, out);
                 if (ret < 0)
@@ -55,4 +55,9 @@ int input_read(const char *argument, struct input *out)
         out->bytes = strdup(argument != NULL ? argument : "");
         out->length = out->bytes != NULL ? strlen(out->bytes) : 0;
         return out->bytes != NULL ? 0 : -ENOMEM;
+}
+
+int input_read_path(const char *path, const char *prefix, struct input *out)
+{
+        return strcmp(path, "-") == 0 ? input_read(path, out) : read_file(path, prefix, out);
 }

@@ -12,4 +12,7 @@ struct input {
 /** Read it. returns 0, or a negative errno after reporting it on stderr. */
 int input_read(const char *argument, struct input *out);
 
+/** Likewise a file, or with - standard input. @prefix  of the report. */
+int input_read_path(const char *path, const char *prefix, struct input *out);
+
 #endif

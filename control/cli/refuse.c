@@ -20,18 +20,6 @@ int command_refuse_acl(int argc, char *const argv[])
                       "with them enabled.");
 }
 
-int command_refuse_connect(int argc, char *const argv[])
-{
-        return refuse(argc, argv, "The service mesh is not part of this version.");
-}
-
-int command_refuse_config(int argc, char *const argv[])
-{
-        return refuse(argc, argv,
-                      "Central configurations (config entries) are not part of this version: they "
-                      "serve the service mesh, which is not either.");
-}
-
 int command_refuse_envoy(int argc, char *const argv[])
 {
         return refuse(argc, argv,

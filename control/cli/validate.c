@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "control/agent/mesh/mesh.h"
 #include "control/cli/cli.h"
 #include "control/config/config.h"
 #include "lictor/bytes.h"
@@ -60,9 +61,14 @@ static struct config_source *make_sources(int argc, char *const argv[])
 static int validate(const struct config_input *input, bool quiet)
 {
         struct config_report report;
+        char why[MESH_ERROR_MAX];
         struct config *config;
         int ret = config_build(input, &config, &report);
 
+        if (ret == 0 && mesh_check_config(config, why, sizeof(why)) < 0) {
+                report.error = strdup(why);
+                ret = -EINVAL;
+        }
         for (size_t i = 0; i < report.warning_count && !quiet; i++)
                 fprintf(stderr, "%s\n", report.warnings[i]);
         if (ret < 0)

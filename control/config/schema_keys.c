@@ -281,7 +281,7 @@ const struct schema_field config_schema[] = {
     {"checks", SCHEMA_OBJECTS, SCHEMA_LOOSE, schema_check},
     STRING("client_addr"),
     LATER_OBJECT("cloud", schema_cloud),
-    LATER_OBJECT("config_entries", schema_config_entry),
+    OBJECT("config_entries", schema_config_entry),
     OBJECT("connect", schema_connect),
     LATER_OBJECT("consul", schema_consul),
     BOOL("consul_rpc"),

@@ -1,13 +1,16 @@
 #include "control/dns/resolver.h"
 
+#include <arpa/inet.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/random.h>
 #include <time.h>
 
+#include "control/base/text/json_text.h"
 #include "control/dns/message.h"
 #include "control/dns/question.h"
+#include "control/state/acl/identity.h"
 #include "dataplane/dns/dns_answer.h"
 #include "dataplane/plane/plane.h"
 #include "lictor/bytes.h"
@@ -43,6 +46,7 @@ static struct dns_env make_env(struct dns_job *job, bool answer_all)
             .now_s = (uint32_t)time(NULL),
             .transport = job->transport,
             .follow_aliases = true,
+            .mesh_names = job->query.action == DNS_SAY_VIRTUAL,
             .answer_all = answer_all,
             .when_stale = job->when_stale,
             .unreached = job->unreached,
@@ -288,6 +292,35 @@ static void on_elsewhere(void *arg, const uint8_t *answer, size_t len)
                 finish_alone(job);
 }
 
+static void on_virtual_ip(void *arg, const struct json_t *answer)
+{
+        struct dns_job *job = arg;
+        const struct dns_env env = make_env(job, true);
+        uint8_t address[4];
+
+        job->virtual_ip = NULL;
+        job->unreached = answer == NULL;
+        if (inet_pton(AF_INET, json_text(answer, "Value"), address) == 1)
+                dns_answer_virtual(&env, &job->message, &job->query, address);
+        else
+                respond(job, true);
+        finish(job);
+}
+
+static void resolve_virtual(struct dns_job *job)
+{
+        const struct dns_failover *servers = &job->resolver->config.virtual_ips;
+        const uint8_t *label = job->query.text + DNS_QUERY_NAME;
+        char service[64] = "";
+
+        memcpy(service, label + 1, label[0]);
+        if (servers->ask != NULL && strlen(service) == label[0] &&
+            acl_allows(job->identity, ACL_SERVICE, ACL_READ, service))
+                job->virtual_ip = servers->ask(servers->arg, service, on_virtual_ip, job);
+        if (job->virtual_ip == NULL)
+                finish_alone(job);
+}
+
 static void resolve(struct dns_job *job)
 {
         const struct dns_elsewhere *elsewhere = &job->resolver->config.elsewhere;
@@ -296,6 +329,10 @@ static void resolve(struct dns_job *job)
 
         // The table was fresh when the question came: it may be answered from afterwards.
         job->when_stale = DNS_STALE_ANSWER;
+        if (job->query.action == DNS_SAY_VIRTUAL) {
+                resolve_virtual(job);
+                return;
+        }
         if (dns_question_name(&job->query, &name) && name.kind == PUBLISHER_QUERY) {
                 resolve_query(job, &name);
                 return;
@@ -427,6 +464,8 @@ void dns_resolver_stop(struct dns_resolver *resolver)
                         job->wait->job = NULL;
                 if (job->failover != NULL)
                         resolver->config.failover.cancel(job->failover);
+                if (job->virtual_ip != NULL)
+                        resolver->config.virtual_ips.cancel(job->virtual_ip);
                 job->message.verdict = DNS_DROP_NO_ROOM;
                 finish(job);
         }

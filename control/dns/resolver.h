@@ -58,7 +58,9 @@ struct dns_resolver_config {
         struct recursor_config recursors;   /* copied; the zone says whether there are any */
         struct dns_elsewhere elsewhere;     /* ask may be NULL */
         struct dns_failover failover;       /* ask may be NULL */
-        struct dns_renewal renewal;         /* wait may be NULL */
+        struct dns_failover
+            virtual_ips;            /* likewise; asked for a service, answers {"Value": address} */
+        struct dns_renewal renewal; /* wait may be NULL */
 };
 
 /* One question. The caller sets the first members and zeroes the others. */
@@ -75,6 +77,7 @@ struct dns_job {
         struct recursor_call *call;
         void *elsewhere;           /* a call to another datacenter */
         void *failover;            /* likewise */
+        void *virtual_ip;          /* a call to the servers */
         struct dns_job_wait *wait; /* for a renewal */
         enum dns_when_stale when_stale;
         bool unreached; /* the name's datacenter did not answer */

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "control/agent/mesh/mesh.h"
 #include "control/base/bytes/ascii.h"
 #include "control/config/config.h"
 #include "control/config/settings.h"
@@ -77,6 +78,8 @@ int start_check(const struct config *config, char *error, size_t error_size)
                 ret = check_sockets(config, error, error_size);
         if (ret == 0)
                 ret = check_encrypt(config->merged, error, error_size);
+        if (ret == 0)
+                ret = mesh_check_config(config, error, error_size);
         if (ret == 0 && json_array_size(watches) > 0 &&
             config->http_listen.count + config->https_listen.count == 0)
                 ret = error_set(error, error_size, "watch plans require an HTTP or HTTPS endpoint");

@@ -14,6 +14,7 @@
 #include "control/agent/dns_freshness.h"
 #include "control/agent/front/front.h"
 #include "control/agent/health/health_answers.h"
+#include "control/agent/mesh/mesh.h"
 #include "control/agent/remote.h"
 #include "control/agent/remote_query.h"
 #include "control/agent/rights/own_rights.h"
@@ -235,6 +236,7 @@ static int start_resolver(struct agent *agent, char *error, size_t error_size)
         settings.recursors.log = agent->log;
         remote_dns(agent, &settings.elsewhere);
         remote_query_dns(agent, &failover);
+        mesh_dns(agent, &settings.virtual_ips);
         if (agent->front != NULL)
                 front_dns(agent->front, &settings.elsewhere, &failover);
         ret = shared_failover_create(&agent->loop, &failover, &agent->shared_failover);
@@ -305,6 +307,8 @@ static int start_api(struct agent *agent, char *error, size_t error_size)
         log_addresses(agent, &agent->config->https_listen, "Started HTTPS server", "tcp");
         snprintf(error, error_size, "out of memory");
         ret = connect_create(agent, consul_service_call, consul_service_cancel);
+        if (ret == 0)
+                mesh_start(agent);
         if (ret == 0)
                 ret = remote_serve(agent);
         return ret == 0 && agent->server != NULL ? consul_service_create(agent, &agent->consul)

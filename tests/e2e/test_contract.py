@@ -68,7 +68,7 @@ MESH = [
     ("DELETE", "/v1/config/mesh", None, 404, "Must provide both a kind and name to delete"),
     ("DELETE", "/v1/config/bogus/x", None, 400, "invalid config entry kind: bogus"),
     ("DELETE", "/v1/config/mesh/x", None, 200, "{}"),
-    ("PUT", "/v1/config", '{"Kind":"mesh"}', 500, "Configuration entries are not kept"),
+    ("PUT", "/v1/config", '{"Kind":"mesh"}', 200, "true"),
     ("PUT", "/v1/agent/service/register", '{"Name":"p","Kind":"connect-proxy","Port":1}', 400,
      "Validation failed: " + PROXY_ERROR + NO_DESTINATION),
     ("PUT", "/v1/catalog/register", '{"Node":"n","Address":"10.0.0.1","Service":{"Service":"p",'

@@ -9,6 +9,7 @@ lictor_shell(ct_consul
     connect_ca.c
     health.c
     keys.c
+    mesh.c
     methods.c
     operator.c
     query.c

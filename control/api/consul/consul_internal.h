@@ -286,10 +286,10 @@ extern const struct consul_read_kind consul_gateway_services, consul_gateway_dum
 void consul_service_topology(struct consul_call *call);
 // Refuses with the method's text.
 void consul_refuse(struct consul_call *call);
-void consul_no_config_entry(struct consul_call *call);
-void consul_no_config_entries(struct consul_call *call);
-void consul_no_config_at_all(struct consul_call *call);
-void consul_no_service_config(struct consul_call *call);
+
+// --- mesh.c: methods whose `what` is a struct mesh_method, which checks the rights.
+
+void consul_mesh_serve(struct consul_call *call);
 
 // --- status.c: methods that need no store.
 

@@ -1,3 +1,4 @@
+#include "control/state/mesh/methods/methods.h"
 #include "control/api/consul/connect_ca.h"
 #include "control/api/consul/consul_internal.h"
 #include "control/api/tokens/endpoints.h"
@@ -9,13 +10,13 @@
         }
 #define CALL(name, serve, anywhere, permission) METHOD(name, serve, NULL, anywhere, permission)
 #define READ(name, kind, permission)            METHOD(name, consul_read_serve, &(kind), false, permission)
+#define MESH(name, method)                      METHOD(name, consul_mesh_serve, &(method), false, BY_HANDLER)
 #define REFUSE(name, why)                       METHOD(name, consul_refuse, why, true, ANYONE)
 
 // Consul's error texts for features that are off.
 static const char no_acl[] = "ACL support disabled";
 static const char no_connect[] = "Connect must be enabled in order to use this endpoint";
 static const char no_auto_config[] = "AutoConfig is disabled";
-static const char no_config[] = "configuration entries cannot be kept by this server";
 static const char no_federation[] = "federation states cannot be kept by this server";
 
 const struct consul_method consul_methods[] = {
@@ -133,25 +134,27 @@ const struct consul_method consul_methods[] = {
     METHOD("ConnectCA.Roots", consul_ca_roots, &consul_ca_roots_kind, false, ANYONE),
     CALL("ConnectCA.Sign", consul_ca_sign, false, BY_HANDLER),
     CALL("ConnectCA.SignIntermediate", consul_ca_sign_intermediate, false, OPERATOR_WRITE),
-    REFUSE("DiscoveryChain.Get", no_connect),
-    REFUSE("Intention.Apply", no_connect),
-    REFUSE("Intention.Check", no_connect),
-    REFUSE("Intention.Get", no_connect),
-    REFUSE("Intention.List", no_connect),
-    REFUSE("Intention.Match", no_connect),
-    REFUSE("Intention.Test", no_connect),
+    MESH("DiscoveryChain.Get", mesh_chain_get),
+    MESH("Catalog.VirtualIPForService", mesh_virtual_ip),
+    MESH("Internal.AssignManualServiceVIPs", mesh_virtual_ip_assign),
+    MESH("Intention.Apply", mesh_intention_apply),
+    MESH("Intention.Check", mesh_intention_check),
+    MESH("Intention.Get", mesh_intention_get),
+    MESH("Intention.List", mesh_intention_list),
+    MESH("Intention.Match", mesh_intention_match),
+    MESH("Intention.Test", mesh_intention_check),
 
     REFUSE("FederationState.Apply", no_federation),
     READ("FederationState.Get", consul_federation_state, OPERATOR_READ),
     READ("FederationState.List", consul_federation_states, OPERATOR_READ),
     READ("FederationState.ListMeshGateways", consul_mesh_gateways, SERVICE_READ),
 
-    REFUSE("ConfigEntry.Apply", no_config),
-    REFUSE("ConfigEntry.Delete", no_config),
-    CALL("ConfigEntry.Get", consul_no_config_entry, false, BY_HANDLER),
-    CALL("ConfigEntry.List", consul_no_config_entries, false, BY_HANDLER),
-    CALL("ConfigEntry.ListAll", consul_no_config_at_all, false, BY_HANDLER),
-    CALL("ConfigEntry.ResolveServiceConfig", consul_no_service_config, false, BY_HANDLER),
+    MESH("ConfigEntry.Apply", mesh_entry_apply),
+    MESH("ConfigEntry.Delete", mesh_entry_delete),
+    MESH("ConfigEntry.Get", mesh_entry_get),
+    MESH("ConfigEntry.List", mesh_entry_list),
+    MESH("ConfigEntry.ListAll", mesh_entry_list_all),
+    MESH("ConfigEntry.ResolveServiceConfig", mesh_service_config),
 };
 
 const size_t consul_method_count = sizeof(consul_methods) / sizeof(consul_methods[0]);

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "control/local/services/local_internal.h"
+#include "control/state/fsm/virtual_ip.h"
 #include "lictor/random.h"
 
 // Anti-entropy: at intervals the catalog's records of this node are compared with the local state.
@@ -76,7 +77,7 @@ static void compare_service(struct local_state *local, struct local_service_entr
                 local_take_tags(local, entry, &known->tags);
         own = entry->record->service;
         own.node = known->node;
-        entry->pushed = catalog_service_equal(&own, known) ? entry->generation : 0;
+        entry->pushed = virtual_ip_same_service(&own, known) ? entry->generation : 0;
 }
 
 static void compare_check(struct local_check_entry *entry, const struct catalog_check *known)

@@ -9,4 +9,5 @@ lictor_core(ct_fsm
     fsm_txn.c
     propose.c
     result_codec.c
+    virtual_ip.c
   DEPENDS PkgConfig::JANSSON PkgConfig::XXHASH)

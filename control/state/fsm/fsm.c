@@ -1,6 +1,7 @@
 #include "control/state/fsm/fsm.h"
 #include "control/base/bytes/memory.h"
 #include "control/state/fsm/fsm_internal.h"
+#include "control/state/fsm/virtual_ip.h"
 #include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
@@ -45,7 +46,7 @@ static int apply_register(struct store *s, const struct command_register *reg,
 
         if ((!known || !reg->skip_node_update) && store_set_node(s, &reg->node, error) < 0)
                 return fsm_name_failure(error, "node");
-        if (reg->has_service && store_set_service(s, &reg->service, error) < 0)
+        if (reg->has_service && virtual_ip_set_service(s, &reg->service, error) < 0)
                 return fsm_name_failure(error, "service");
         for (uint32_t i = 0; i < reg->check_count; i++)
                 if (store_set_check(s, &reg->checks[i], error) < 0)
@@ -174,9 +175,11 @@ void fsm_apply(struct fsm *fsm, uint64_t index, const uint8_t *bytes, size_t len
                                 (unsigned long long)index);
         else
                 ret = apply_command(fsm->store, &command, result);
-        if (ret < 0)
+        if (ret < 0) {
                 store_abort(fsm->store);
-        else
+        } else {
+                virtual_ip_settle(fsm->store);
                 store_commit(fsm->store);
+        }
         arena_reset(&fsm->arena);
 }

@@ -1,5 +1,6 @@
 #include "control/base/bytes/memory.h"
 #include "control/state/fsm/fsm_internal.h"
+#include "control/state/fsm/virtual_ip.h"
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -55,7 +56,7 @@ static int set(struct store *s, const struct txn_op *op, struct store_error *err
         case TXN_NODE:
                 return store_set_node(s, &op->node, error);
         case TXN_SERVICE:
-                return store_set_service(s, &op->service, error);
+                return virtual_ip_set_service(s, &op->service, error);
         case TXN_CHECK:
                 return store_set_check(s, &op->check, error);
         case TXN_KV:

@@ -267,6 +267,11 @@ void store_tell(struct store *s, uint64_t index)
         store_collect(s, COLLECT_STEP);
 }
 
+const struct store_change *store_open_change(const struct store *s, size_t position)
+{
+        return position < s->journal_len ? &s->journal[position] : NULL;
+}
+
 void store_commit(struct store *s)
 {
         uint64_t index = s->open_index;

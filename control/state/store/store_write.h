@@ -29,6 +29,9 @@ void store_begin(struct store *s, uint64_t index);
 void store_commit(struct store *s);
 void store_abort(struct store *s);
 
+/** A change of the open command, borrowed until the next write; NULL behind the last. */
+const struct store_change *store_open_change(const struct store *s, size_t position);
+
 /**
  * Replace the state by a snapshot's, perhaps of another cluster, as one command. If its indexes are
  * not below @index, an offset keeps later indexes rising: see store_index_offset().

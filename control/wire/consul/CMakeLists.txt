@@ -11,3 +11,4 @@ lictor_core(ct_consul_wire
     wire_json.c
     wire_value.c
   DEPENDS PkgConfig::JANSSON)
+lictor_core(ct_mesh_wire SOURCES mesh_wire.c DEPENDS PkgConfig::JANSSON)

@@ -135,6 +135,8 @@ void wire_put_json(struct byte_buffer *b, const json_t *value);
  * returns  0; -EBADMSG, also when nested deeper than WIRE_DEPTH_MAX; -ENOMEM.
  */
 int wire_get_json(struct msgpack_reader *r, json_t **out);
+/** Likewise, but strings keep their bytes, whatever they are. */
+int wire_get_binary_json(struct msgpack_reader *r, json_t **out);
 
 /** Turn the durations of a check's definition from text, as in JSON, into nanoseconds. */
 void wire_parse_durations(json_t *definition);

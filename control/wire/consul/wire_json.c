@@ -158,7 +158,7 @@ static int get_scalar(struct msgpack_reader *r, enum pack_type type, json_t **ou
 }
 
 // Reads a scalar, or the head of a container. @members  how many are to follow.
-static int get_one(struct msgpack_reader *r, json_t **out, uint32_t *members)
+static int get_one(struct msgpack_reader *r, bool binary, json_t **out, uint32_t *members)
 {
         enum pack_type type = pack_peek(r);
         int ret;
@@ -171,6 +171,13 @@ static int get_one(struct msgpack_reader *r, json_t **out, uint32_t *members)
         } else if (type == PACK_IS_ARRAY) {
                 ret = pack_get_array(r, members);
                 *out = json_array();
+        } else if (type == PACK_IS_RAW && binary) {
+                struct pack_slice s = {NULL, 0};
+
+                ret = pack_get_raw(r, &s);
+                *out = ret == 0 ? json_stringn_nocheck(s.length > 0 ? (const char *)s.bytes : "",
+                                                       s.length)
+                                : NULL;
         } else {
                 return get_scalar(r, type, out);
         }
@@ -187,8 +194,8 @@ static int attach(struct get_level *level, const char *name, json_t *take_value)
         return ret == 0 ? 0 : -ENOMEM;
 }
 
-static int get_members(struct msgpack_reader *r, struct get_level levels[WIRE_DEPTH_MAX],
-                       unsigned depth, struct arena *names)
+static int get_members(struct msgpack_reader *r, bool binary,
+                       struct get_level levels[WIRE_DEPTH_MAX], unsigned depth, struct arena *names)
 {
         while (depth > 0) {
                 struct get_level *level = &levels[depth - 1];
@@ -203,7 +210,7 @@ static int get_members(struct msgpack_reader *r, struct get_level levels[WIRE_DE
                 }
                 if (json_is_object(level->container) && wire_get_text(r, names, &name) < 0)
                         return -EBADMSG;
-                ret = get_one(r, &value, &members);
+                ret = get_one(r, binary, &value, &members);
                 if (ret < 0) {
                         json_decref(value);
                         return ret;
@@ -220,16 +227,16 @@ static int get_members(struct msgpack_reader *r, struct get_level levels[WIRE_DE
         return 0;
 }
 
-int wire_get_json(struct msgpack_reader *r, json_t **out)
+static int get_json(struct msgpack_reader *r, bool binary, json_t **out)
 {
         struct get_level levels[WIRE_DEPTH_MAX];
         struct arena names = ARENA_INIT;
         uint32_t members;
-        int ret = get_one(r, out, &members);
+        int ret = get_one(r, binary, out, &members);
 
         if (ret == 0 && members > 0) {
                 levels[0] = (struct get_level){*out, members};
-                ret = get_members(r, levels, 1, &names);
+                ret = get_members(r, binary, levels, 1, &names);
         }
         arena_fini(&names);
         if (ret < 0) {
@@ -237,6 +244,16 @@ int wire_get_json(struct msgpack_reader *r, json_t **out)
                 *out = NULL;
         }
         return ret;
+}
+
+int wire_get_json(struct msgpack_reader *r, json_t **out)
+{
+        return get_json(r, false, out);
+}
+
+int wire_get_binary_json(struct msgpack_reader *r, json_t **out)
+{
+        return get_json(r, true, out);
 }
 
 // --- Settings that are stored as JSON text.

@@ -1,0 +1,31 @@
+lictor_core(ct_mesh
+  SOURCES
+    central.c
+    chain/compile.c
+    chain/graph.c
+    chain/resolve.c
+    entries/api_gateway.c
+    entries/certificate.c
+    entries/cluster.c
+    entries/defaults.c
+    entries/entry.c
+    entries/extensions.c
+    entries/gateways.c
+    entries/jwt_provider.c
+    entries/resolver.c
+    entries/routing.c
+    entries/rules.c
+    entries/service_intentions.c
+    intentions/intentions.c
+    intentions/names.c
+    methods/common.c
+    methods/entries.c
+    methods/intentions.c
+    methods/services.c
+    shape/decode.c
+    shape/encode.c
+    shape/scalar.c
+    shape/text.c
+    value.c
+    view.c
+  DEPENDS PkgConfig::JANSSON PkgConfig::GNUTLS)

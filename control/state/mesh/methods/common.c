@@ -1,0 +1,72 @@
+#include <stdlib.h>
+#include <string.h>
+
+#include "control/base/text/filter.h"
+#include "control/state/mesh/chain/chain.h"
+#include "control/state/mesh/entries/entry.h"
+#include "control/state/mesh/methods/methods_internal.h"
+
+SHAPE(mesh_text_reply, SHOWN_TEXT("Value"));
+
+bool mesh_require(struct mesh_run *run, enum acl_resource resource, enum acl_access access,
+                  const char *name)
+{
+        struct acl_error refusal;
+
+        return acl_require(run->identity, resource, access, name, &refusal) ||
+               mesh_fail(&run->error, "%s", refusal.text);
+}
+
+bool mesh_stage(struct mesh_run *run, const char *kind, const char *name, json_t *entry)
+{
+        mesh_view_set(&run->view, kind, name, entry);
+        return chain_check_change(&run->view, kind, name, &run->error);
+}
+
+bool mesh_differs(const struct mesh_run *run, const json_t *entry)
+{
+        const struct document_record *stored =
+            store_document_get(run->view.store, json_text(entry, "Kind"), entry_name(entry));
+        char *text = stored != NULL ? entry_dump(entry) : NULL;
+        bool differs = text == NULL || strcmp(text, stored->document.json) != 0;
+
+        free(text);
+        return differs;
+}
+
+static bool keeps(const struct filter *filter, const struct shape_field *shape, const json_t *item)
+{
+        json_t *shown = shape_show(shape, item);
+        bool matches = filter_matches(filter, shown);
+
+        json_decref(shown);
+        return matches;
+}
+
+bool mesh_reply_list(struct mesh_run *run, const struct mesh_listing *listing, json_t *take_items)
+{
+        char why[FILTER_ERROR_MAX];
+        struct filter *filter = NULL;
+        json_t *kept, *item;
+
+        if (listing->selectors != NULL && mesh_has(run->args, "Filter") &&
+            filter_compile(json_text(run->args, "Filter"), listing->selectors, &filter, why) < 0) {
+                json_decref(take_items);
+                return mesh_fail(&run->error, "Failed to create boolean expression evaluator: %s",
+                                 why);
+        }
+        kept = json_array();
+        // Rights come first, or the mark would tell what a filter finds in hidden items.
+        for (size_t i = 0; (item = json_array_get(take_items, i)) != NULL; i++) {
+                if (!listing->may_read(run->identity, item))
+                        mesh_set_add(run->reply, "ResultsFilteredByACLs");
+                else if (filter == NULL || keeps(filter, listing->shape, item))
+                        json_array_append(kept, item);
+        }
+        if (strcmp(acl_identity_accessor(run->identity), ACL_ANONYMOUS_ACCESSOR) == 0)
+                json_object_del(run->reply, "ResultsFilteredByACLs");
+        json_object_set_new(run->reply, listing->member, kept);
+        filter_destroy(filter);
+        json_decref(take_items);
+        return true;
+}

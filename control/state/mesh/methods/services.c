@@ -1,0 +1,161 @@
+#include "control/state/mesh/central.h"
+#include "control/state/mesh/chain/chain.h"
+#include "control/state/mesh/entries/entry.h"
+#include "control/state/mesh/methods/methods_internal.h"
+#include "control/state/fsm/virtual_ip.h"
+#include "control/state/store/address.h"
+
+// What is derived for one service: its chain, its proxy's defaults, its virtual addresses.
+
+#define MANUAL_ADDRESSES_MAX 8
+#define IPV4_KEY_LEN         5
+
+static bool get_chain(struct mesh_run *run)
+{
+        const struct chain_request request = {
+            json_text(run->args, "Name"),
+            mesh_text_or(run->args, "EvaluateInDatacenter", run->datacenter), run->trust_domain,
+            run->args};
+        const json_t *addresses = mesh_view_get(&run->view, VIRTUAL_IP_KIND, request.service);
+        json_t *chain;
+
+        if (!mesh_require(run, ACL_SERVICE, ACL_READ, request.service))
+                return false;
+        if (*request.service == '\0')
+                return mesh_fail(&run->error, "Must provide service name");
+        if (*run->trust_domain == '\0')
+                return mesh_fail(&run->error, "no cluster ca config setup");
+        chain = chain_compile(&run->view, &request, &run->error);
+        if (chain == NULL)
+                return mesh_fail_within(&run->error, "failed to compile discovery chain: ");
+        if (addresses != NULL) {
+                json_object_update_new(chain, json_pack("{s[s]s[]}", "AutoVirtualIPs",
+                                                        json_text(addresses, "Address"),
+                                                        "ManualVirtualIPs"));
+                json_object_set(chain, "ManualVirtualIPs", json_object_get(addresses, "Manual"));
+        }
+        json_object_set_new(run->reply, "Chain", chain);
+        return true;
+}
+
+static bool get_defaults(struct mesh_run *run)
+{
+        if (!mesh_require(run, ACL_SERVICE, ACL_READ, json_text(run->args, "Name")))
+                return false;
+        json_object_update_new(run->reply, central_resolve(&run->view, run->args));
+        return true;
+}
+
+static bool get_address(struct mesh_run *run)
+{
+        const char *name = json_text(run->args, "ServiceName");
+
+        if (!mesh_has(run->args, "PeerName"))
+                mesh_put_text(
+                    run->reply, "Value",
+                    json_text(mesh_view_get(&run->view, VIRTUAL_IP_KIND, name), "Address"));
+        return mesh_require(run, ACL_SERVICE, ACL_READ, name);
+}
+
+static void set_manual(struct mesh_run *run, json_t *stored, json_t *take_addresses)
+{
+        json_t *changed = json_copy(stored);
+
+        json_object_del(changed, "Manual");
+        mesh_put_filled(changed, "Manual", take_addresses);
+        mesh_view_set(&run->view, VIRTUAL_IP_KIND, json_text(stored, "Name"), changed);
+        json_decref(changed);
+}
+
+// Takes addresses away from other services than @own. returns  their names.
+static json_t *unassign(struct mesh_run *run, const json_t *own, const json_t *addresses)
+{
+        json_t *others = mesh_view_list(&run->view, VIRTUAL_IP_KIND, "Manual"),
+               *names = json_array(), *other, *address;
+
+        for (size_t i = 0; (other = json_array_get(others, i)) != NULL; i++) {
+                json_t *left = json_array();
+
+                for (size_t k = 0; (address = mesh_at(other, "Manual", k)) != NULL; k++) {
+                        if (!mesh_list_has(addresses, json_string_value(address)))
+                                json_array_append(left, address);
+                }
+                if (other != own && mesh_at(other, "Manual", json_array_size(left)) != NULL) {
+                        json_array_append_new(names, json_pack("{s{ss}}", "ServiceName", "Name",
+                                                               json_text(other, "Name")));
+                        set_manual(run, other, json_incref(left));
+                }
+                json_decref(left);
+        }
+        json_decref(others);
+        return names;
+}
+
+static bool assign_addresses(struct mesh_run *run)
+{
+        json_t *own = mesh_view_get(&run->view, VIRTUAL_IP_KIND, json_text(run->args, "Service"));
+        json_t *addresses = json_object_get(run->args, "ManualVIPs"), *item;
+
+        if (!mesh_require(run, ACL_MESH, ACL_WRITE, ""))
+                return false;
+        if (json_array_size(addresses) > MANUAL_ADDRESSES_MAX)
+                return mesh_fail(
+                    &run->error,
+                    "cannot associate more than %d manual virtual IPs with the same service",
+                    MANUAL_ADDRESSES_MAX);
+        for (size_t i = 0; (item = json_array_get(addresses, i)) != NULL; i++) {
+                uint8_t key[ADDRESS_KEY_MAX];
+                struct lictor_address address;
+                bool is_address = address_parse(json_string_value(item), &address);
+
+                if (!is_address || address_key_make(&address, key) != IPV4_KEY_LEN)
+                        return mesh_fail(&run->error, "\"%s\" is not a valid IPv4 address",
+                                         is_address ? json_string_value(item) : "<nil>");
+        }
+        if (own == NULL)
+                return true;
+        mesh_set_add(run->reply, "Found");
+        mesh_put_filled(run->reply, "UnassignedFrom", unassign(run, own, addresses));
+        set_manual(run, own, json_incref(addresses));
+        return true;
+}
+
+static SHAPE(name_shape, SHOWN_TEXT("Name"));
+static SHAPE(peered_shape, OBJECT("ServiceName", name_shape), SHOWN_TEXT("Peer"));
+static SHAPE(chain_args, QUERY_FIELDS, TEXT("Name"), TEXT("EvaluateInDatacenter"),
+             OBJECT("OverrideMeshGateway", entry_mode_shape), TEXT("OverrideProtocol"),
+             DURATION("OverrideConnectTimeout"));
+static SHAPE(chain_reply, META_FIELDS, OPTION("Chain", chain_shape));
+static SHAPE(defaults_args, QUERY_FIELDS, TEXT("Name"), OBJECT("MeshGateway", entry_mode_shape),
+             TEXT("Mode"), OBJECTS("UpstreamServiceNames", peered_shape));
+static SHAPE(upstream_shape, OBJECT("Upstream", peered_shape), FIELD("Config", ANY, SHAPE_MAP));
+static SHAPE(defaults_reply, META_FIELDS, FIELD("ProxyConfig", ANY, SHAPE_MAP),
+             OBJECTS("UpstreamConfigs", upstream_shape), OBJECT("MeshGateway", entry_mode_shape),
+             OBJECT("Expose", entry_expose_shape),
+             OBJECT("TransparentProxy", entry_transparent_shape), TEXT("MutualTLSMode"),
+             TEXT("Mode"), FIELD("Destination", ANY, 0), OBJECT("AccessLogs", entry_logs_shape),
+             TEXT_MAP("Meta"), OBJECTS("EnvoyExtensions", entry_extension_shape));
+static SHAPE(address_args, QUERY_FIELDS, TEXT("ServiceName"), TEXT("PeerName"));
+static SHAPE(assign_args, WRITE_FIELDS, TEXT("Service"), TEXTS("ManualVIPs"));
+static SHAPE(assign_reply, SHOWN_FLAG("Found"), SHOWN_OBJECTS("UnassignedFrom", peered_shape));
+
+const struct mesh_method mesh_chain_get = {"DiscoveryChain.Get",
+                                           get_chain,
+                                           MESH_BLOCKS | MESH_NEEDS_CONNECT,
+                                           {chain_args, MESH_MAP},
+                                           {chain_reply, MESH_MAP}};
+const struct mesh_method mesh_service_config = {"ConfigEntry.ResolveServiceConfig",
+                                                get_defaults,
+                                                MESH_BLOCKS,
+                                                {defaults_args, MESH_MAP},
+                                                {defaults_reply, MESH_PACKED}};
+const struct mesh_method mesh_virtual_ip = {"Catalog.VirtualIPForService",
+                                            get_address,
+                                            0,
+                                            {address_args, MESH_MAP},
+                                            {mesh_text_reply, MESH_VALUE}};
+const struct mesh_method mesh_virtual_ip_assign = {"Internal.AssignManualServiceVIPs",
+                                                   assign_addresses,
+                                                   MESH_WRITES,
+                                                   {assign_args, MESH_MAP},
+                                                   {assign_reply, MESH_MAP}};
