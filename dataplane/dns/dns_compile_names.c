@@ -144,13 +144,6 @@ static void put_server(struct dns_build *build, const struct dns_zone *zone,
                 dns_build_data(build, server->any.bytes, family == 4 ? 4 : 16);
                 dns_build_glue_end(build);
         }
-        for (size_t m = 0; zone->node_meta_txt && m < server->meta_count; m++) {
-                if (dns_txt_length(&server->meta[m]) > DNS_RECORD_DATA_MAX)
-                        continue;
-                dns_build_glue(build, DNS_GLUE_TARGET, DNS_TYPE_TXT, zone->node_ttl_s);
-                dns_build_txt(build, &server->meta[m]);
-                dns_build_glue_end(build);
-        }
         dns_build_block_end(build, build->lists.block_count++, 0);
 }
 

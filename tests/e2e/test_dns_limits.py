@@ -52,7 +52,7 @@ class Limits(TestCase):
             self.assertNotIn(SECRET, str(agent.get("/v1/agent/self")))
 
     def test_sources_and_rates_change_with_a_reload(self):
-        with Agent() as agent:
+        with Agent({"telemetry": {"prometheus_retention_time": "1m"}}) as agent:
             def reload(**dataplane):
                 agent.write("agent.json", {**agent.config, "dataplane": dataplane})
                 return agent.request("PUT", "/v1/agent/reload")

@@ -53,7 +53,7 @@ static void add_service(const char *name, const char *tag, unsigned count, const
         struct lictor_instance instances[100] = {0};
         struct lictor_service service = {
             .name = name, .tag = tag, .ttl_s = 9, .instances = instances, .instance_count = count};
-        char nodes[100][8];
+        char nodes[100][12];
 
         for (unsigned i = 0; i < count; i++) {
                 struct lictor_instance *instance = &instances[i];

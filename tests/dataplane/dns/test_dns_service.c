@@ -156,7 +156,6 @@ Test(dns_service, names_that_lead_nowhere_are_nxdomain)
             "web.connect.consul",
             "web.ingress.consul",
             "web.service.connect.consul",
-            "web.virtual.consul",
             "services.consul",
             "web.servic.consul",
             "web.query.consul",

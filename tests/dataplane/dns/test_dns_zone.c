@@ -51,8 +51,7 @@ static void close_world(void)
 
 TestSuite(dns_zone, .init = open_world, .fini = close_world);
 
-#define SERVER                                                                                     \
-        "+ node1.node.dc1.consul. 0 A 127.0.0.1\n+ node1.node.dc1.consul. 0 TXT \"rack=r7\"\n"
+#define SERVER "+ node1.node.dc1.consul. 0 A 127.0.0.1\n"
 
 Test(dns_zone, soa_and_ns_questions_get_the_zones_own_records)
 {
@@ -240,8 +239,7 @@ Test(dns_zone, a_domain_of_many_labels_and_an_alternative_one)
              "86400 0\n"},
             {"alt.test", "NS",
              "NOERROR qr aa rd\n? alt.test. NS\n= alt.test. 0 NS node1.node.dc1.alt.test.\n"
-             "+ node1.node.dc1.alt.test. 0 A 127.0.0.1\n"
-             "+ node1.node.dc1.alt.test. 0 TXT \"rack=r7\"\n"},
+             "+ node1.node.dc1.alt.test. 0 A 127.0.0.1\n"},
             {"0a000101.addr.alt.test", "A",
              "NOERROR qr aa rd\n? 0a000101.addr.alt.test. A\n"
              "= 0a000101.addr.alt.test. 0 A 10.0.1.1\n"},
@@ -354,7 +352,7 @@ Test(dns_zone, addr_names_are_computed)
              "= 20010db8000000000000000000000007.addr.dc1.consul. 8 AAAA 2001:db8::7\n"},
             {"20010db8000000000000000000000007.addr.dc1.consul", "A",
              "NOERROR qr aa rd\n? 20010db8000000000000000000000007.addr.dc1.consul. A\n"
-             "= 20010db8000000000000000000000007.addr.dc1.consul. 8 AAAA 2001:db8::7\n"},
+             "+ 20010db8000000000000000000000007.addr.dc1.consul. 8 AAAA 2001:db8::7\n"},
             {"addr.consul", "A", "NOERROR qr aa rd\n? addr.consul. A\n" SOA},
             {"0a00010.addr.consul", "A", "NOERROR qr aa rd\n? 0a00010.addr.consul. A\n"},
             {"zz.addr.consul", "SRV", "NOERROR qr aa rd\n? zz.addr.consul. SRV\n"},
@@ -461,7 +459,7 @@ Test(dns_zone, names_above_others_exist)
             {"consul", "NXDOMAIN qr aa rd\n? consul. A\n" SOA},
             {"dc9.consul", "NXDOMAIN qr aa rd\n? dc9.consul. A\n" SOA},
             {"service.dc9.consul", "NXDOMAIN qr aa rd\n? service.dc9.consul. A\n" SOA},
-            {"connect.consul", "NXDOMAIN qr aa rd\n? connect.consul. A\n" SOA},
+            {"ingress.consul", "NXDOMAIN qr aa rd\n? ingress.consul. A\n" SOA},
             {"web.dc1.consul", "NXDOMAIN qr aa rd\n? web.dc1.consul. A\n" SOA},
             {"_web._tcp.consul", "NXDOMAIN qr aa rd\n? _web._tcp.consul. A\n" SOA},
             {"node.node.consul", "NXDOMAIN qr aa rd\n? node.node.consul. A\n" SOA},

@@ -247,7 +247,7 @@ Test(command, odd_bytes_are_refused)
                 size_t len;
                 int want;
         } cases[] = {
-            {"a later version", "\x02\x00\x80", 3, -ENOTSUP},
+            {"a later version", "\x7f\x00\x80", 3, -ENOTSUP},
             {"version 0", "\x00\x00\x80", 3, -ENOTSUP},
             {"an unknown type", "\x01\x7f\x80", 3, -ENOTSUP},
             {"not a map", "\x01\x00\x90", 3, -EBADMSG},
