@@ -39,6 +39,7 @@ struct bench {
         uint64_t draw;
         struct runtime_counters counters;
         struct burst burst;
+        struct guard *guard;
         struct dns_message messages[BUFFERS];
         struct frame_info infos[BUFFERS];
         uint16_t lengths[BUFFERS];
@@ -129,7 +130,7 @@ static void answer(struct bench *b)
                         b->burst.packets[k] = (struct port_packet){.data = frame_at(b, i + k),
                                                                    .length = b->lengths[i + k],
                                                                    .capacity = CAPACITY};
-                burst_answer_frames(&b->burst, &host, &env, false, &b->counters);
+                burst_serve_frames(&b->burst, &host, &env, false, NULL, b->guard, &b->counters);
                 if (b->burst.send_count != PORT_BURST_MAX)
                         die("answering every frame");
                 for (size_t k = 0; k < PORT_BURST_MAX; k++)
@@ -182,6 +183,33 @@ static struct cycles measure_all(struct bench *b)
         return slices_result(&slices, BUFFERS);
 }
 
+// With every limit set, so high that all is counted and answered.
+static struct cycles measure_guarded(struct bench *b)
+{
+        static struct guard guard;
+        struct guard_prefix allowed = {guard_address_of(host.ipv4[0], true), 96 + 8, true};
+        const struct guard_settings settings = {.prefixes = &allowed,
+                                                .prefix_count = 1,
+                                                .client_rate = GUARD_RATE_MAX,
+                                                .response_rate = GUARD_RATE_MAX,
+                                                .amplification = 4,
+                                                .ipv4_prefix = 24,
+                                                .cookies = true};
+        struct guard_seed seed = {0};
+        struct cycles cycles;
+
+        for (size_t i = 0; i < ARRAY_LEN(seed.hash); i++)
+                seed.hash[i] = random_next(&b->draw);
+        guard.rules = guard_rules_compile(&settings, &seed);
+        if (guard.rules == NULL)
+                die("compiling the limits");
+        b->guard = &guard;
+        cycles = measure_all(b);
+        b->guard = NULL;
+        free((void *)guard.rules);
+        return cycles;
+}
+
 // The figures would say nothing if answers were wrong: a receiver must accept every frame.
 static void check_answers(struct bench *b)
 {
@@ -229,6 +257,7 @@ int main(int argc, char **argv)
         add_services(bench.table, bench.zone, 0, bench.names);
         check_answers(&bench);
         print_case(&bench, "all", measure_all(&bench));
+        print_case(&bench, "guarded", measure_guarded(&bench));
         for (unsigned i = 0; i < ARRAY_LEN(stages); i++)
                 print_case(&bench, stages[i], measure_stage(&bench, i));
         svc_table_destroy(bench.table);

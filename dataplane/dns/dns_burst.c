@@ -216,6 +216,9 @@ void dns_respond_burst(const struct dns_env *env, struct dns_message messages[],
         parse_others(env->zone, messages, questions, queries, others);
         directory = svc_lookup_begin(env->table);
         fetch_buckets(directory, questions, queries, n);
+        if (env->key_hashes != NULL)
+                for (size_t i = 0; i < n; i++)
+                        env->key_hashes[i] = questions[i].hash;
         fetch_entries(directory, questions, n);
         others = has_ready_answers(env) ? answer_ready(env->zone, messages, questions, n)
                                         : (uint32_t)((UINT64_C(1) << n) - 1);

@@ -60,10 +60,11 @@ struct dns_env {
         struct dns_random *random;
         uint32_t now_s; /* Unix time: the SOA serial */
         enum dns_transport transport;
-        bool follow_aliases; /* true on the slow path: resolve names inside the zone here */
-        bool answer_all;     /* nobody else can be asked: answer what would be punted */
-        bool unreached;      /* the other datacenter was asked and did not answer */
-        bool mesh_names;     /* the slow path knows connect and virtual names */
+        bool follow_aliases;  /* true on the slow path: resolve names inside the zone here */
+        bool answer_all;      /* nobody else can be asked: answer what would be punted */
+        bool unreached;       /* the other datacenter was asked and did not answer */
+        bool mesh_names;      /* the slow path knows connect and virtual names */
+        uint64_t *key_hashes; /* NULL, or gets the hash by which each message is looked up */
         enum dns_when_stale when_stale;
         /*
          * Tables of other datacenters, or NULL. peer_of finds one by its datacenter's label,

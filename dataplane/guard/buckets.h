@@ -19,30 +19,28 @@ struct buckets {
         uint64_t pairs[1u << BUCKET_PAIR_BITS][2];
 };
 
-/* The time until a bucket is full. Times wrap, so that one in the past looks far ahead. */
-static inline uint64_t bucket_debt_ns(uint64_t bucket, uint64_t now_ns)
-{
-        const uint64_t debt_ns = (bucket - (now_ns << BUCKET_TAG_BITS)) >> BUCKET_TAG_BITS;
-
-        return debt_ns <= BUCKET_DEPTH_NS ? debt_ns : 0;
-}
-
 /** Take a token that comes back after @interval_ns. returns  whether there was one. */
 static inline bool buckets_take(struct buckets *table, uint64_t hash, uint64_t interval_ns,
                                 uint64_t now_ns)
 {
         uint64_t *pair = table->pairs[hash >> (64 - BUCKET_PAIR_BITS)];
         const uint16_t tag = (uint16_t)(hash >> 32);
-        const uint64_t first_ns = bucket_debt_ns(pair[0], now_ns),
-                       second_ns = bucket_debt_ns(pair[1], now_ns);
-        // Masks in place of branches, which many keys would make unpredictable.
-        const uint64_t in_first = (uint16_t)pair[0] == tag, in_second = (uint16_t)pair[1] == tag;
-        const uint64_t debt_ns = interval_ns + ((first_ns & -in_first) | (second_ns & -in_second));
+        const uint64_t depth = (uint64_t)BUCKET_DEPTH_NS << BUCKET_TAG_BITS;
+        const uint64_t cost = interval_ns << BUCKET_TAG_BITS;
+        // This key's bucket when full, and when empty. Times wrap, so only differences count.
+        const uint64_t full = now_ns << BUCKET_TAG_BITS | tag, empty = full + depth;
 
-        if (debt_ns > BUCKET_DEPTH_NS)
-                return false;
-        pair[~in_first & (in_second | (second_ns < first_ns))] =
-            (now_ns + debt_ns) << BUCKET_TAG_BITS | tag;
+        for (unsigned i = 0; i < 2; i++) {
+                const uint64_t credit = empty - pair[i];
+
+                if ((uint16_t)credit != 0)
+                        continue;
+                if (credit < cost)
+                        return false;
+                pair[i] = (credit < depth ? pair[i] : full) + cost;
+                return true;
+        }
+        pair[(empty | UINT16_MAX) - pair[1] > (empty | UINT16_MAX) - pair[0]] = full + cost;
         return true;
 }
 

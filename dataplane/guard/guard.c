@@ -16,23 +16,25 @@ static uint64_t mix(uint64_t word, uint64_t factor)
 
 static uint64_t hash_network(const struct guard_rules *rules, struct guard_address client)
 {
-        const struct guard_address *mask = &rules->masks[guard_address_is_ipv4(client)];
-
-        return mix(client.high & mask->high, rules->hash[0]) +
-               mix(client.low & mask->low, rules->hash[1]);
+        if (guard_address_is_ipv4(client))
+                return (client.low & rules->ipv4_mask.low) * rules->hash[1];
+        return mix(client.high & rules->ipv6_mask.high, rules->hash[0]) +
+               mix(client.low & rules->ipv6_mask.low, rules->hash[1]);
 }
 
 // Answers are alike when they have records for one name, whatever its case; or none and one code,
 // or else random names would each have their own bucket.
 static uint64_t hash_response(const struct guard_rules *rules, const struct dns_message *message,
-                              uint64_t network)
+                              const struct guard_ticket *ticket)
 {
         const uint8_t *at = message->data + DNS_HEADER_LENGTH,
                       *end = message->data + message->length;
-        uint64_t hash = network + message->rcode;
+        uint64_t hash = ticket->network;
 
         if (load_be16(message->data + 6) == 0)
-                return mix(hash, rules->hash[2]);
+                return mix(hash + message->rcode, rules->hash[2]);
+        if (ticket->name_hash != 0)
+                return mix(hash + ticket->name_hash, rules->hash[2]);
         for (uint64_t root = 0; root == 0 && end - at >= 8; at += 8) {
                 const uint64_t word = lictor_load_le64(at);
 
@@ -118,6 +120,7 @@ bool guard_admit(struct guard *g, struct dns_message *message, struct guard_addr
         ticket->network = hash_network(rules, client);
         ticket->forgeable_length = transport == DNS_UDP ? message->length : 0;
         ticket->cookie_limit = 0;
+        ticket->name_hash = 0;
         if (message->length > DNS_HEADER_LENGTH && message->data[11] != 0 &&
             rules->settings.cookies)
                 is_open = take_cookie(g, message, client, transport, ticket);
@@ -169,10 +172,9 @@ static bool amplifies(const struct guard_rules *rules, const struct dns_message 
 bool guard_release(struct guard *g, struct dns_message *message, const struct guard_ticket *ticket)
 {
         const struct guard_rules *rules = g->rules;
-        const bool is_limited =
-            ticket->forgeable_length != 0 && rules->response_interval_ns != 0 &&
-            !buckets_take(&g->responses, hash_response(rules, message, ticket->network),
-                          rules->response_interval_ns, g->now_ns);
+        const bool is_limited = ticket->forgeable_length != 0 && rules->response_interval_ns != 0 &&
+                                !buckets_take(&g->responses, hash_response(rules, message, ticket),
+                                              rules->response_interval_ns, g->now_ns);
         const bool truncates = is_limited || amplifies(rules, message, ticket);
 
         if (is_limited && !slips(g)) {

@@ -22,6 +22,7 @@ struct guard {
 /* What is kept of a query until its answer. A zeroed ticket releases any answer as it is. */
 struct guard_ticket {
         uint64_t network;          /* a hash of the client's */
+        uint64_t name_hash;        /* may be set by who has hashed the name already */
         uint16_t forgeable_length; /* the query's; 0 when TCP or a cookie proves its source */
         uint16_t cookie_limit;     /* the answer's size with the cookie; 0: it gets none */
         uint8_t cookie[COOKIE_SIZE];

@@ -88,6 +88,16 @@ static void make_ranges(struct guard_rules *rules, const struct guard_prefix sor
                 end_prefix(rules, open[depth], open[depth - 1]);
 }
 
+static size_t find_range(const struct guard_rules *rules, struct guard_address address)
+{
+        size_t at = 0;
+
+        for (size_t count = rules->range_count; count > 1; count -= count / 2)
+                if (!is_below(address, rules->ranges[at + count / 2].first))
+                        at += count / 2;
+        return at;
+}
+
 bool guard_is_wanted(const struct guard_settings *settings)
 {
         return settings->prefix_count > 0 || settings->client_rate > 0 ||
@@ -117,6 +127,9 @@ struct guard_rules *guard_rules_compile(const struct guard_settings *settings,
         qsort(sorted, count, sizeof(*sorted), compare_prefixes);
         make_ranges(rules, sorted, count);
         free(sorted);
+        rules->ipv4_first = find_range(rules, guard_address_of("\0\0\0\0", true));
+        rules->ipv4_count =
+            find_range(rules, guard_address_of("\xff\xff\xff\xff", true)) - rules->ipv4_first + 1;
         rules->settings = *settings;
         rules->settings.prefixes = NULL;
         if (settings->secret_count == 0) {
@@ -127,17 +140,19 @@ struct guard_rules *guard_rules_compile(const struct guard_settings *settings,
                 rules->hash[i] = seed->hash[i] | 1;
         rules->client_interval_ns = interval_ns(settings->client_rate);
         rules->response_interval_ns = interval_ns(settings->response_rate);
-        rules->masks[0] = mask_of(settings->ipv6_prefix);
-        rules->masks[1] = mask_of(MAPPED_BITS + settings->ipv4_prefix);
+        rules->ipv6_mask = mask_of(settings->ipv6_prefix);
+        rules->ipv4_mask = mask_of(MAPPED_BITS + settings->ipv4_prefix);
         return rules;
 }
 
 bool guard_rules_allow(const struct guard_rules *rules, struct guard_address address)
 {
-        const struct guard_range *range = rules->ranges;
+        const struct guard_range *range = &rules->ranges[rules->ipv4_first];
 
-        for (size_t count = rules->range_count; count > 1; count -= count / 2)
-                if (!is_below(address, range[count / 2].first))
+        if (!guard_address_is_ipv4(address))
+                return rules->ranges[find_range(rules, address)].allows;
+        for (size_t count = rules->ipv4_count; count > 1; count -= count / 2)
+                if (address.low >= range[count / 2].first.low)
                         range += count / 2;
         return range->allows;
 }

@@ -56,7 +56,8 @@ struct guard_rules {
         struct guard_settings settings; /* without prefixes, with a secret */
         uint64_t hash[4];
         uint64_t client_interval_ns, response_interval_ns; /* 0: no limit */
-        struct guard_address masks[2];                     /* of IPv6 and IPv4 networks */
+        struct guard_address ipv6_mask, ipv4_mask;         /* of networks */
+        size_t ipv4_first, ipv4_count;                     /* the ranges that hold IPv4 addresses */
         size_t range_count;
         struct guard_range ranges[]; /* ascending from address 0 */
 };

@@ -2,7 +2,8 @@
 
 #include <assert.h>
 
-static_assert(PORT_BURST_MAX % SVC_BURST_MAX == 0, "a received burst is answered in whole steps");
+// NOLINTNEXTLINE(misc-redundant-expression): two limits that happen to be equal
+static_assert(PORT_BURST_MAX <= SVC_BURST_MAX, "a received burst is answered at once");
 static_assert(sizeof(struct port_packet) == 32, "two descriptors share a cache line");
 
 // A loop over a burst: all that it calls is inline, and it has the registers to itself.
@@ -137,14 +138,6 @@ STAGE unsigned classify(struct burst *b, const struct frame_host *host,
         return message_count;
 }
 
-// A port's burst may be larger than the responder's.
-static void respond(const struct dns_env *env, struct dns_message messages[], unsigned n)
-{
-        for (unsigned next = 0; next < n; next += SVC_BURST_MAX)
-                dns_respond_burst(env, &messages[next],
-                                  n - next < SVC_BURST_MAX ? n - next : SVC_BURST_MAX);
-}
-
 // Those that the guard turns away go to the end. @datagrams  their port; NULL for frames.
 // returns  how many are admitted.
 STAGE unsigned admit(struct burst *restrict b, const struct port_queue *datagrams,
@@ -172,12 +165,13 @@ STAGE unsigned admit(struct burst *restrict b, const struct port_queue *datagram
 }
 
 STAGE void release(struct burst *restrict b, struct guard *restrict guard,
-                   struct dns_message *restrict messages, const uint8_t owners[], unsigned n,
-                   struct runtime_counters *counters)
+                   struct dns_message *restrict messages, const uint8_t owners[],
+                   const uint64_t hashes[], unsigned n, struct runtime_counters *counters)
 {
         for (unsigned m = 0; m < n; m++) {
                 const uint8_t i = owners[m];
 
+                b->tickets[i].name_hash = hashes[m];
                 if (messages[m].verdict != DNS_ANSWERED) {
                         // The slow path gets the query as the guard has left it.
                         b->infos[i].message_length = messages[m].length;
@@ -185,6 +179,23 @@ STAGE void release(struct burst *restrict b, struct guard *restrict guard,
                 } else if (guard_release(guard, &messages[m], &b->tickets[i])) {
                         counter_add(&counters->guard_truncated, 1);
                 }
+        }
+}
+
+static void respond(struct burst *b, const struct port_queue *datagrams, const struct dns_env *env,
+                    struct guard *guard, struct dns_message messages[], uint8_t owners[],
+                    unsigned n, struct runtime_counters *counters)
+{
+        if (guard == NULL) {
+                dns_respond_burst(env, messages, n);
+        } else {
+                uint64_t hashes[PORT_BURST_MAX] = {0};
+                struct dns_env guarded = *env;
+
+                guarded.key_hashes = hashes;
+                dns_respond_burst(&guarded, messages,
+                                  admit(b, datagrams, guard, messages, owners, n));
+                release(b, guard, messages, owners, hashes, n, counters);
         }
 }
 
@@ -249,9 +260,7 @@ void burst_serve_frames(struct burst *b, const struct frame_host *host, const st
         settle_leftovers(b, host, &leftovers, counters);
         if (n == 0)
                 return;
-        respond(env, messages, guard != NULL ? admit(b, NULL, guard, messages, owners, n) : n);
-        if (guard != NULL)
-                release(b, guard, messages, owners, n, counters);
+        respond(b, NULL, env, guard, messages, owners, n, counters);
         count_messages(messages, n, counters);
         finish(b, host, messages, owners, n, fills_checksums);
 }
@@ -276,9 +285,7 @@ void burst_answer_datagrams(struct burst *b, const struct port_queue *queue,
                 b->infos[i].message_max = b->packets[i].capacity;
                 owners[i] = (uint8_t)i;
         }
-        respond(env, messages, guard != NULL ? admit(b, queue, guard, messages, owners, n) : n);
-        if (guard != NULL)
-                release(b, guard, messages, owners, n, counters);
+        respond(b, queue, env, guard, messages, owners, n, counters);
         count_messages(messages, n, counters);
         for (unsigned m = 0; m < n; m++) {
                 b->fates[owners[m]] = (uint8_t)fate_of(&messages[m]);

@@ -3,9 +3,12 @@
 
 #include "dataplane/guard/rules.h"
 
-// Four bits that matter: at both ends of an address, and on both sides of its middle.
+// Four bits that matter: at both ends of an address, and on both sides of its middle. The fifth
+// makes it IPv4.
 static struct guard_address spread(unsigned bits)
 {
+        if (bits & 16)
+                return guard_address_of((uint8_t[4]){bits & 2 ? 255 : 0, 0, 0, bits & 1}, true);
         return (struct guard_address){(bits & 8 ? UINT64_MAX << 1 : 0) | (bits >> 2 & 1),
                                       (bits & 2 ? UINT64_MAX << 1 : 0) | (bits & 1)};
 }
@@ -39,7 +42,7 @@ static bool model_allows(const struct guard_settings *settings, struct guard_add
 
 Test(prefixes, the_longest_decides_as_in_a_naive_model)
 {
-        static const uint8_t lengths[] = {0, 1, 63, 64, 65, 127, 128};
+        static const uint8_t lengths[] = {0, 1, 63, 64, 65, 96, 97, 127, 128};
 
         for (unsigned seed = 1; seed <= 5000; seed++) {
                 struct guard_prefix prefixes[12];
@@ -51,10 +54,10 @@ Test(prefixes, the_longest_decides_as_in_a_naive_model)
                         const unsigned r = (unsigned)rand_r(&state);
 
                         prefixes[i] = (struct guard_prefix){
-                            spread(r), lengths[(r >> 8) % sizeof(lengths)], r & 16};
+                            spread(r), lengths[(r >> 8) % sizeof(lengths)], r & 32};
                 }
                 rules = guard_rules_compile(&settings, &(struct guard_seed){0});
-                for (unsigned bits = 0; bits < 16; bits++)
+                for (unsigned bits = 0; bits < 20; bits++)
                         if (guard_rules_allow(rules, spread(bits)) !=
                             model_allows(&settings, spread(bits)))
                                 cr_assert_fail("seed %u, address %u", seed, bits);
