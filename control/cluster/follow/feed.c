@@ -106,6 +106,9 @@ static struct delta *keep(struct feed *feed, uint64_t index, struct byte_buffer 
         while (feed->count > 0 &&
                (feed->count == KEPT_COUNT_MAX || feed->bytes + take_item->len > KEPT_BYTES_MAX))
                 forget_oldest(feed);
+        // Most are a fraction of the smallest buffer.
+        take_item->bytes = memory_resize(take_item->bytes, take_item->len);
+        take_item->capacity = take_item->len;
         delta = kept_at(feed, feed->count++);
         *delta = (struct delta){.index = index, .item = *take_item};
         feed->bytes += take_item->len;
