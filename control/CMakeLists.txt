@@ -9,6 +9,11 @@ pkg_check_modules(SYSTEMD REQUIRED IMPORTED_TARGET libsystemd)
 pkg_check_modules(NGHTTP2 REQUIRED IMPORTED_TARGET libnghttp2)
 pkg_check_modules(LIBARCHIVE REQUIRED IMPORTED_TARGET libarchive)
 
+# Fuzz targets link all of it and run little of it: optimizing would take longer than they do.
+if(LICTOR_FUZZ)
+  add_compile_options(-O0)
+endif()
+
 # From the lowest: a folder includes only those named before it.
 foreach(folder IN ITEMS base config state wire dns local gossip cluster agent api start cli)
   add_subdirectory(${folder})

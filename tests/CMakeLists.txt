@@ -2,6 +2,14 @@
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 pkg_check_modules(CRITERION REQUIRED IMPORTED_TARGET criterion)
 
+# Building the tests takes longer than running them.
+add_compile_options("$<$<CONFIG:RelWithDebInfo>:-O1;-g1>")
+include(CheckLinkerFlag)
+check_linker_flag(C -fuse-ld=mold LICTOR_HAS_MOLD)
+if(LICTOR_HAS_MOLD)
+  add_link_options(-fuse-ld=mold -fno-lto)
+endif()
+
 foreach(module table dns guard packet plane virtio memif port worker runtime beat probe reflect)
   add_subdirectory(dataplane/${module})
 endforeach()

@@ -1,3 +1,5 @@
+add_compile_options($<$<CONFIG:RelWithDebInfo>:-O2>)
+
 add_library(raft_sim_parts OBJECT
   history.c
   main.c
