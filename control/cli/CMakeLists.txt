@@ -1,5 +1,14 @@
 lictor_shell(ct_cli
   SOURCES
+    acl/actions.c
+    acl/aws_bearer.c
+    acl/aws_credentials.c
+    acl/commands.c
+    acl/edit.c
+    acl/login.c
+    acl/objects.c
+    acl/print.c
+    acl/run.c
     acl_why.c
     agent_command.c
     agent_flags.c

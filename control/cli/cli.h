@@ -82,7 +82,6 @@ int command_peering_establish(int argc, char *const argv[]);
 int command_peering_list(int argc, char *const argv[]);
 int command_peering_read(int argc, char *const argv[]);
 int command_peering_token(int argc, char *const argv[]);
-int command_refuse_acl(int argc, char *const argv[]);
 int command_refuse_envoy(int argc, char *const argv[]);
 int command_reload(int argc, char *const argv[]);
 int command_acl_why(int argc, char *const argv[]);

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "control/cli/acl/acl.h"
 #include "control/cli/connect/connect.h"
 #include "control/cli/entries/commands.h"
 
@@ -130,12 +131,14 @@ static const struct command snapshot_commands[] = {
 };
 
 static const struct command acl_commands[] = {
-    REFUSED("bootstrap", "Bootstrap Consul's ACL system", refuse_acl),
-    REFUSED("policy", "Manage ACL policies", refuse_acl),
-    REFUSED("role", "Manage ACL roles", refuse_acl),
-    REFUSED("set-agent-token", "Assign tokens for the agent's usage", refuse_acl),
-    REFUSED("token", "Manage ACL tokens", refuse_acl),
-    REFUSED("translate-rules", "Translate the legacy rule syntax", refuse_acl),
+    GROUP("auth-method", "Manage ACL auth methods", acl_auth_method),
+    GROUP("binding-rule", "Manage ACL binding rules", acl_binding_rule),
+    COMMAND("bootstrap", "Bootstrap Consul's ACL system", acl_bootstrap),
+    GROUP("policy", "Manage ACL policies", acl_policy),
+    GROUP("role", "Manage ACL roles", acl_role),
+    COMMAND("set-agent-token", "Assign tokens for the agent's usage", acl_set_agent_token),
+    GROUP("templated-policy", "Show ACL templated policies", acl_templated_policy),
+    GROUP("token", "Manage ACL tokens", acl_token),
     COMMAND("why", "Explain why a token has or lacks a right", acl_why),
     END,
 };
@@ -176,8 +179,8 @@ const struct command commands[] = {
     GROUP("kv", "Interact with the key-value store", kv),
     COMMAND("leave", "Gracefully leaves the cluster and shuts down", leave),
     COMMAND("lock", "Execute a command holding a lock", lock),
-    REFUSED("login", "Get a token by an auth method", refuse_acl),
-    REFUSED("logout", "Destroy a token created with login", refuse_acl),
+    COMMAND("login", "Get a token by an auth method", login),
+    COMMAND("logout", "Destroy a token created with login", logout),
     COMMAND("maint", "Controls node or service maintenance mode", maint),
     COMMAND("members", "Lists the members of a Lictor cluster", members),
     COMMAND("monitor", "Stream logs from an agent", monitor),

@@ -13,13 +13,6 @@ static int refuse(int argc, char *const argv[], const char *line)
         return asked ? 0 : 1;
 }
 
-int command_refuse_acl(int argc, char *const argv[])
-{
-        return refuse(argc, argv,
-                      "Access control lists are not part of this version: agents refuse to start "
-                      "with them enabled.");
-}
-
 int command_refuse_envoy(int argc, char *const argv[])
 {
         return refuse(argc, argv,
