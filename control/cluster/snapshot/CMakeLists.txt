@@ -3,6 +3,8 @@ lictor_shell(ct_snapshot
     archive_read.c
     archive_write.c
     consul.c
+    consul_authority.c
+    consul_documents.c
     consul_export.c
     consul_json.c
     consul_rows.c

@@ -4,10 +4,15 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "control/cluster/snapshot/consul_authority.h"
+#include "control/cluster/snapshot/consul_documents.h"
 #include "control/cluster/snapshot/consul_json.h"
 #include "control/cluster/snapshot/consul_rows.h"
 #include "control/cluster/snapshot/consul_types.h"
+#include "control/state/fsm/virtual_ip.h"
 #include "control/state/store/store.h"
+#include "control/state/tokens/model.h"
+#include "control/wire/consul/wire.h"
 #include "lictor/bytes.h"
 
 #define INDEX_MAX (UINT64_MAX / 8)
@@ -73,6 +78,7 @@ static const char *const type_names[] = {
 
 struct conversion {
         struct consul_rows rows;
+        struct consul_authority authority;
         uint64_t left_out[CONSUL_TYPE_COUNT];
         uint64_t table_index[STORE_TABLE_COUNT]; // 0: not given
 };
@@ -102,6 +108,10 @@ static void note_index(struct conversion *c, const json_t *value)
         const char *name = json_string_value(json_object_get(value, "Key"));
         json_int_t index = json_integer_value(json_object_get(value, "Value"));
 
+        if (name != NULL && strcmp(name, CONSUL_BOOTSTRAP_INDEX) == 0)
+                consul_rows_document(
+                    &c->rows, &(struct document){ACL_BOOTSTRAP_MARK, ACL_BOOTSTRAP_MARK, "{}"},
+                    (uint64_t)index, (uint64_t)index);
         for (int i = 0; i < STORE_TABLE_COUNT; i++) {
                 if (name != NULL && consul_table_names[i] != NULL &&
                     strcmp(name, consul_table_names[i]) == 0 && index > 0)
@@ -136,6 +146,32 @@ static bool is_taken(uint8_t type)
                type == CONSUL_QUERY || type == CONSUL_AUTOPILOT || type == CONSUL_INDEX;
 }
 
+static int take_document(struct conversion *c, uint8_t type, struct msgpack_reader *r)
+{
+        struct pack_slice value;
+
+        if (wire_next_value(r, &value) < 0)
+                return -EBADMSG;
+        // Consul's own bookkeeping, which it makes again: nothing is lost with it.
+        if (type == CONSUL_CHUNKS || type == CONSUL_FEDERATION_STATE ||
+            type == CONSUL_SYSTEM_METADATA)
+                return 0;
+        if (type == CONSUL_CA_ROOT || type == CONSUL_CA_PROVIDER || type == CONSUL_CA_CONFIG)
+                return consul_authority_take(&c->authority, type, value);
+        return consul_document_load(&c->rows, type, value);
+}
+
+// Loads the documents that several records make up.
+static void finish_documents(struct conversion *c)
+{
+        if (consul_authority_load(&c->authority, &c->rows) < 0)
+                c->left_out[CONSUL_CA_ROOT]++;
+        if (c->rows.virtual_ips_used > 0)
+                consul_rows_json(&c->rows, VIRTUAL_IP_POOL_KIND, VIRTUAL_IP_POOL_NAME,
+                                 json_integer(c->rows.virtual_ips_used));
+        virtual_ip_settle(c->rows.store);
+}
+
 static int take_record(struct conversion *c, uint8_t type, struct msgpack_reader *r)
 {
         json_t *value;
@@ -146,8 +182,9 @@ static int take_record(struct conversion *c, uint8_t type, struct msgpack_reader
         if (type == CONSUL_TOMBSTONE)
                 return consul_rows_tombstone(&c->rows, r);
         if (!is_taken(type))
-                return pack_skip(r) < 0 ? -EBADMSG : -EINVAL;
-        ret = consul_json_read(r, &value);
+                return take_document(c, type, r);
+        // Autopilot's settings that are left out would get their defaults, not zero.
+        ret = type == CONSUL_AUTOPILOT ? wire_get_json(r, &value) : consul_json_read(r, &value);
         if (ret < 0)
                 return ret;
         ret = take_value(c, type, value);
@@ -214,6 +251,7 @@ int snapshot_consul_convert(const uint8_t *bytes, size_t len, const char *datace
         c.rows.store = store_create();
         store_begin(c.rows.store, c.rows.last_index);
         ret = take_all(&c, &reader, error);
+        finish_documents(&c);
         if (ret < 0)
                 store_abort(c.rows.store);
         else

@@ -4,7 +4,8 @@
 /**
  * States as Consul 1.x writes them: one msgpack map with the last index, then records, each a byte
  * naming its type and one msgpack value. Nodes, services, checks, keys, tombstones, sessions,
- * coordinates, prepared queries and the autopilot's settings have a place here.
+ * coordinates, prepared queries, the autopilot's settings, ACL objects, config entries, virtual
+ * addresses and the certificate authority have a place here.
  *
  * context  any thread.
  */

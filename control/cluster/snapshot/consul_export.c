@@ -3,10 +3,8 @@
 
 #include "control/cluster/server/autopilot_json.h"
 #include "control/cluster/snapshot/consul.h"
-#include "control/cluster/snapshot/consul_types.h"
-#include "control/state/query/query.h"
+#include "control/cluster/snapshot/consul_documents.h"
 #include "control/wire/consul/rows.h"
-#include "lictor/bytes.h"
 
 #define FLUSH_LEN 65536u
 
@@ -21,6 +19,22 @@ void consul_begin_record(struct byte_buffer *b, enum consul_type type)
         const uint8_t byte = (uint8_t)type;
 
         byte_buffer_append(b, &byte, 1);
+}
+
+void consul_add_indexes(json_t *object, const struct record *head)
+{
+        json_object_update_missing_new(
+            object, json_pack("{s:I, s:I}", "CreateIndex", (json_int_t)head->create_index,
+                              "ModifyIndex", (json_int_t)head->modify_index));
+}
+
+void consul_put_json_record(struct byte_buffer *b, enum consul_type type, json_t *take_object,
+                            const struct record *head)
+{
+        consul_add_indexes(take_object, head);
+        consul_begin_record(b, type);
+        wire_put_json(b, take_object);
+        json_decref(take_object);
 }
 
 void consul_put_index_record(struct byte_buffer *b, const char *key, uint64_t index)
@@ -47,10 +61,7 @@ static int put_query(struct byte_buffer *b, const struct query_record *record)
 
         if (definition == NULL)
                 return -ENOMEM;
-        query_add_indexes(definition, record);
-        consul_begin_record(b, CONSUL_QUERY);
-        wire_put_json(b, definition);
-        json_decref(definition);
+        consul_put_json_record(b, CONSUL_QUERY, definition, &record->head);
         return 0;
 }
 
@@ -110,7 +121,7 @@ static int put_row(struct byte_buffer *b, union store_row row)
         case RECORD_SETTING:
                 return put_setting(b, row.setting);
         case RECORD_DOCUMENT:
-                break;
+                return consul_document_put(b, row.document);
         }
         return 0;
 }
@@ -146,6 +157,9 @@ int snapshot_consul_export(void *snapshot, snapshot_sink_fn write, void *arg)
                 if (consul_table_names[table] != NULL && index > 0)
                         consul_put_index_record(&e.buffer, consul_table_names[table], index);
         }
+        // Last, or Consul would assign virtual addresses of its own to the rows above.
+        consul_put_metadata_record(&e.buffer, "virtual-ips", "true");
+        consul_put_metadata_record(&e.buffer, "intention-format", "config-entry");
         if (ret == 0)
                 ret = flush(&e);
         byte_buffer_fini(&e.buffer);

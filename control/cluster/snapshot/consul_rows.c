@@ -345,3 +345,31 @@ int consul_rows_tombstone(struct consul_rows *rows, struct msgpack_reader *r)
         free(key);
         return ret;
 }
+
+static uint64_t within_state(const struct consul_rows *rows, uint64_t index)
+{
+        return index > 0 && index < rows->last_index ? index : rows->last_index;
+}
+
+int consul_rows_document(struct consul_rows *rows, const struct document *document,
+                         uint64_t create_index, uint64_t modify_index)
+{
+        if (*document->name == '\0' || document->json == NULL ||
+            strlen(document->json) > DOCUMENT_JSON_MAX)
+                return -EINVAL;
+        return store_load(rows->store,
+                          &document_record_create(document, within_state(rows, create_index),
+                                                  within_state(rows, modify_index))
+                               ->head);
+}
+
+int consul_rows_json(struct consul_rows *rows, const char *kind, const char *name,
+                     json_t *take_value)
+{
+        char *text = json_dumps(take_value, JSON_COMPACT | JSON_ENCODE_ANY);
+        int ret = consul_rows_document(rows, &(struct document){kind, name, text}, 0, 0);
+
+        free(text);
+        json_decref(take_value);
+        return ret;
+}

@@ -3,6 +3,8 @@
 
 /** The records of Consul's states, for reading and writing them. */
 
+#include <jansson.h>
+
 #include "control/state/store/store.h"
 
 /* The numbers are Consul's and never change. */
@@ -24,6 +26,8 @@ enum consul_type {
         CONSUL_ROLE = 23,
         CONSUL_BINDING_RULE = 25,
         CONSUL_AUTH_METHOD = 27,
+        CONSUL_CHUNKS = 29,
+        CONSUL_FEDERATION_STATE = 30,
         CONSUL_SYSTEM_METADATA = 31,
         CONSUL_VIRTUAL_IP = 32,
         CONSUL_FREE_VIRTUAL_IP = 33,
@@ -35,6 +39,13 @@ extern const char *const consul_table_names[STORE_TABLE_COUNT];
 
 /** Begin a record; one msgpack value has to follow. */
 void consul_begin_record(struct byte_buffer *b, enum consul_type type);
+
+/** Give an object a row's indexes, unless it has its own. */
+void consul_add_indexes(json_t *object, const struct record *head);
+
+/** Append an object with those indexes as a record. */
+void consul_put_json_record(struct byte_buffer *b, enum consul_type type, json_t *take_object,
+                            const struct record *head);
 
 /** Append an index record. */
 void consul_put_index_record(struct byte_buffer *b, const char *key, uint64_t index);

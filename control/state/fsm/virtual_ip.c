@@ -12,8 +12,6 @@
 // The pool is one document with the number of addresses given out so far, and one empty document
 // for each address that has come back. Holders are counted apart from the addresses, so that
 // another proxy wakes nobody who waits for a chain.
-#define POOL_KIND      "virtual-ip-pool"
-#define POOL_NAME      "used"
 #define FREE_KIND      "virtual-ip-free"
 #define HOLDERS_KIND   "virtual-ip-holders"
 #define AUTHORITY_KIND "ca"
@@ -30,7 +28,7 @@ static const struct json_schema settings_schema = JSON_SCHEMA_WITH(settings_fiel
 
 static bool has_pool(const struct store *s)
 {
-        return store_document_get(s, POOL_KIND, POOL_NAME) != NULL;
+        return store_document_get(s, VIRTUAL_IP_POOL_KIND, VIRTUAL_IP_POOL_NAME) != NULL;
 }
 
 static long add_to_counter(struct store *s, const char *kind, const char *name, int step)
@@ -71,7 +69,8 @@ static void assign(struct store *s, const char *name)
                 snprintf(address, sizeof(address), "%s", returned->document.name);
                 store_delete_document(s, FREE_KIND, address);
         } else {
-                uint32_t n = (uint32_t)add_to_counter(s, POOL_KIND, POOL_NAME, 1);
+                uint32_t n =
+                    (uint32_t)add_to_counter(s, VIRTUAL_IP_POOL_KIND, VIRTUAL_IP_POOL_NAME, 1);
 
                 snprintf(address, sizeof(address), "%u.%u.%u.%u", (FIRST_OCTET | n >> 24) & 255,
                          n >> 16 & 255, n >> 8 & 255, n & 255);
@@ -227,7 +226,7 @@ static void open_pool(struct store *s, struct arena *arena)
                 while ((row.document = store_next_document(&it)) != NULL)
                         gather(&holders, row, arena);
         }
-        add_to_counter(s, POOL_KIND, POOL_NAME, 0);
+        add_to_counter(s, VIRTUAL_IP_POOL_KIND, VIRTUAL_IP_POOL_NAME, 0);
         for (size_t i = 0; i < holders.count; i++) {
                 row = holders.rows[i];
                 count_holder(s, held_by(row, arena), 1);

@@ -12,6 +12,9 @@
 
 /* Documents by service: Name, Address, and the list Manual of further addresses. */
 #define VIRTUAL_IP_KIND "virtual-ip"
+/* The document with the number of addresses given out so far. */
+#define VIRTUAL_IP_POOL_KIND "virtual-ip-pool"
+#define VIRTUAL_IP_POOL_NAME "used"
 /* The tagged address of proxies and native instances. */
 #define VIRTUAL_IP_TAG "consul-virtual"
 
