@@ -33,6 +33,9 @@ struct log_proposer *front_proposer(struct front *front);
 /** How DNS answers for other datacenters, and for queries that select nothing in the copy. */
 void front_dns(struct front *front, struct dns_elsewhere *elsewhere, struct dns_failover *failover);
 
+/** How DNS finds the virtual addresses of services. */
+void front_virtual_ips(struct front *front, struct dns_failover *out);
+
 /** As follower_wait. */
 void front_wait(struct front *front, follower_ready_fn done, void *arg);
 

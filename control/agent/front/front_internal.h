@@ -71,5 +71,7 @@ struct dns_elsewhere others_elsewhere(struct front *front);
 void execute_waiting(struct front *front);
 /** How a resolver has a query executed in a copy's datacenter. */
 struct dns_failover execute_failover(struct front_copy *copy);
+/** How it finds a virtual address in a copy. */
+struct dns_failover virtual_ips_of(struct front_copy *copy);
 
 #endif

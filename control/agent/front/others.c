@@ -161,6 +161,7 @@ static void open_at(struct front *front, unsigned at, const char *name)
                     publisher_create(other->copy.store, other->plane, &settings, &other->publisher);
         resolving.dataplane = other->plane;
         resolving.publisher = other->publisher;
+        resolving.virtual_ips = virtual_ips_of(&other->copy);
         resolving.failover = execute_failover(&other->copy);
         if (ret < 0 || dns_resolver_start(&front->agent->loop, &resolving, &other->resolver) < 0)
                 close_at(front, at);

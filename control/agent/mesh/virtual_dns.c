@@ -1,5 +1,6 @@
 #include <stdlib.h>
 
+#include "control/agent/front/front.h"
 #include "control/agent/mesh/mesh.h"
 #include "control/agent/rights/rights.h"
 #include "control/dns/resolver.h"
@@ -47,4 +48,6 @@ static void cancel(void *take_question)
 void mesh_dns(struct agent *agent, struct dns_failover *out)
 {
         *out = (struct dns_failover){agent, ask, cancel};
+        if (agent->front != NULL)
+                front_virtual_ips(agent->front, out);
 }

@@ -331,7 +331,7 @@ Test(upstream_dump, an_answer_that_is_cut_is_refused)
         pack_put_map(&b, 1);
         wire_put_name(&b, "Dump");
         pack_put_array(&b, 1);
-        consul_put_node_info(&b, servers, store_node_get(servers, "n1"));
+        consul_put_node_info(&b, servers, store_node_get(servers, "n1"), NULL);
         for (uint32_t len = 1; len <= b.len; len++)
                 cr_expect_eq(
                     upstream_dump_get((struct pack_slice){b.bytes, len}, "dc1", &arena, &dump),
