@@ -97,6 +97,7 @@ struct transfer *transfer_create(struct transfers *transfers, transfer_done_fn d
         curl_easy_setopt(transfer->easy, CURLOPT_SSL_VERIFYPEER, 0L);
         curl_easy_setopt(transfer->easy, CURLOPT_SSL_VERIFYHOST, 0L);
         curl_easy_setopt(transfer->easy, CURLOPT_SSL_SESSIONID_CACHE, 0L);
+        curl_easy_setopt(transfer->easy, CURLOPT_SSLCERT, trust_certificate_path(transfers->trust));
         curl_easy_setopt(transfer->easy, CURLOPT_PREREQFUNCTION, on_connected);
         curl_easy_setopt(transfer->easy, CURLOPT_PREREQDATA, transfer);
         return transfer;

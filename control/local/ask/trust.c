@@ -9,6 +9,8 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "control/local/ask/identity.h"
+
 #define SYSTEM_FOLDERS "/etc/ssl/certs"
 
 struct trust_wait {
@@ -26,6 +28,9 @@ struct trust {
         struct trust_store *store, *read;
         struct trust_wait *waiting;
         bool is_reading, is_closing;
+        const struct tls_context *agent_tls; // NULL: not used
+        struct ask_identity identity;        // does not change while is_reading
+        bool is_renewed;                     // the store is older than the identity
 };
 
 // Cuts the next path off a list. returns  false at its end.
@@ -63,24 +68,11 @@ static uint64_t look(const struct trust *trust)
         return seen;
 }
 
-// In a thread of libuv's pool. What cannot be read is missing, so that certificates are refused.
-static void read_files(uv_work_t *work)
+static void add_files(const struct trust *trust, const struct trust_store *store)
 {
-        struct trust *trust = work->data;
-        const uint64_t seen = look(trust);
-        struct trust_store *store;
         const char *folders = trust->folders;
         char folder[PATH_MAX];
 
-        if (trust->store != NULL && seen == trust->seen)
-                return;
-        store = calloc(1, sizeof(*store));
-        if (store == NULL)
-                return;
-        if (gnutls_certificate_allocate_credentials(&store->credentials) < 0) {
-                free(store);
-                return;
-        }
         if (trust->file != NULL)
                 gnutls_certificate_set_x509_trust_file(store->credentials, trust->file,
                                                        GNUTLS_X509_FMT_PEM);
@@ -89,6 +81,70 @@ static void read_files(uv_work_t *work)
         while (next_folder(&folders, folder))
                 gnutls_certificate_set_x509_trust_dir(store->credentials, folder,
                                                       GNUTLS_X509_FMT_PEM);
+}
+
+static void fill(const struct trust *trust, const struct trust_store *store)
+{
+        char *authorities = trust->identity.authorities, *pair = trust->identity.pair;
+        gnutls_datum_t text;
+
+        if (authorities != NULL) {
+                text =
+                    (gnutls_datum_t){(unsigned char *)authorities, (unsigned)strlen(authorities)};
+                gnutls_certificate_set_x509_trust_mem(store->credentials, &text,
+                                                      GNUTLS_X509_FMT_PEM);
+        } else {
+                add_files(trust, store);
+        }
+        if (pair != NULL) {
+                text = (gnutls_datum_t){(unsigned char *)pair, (unsigned)strlen(pair)};
+                gnutls_certificate_set_x509_key_mem(store->credentials, &text, &text,
+                                                    GNUTLS_X509_FMT_PEM);
+        }
+}
+
+static void renew_identity(struct trust *trust)
+{
+        if (trust->agent_tls != NULL && !trust->is_reading &&
+            ask_identity_renew(&trust->identity, trust->agent_tls))
+                trust->is_renewed = true;
+}
+
+void trust_use_agent(struct trust *trust, const struct tls_context *tls)
+{
+        trust->agent_tls = tls;
+}
+
+const char *trust_certificate_path(struct trust *trust)
+{
+        renew_identity(trust);
+        return trust->identity.pair != NULL ? trust->identity.path : NULL;
+}
+
+static void free_trust(struct trust *take_trust)
+{
+        ask_identity_fini(&take_trust->identity);
+        free(take_trust);
+}
+
+// In a thread of libuv's pool. What cannot be read is missing, so that certificates are refused.
+static void read_files(uv_work_t *work)
+{
+        struct trust *trust = work->data;
+        const uint64_t seen = look(trust);
+        struct trust_store *store;
+
+        if (trust->store != NULL && seen == trust->seen && !trust->is_renewed)
+                return;
+        store = calloc(1, sizeof(*store));
+        if (store == NULL)
+                return;
+        if (gnutls_certificate_allocate_credentials(&store->credentials) < 0) {
+                free(store);
+                return;
+        }
+        fill(trust, store);
+        trust->is_renewed = false;
         store->holders = 1;
         trust->read = store;
         trust->seen = seen;
@@ -117,7 +173,7 @@ static void on_read(uv_work_t *work, int status)
         trust->is_reading = false;
         if (trust->is_closing) {
                 trust_release(trust->read);
-                free(trust);
+                free_trust(trust);
                 return;
         }
         // Without memory for new ones the old ones hold.
@@ -140,6 +196,7 @@ struct trust_wait *trust_await(struct trust *trust, trust_ready_fn ready, void *
         if (wait->next != NULL)
                 wait->next->link = &wait->next;
         trust->waiting = wait;
+        renew_identity(trust);
         if (!trust->is_reading)
                 uv_queue_work(trust->loop, &trust->work, read_files, on_read);
         trust->is_reading = true;
@@ -200,7 +257,7 @@ void trust_destroy(struct trust *take_trust)
         trust_release(take_trust->store);
         take_trust->is_closing = true;
         if (!take_trust->is_reading)
-                free(take_trust);
+                free_trust(take_trust);
 }
 
 void trust_explain(unsigned status, const char *host, char *out, size_t size)

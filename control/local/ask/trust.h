@@ -12,6 +12,7 @@
 #include <gnutls/gnutls.h>
 #include <uv.h>
 
+struct tls_context;
 struct trust;
 struct trust_wait;
 
@@ -26,6 +27,12 @@ typedef void (*trust_ready_fn)(void *arg, struct trust_store *store);
 
 /** returns  0 or a negative errno. */
 int trust_create(uv_loop_t *loop, struct trust **out);
+
+/** Use the agent's authorities instead, if it has any, and show its certificate. */
+void trust_use_agent(struct trust *trust, const struct tls_context *tls);
+
+/** For libcurl: a file with that certificate and its key. returns  NULL without one. */
+const char *trust_certificate_path(struct trust *trust);
 
 /** Nobody may be waiting. Memory goes with the loop's next turns. */
 void trust_destroy(struct trust *take_trust);

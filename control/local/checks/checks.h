@@ -71,7 +71,9 @@ struct check_engine_options {
         const struct log *log; // borrowed for the engine's life, like the loop and the names
         check_result_fn on_result;
         void *arg;
-        uint64_t seed; // spreads the first runs
+        uint64_t seed;                 // spreads the first runs
+        const struct tls_context *tls; // the agent's, if checks are to use it
+        const char *tls_server_name;   // then for those that name none; borrowed
 };
 
 /**

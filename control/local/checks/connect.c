@@ -36,8 +36,10 @@ static void begin(struct check_runner *runner, stream_event_fn fn, bool is_datag
                 runner->spec.timeout_ms > 0 ? runner->spec.timeout_ms : runner->ops->timeout_ms,
             .is_datagram = is_datagram,
             .use_tls = runner->spec.use_tls && !is_datagram,
-            .trust =
-                runner->spec.tls_skip_verify ? NULL : transfers_trust(runner->engine->transfers),
+            .trust = runner->spec.tls_skip_verify && runner->engine->options.tls == NULL
+                         ? NULL
+                         : transfers_trust(runner->engine->transfers),
+            .skips_verify = runner->spec.tls_skip_verify,
             .tls_server_name = runner->spec.tls_server_name,
             .tls_protocol = protocol,
         };

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "control/local/ask/transfer.h"
+#include "control/local/ask/trust.h"
 #include "control/local/checks/internal.h"
 #include "lictor/random.h"
 
@@ -110,6 +111,7 @@ int check_engine_create(struct check_engine **out, const struct check_engine_opt
         if (ret < 0)
                 goto destroy_transfers;
         engine->timer.data = engine;
+        trust_use_agent(transfers_trust(engine->transfers), options->tls);
         *out = engine;
         return 0;
 destroy_transfers:
@@ -149,6 +151,8 @@ int check_start(struct check_engine *engine, const struct check_spec *spec, void
                          spec->id);
                 runner->spec.interval_ms = CHECK_INTERVAL_MIN_MS;
         }
+        if (engine->options.tls != NULL && spec->tls_server_name[0] == '\0')
+                runner->spec.tls_server_name = engine->options.tls_server_name;
         if (runner->spec.output_max == 0)
                 runner->spec.output_max = CHECK_OUTPUT_MAX;
         check_status_init(&runner->status, &spec->thresholds);

@@ -21,6 +21,7 @@ struct stream_target {
         bool is_icmp; // the address is a HOST alone, and so is the peer
         bool use_tls;
         struct trust *trust;         // for the server's certificate; NULL accepts any
+        bool skips_verify;           // the trust only supplies the agent's certificate
         const char *tls_server_name; // "" is the host
         const char *tls_protocol;    // for ALPN, or NULL
 };

@@ -38,7 +38,7 @@ int stream_tls_begin(struct stream *stream)
         if (!is_address(name) &&
             gnutls_server_name_set(stream->session, GNUTLS_NAME_DNS, name, strlen(name)) < 0)
                 return -ENOMEM;
-        if (stream->store != NULL)
+        if (stream->store != NULL && !stream->target.skips_verify)
                 gnutls_session_set_verify_cert(stream->session, name, 0);
         if (stream->target.tls_protocol != NULL) {
                 const char *protocol = stream->target.tls_protocol;

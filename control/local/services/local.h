@@ -46,6 +46,8 @@ struct local_options {
         // Told the damped load of a service instance when it moves; may be NULL.
         void (*on_load)(void *load_arg, const char *service_id, uint8_t load);
         void *load_arg;
+        const struct tls_context *check_tls; // these two as in check_engine_options
+        const char *check_server_name;
         const char *(*own_token)(void *token_arg, enum local_token which); // may be NULL
         void *token_arg;
         bool has_acls;

@@ -37,6 +37,8 @@ int local_checks_open(struct local_state *local)
             .on_result = on_result,
             .arg = local,
             .seed = uv_hrtime() ^ (uint64_t)(uintptr_t)local,
+            .tls = local->options.check_tls,
+            .tls_server_name = local->options.check_server_name,
         };
 
         return check_engine_create(&local->engine, &options);

@@ -176,6 +176,29 @@ const struct tls_files *tls_context_files(const struct tls_context *context)
         return context->files;
 }
 
+// returns  NULL when all are empty.
+static char *join(const char *a, const char *b, const char *c)
+{
+        char *text;
+
+        if (!tls_is_set(a) && !tls_is_set(b) && !tls_is_set(c))
+                return NULL;
+        return asprintf(&text, "%s\n%s\n%s", or_empty(a), or_empty(b), or_empty(c)) < 0 ? NULL
+                                                                                        : text;
+}
+
+void tls_context_export(const struct tls_context *context, char **authorities, char **pair)
+{
+        const struct tls_listener_files *files = &context->files->listeners[TLS_RPC];
+        const struct automatic *automatic = &context->automatic;
+
+        *authorities =
+            join(files->authorities, automatic->authorities, automatic->mesh_authorities);
+        *pair = tls_is_set(automatic->certificate)
+                    ? join(automatic->certificate, automatic->key, NULL)
+                    : join(files->certificate, files->key, NULL);
+}
+
 struct tls_handshaker *tls_context_handshaker(const struct tls_context *context)
 {
         return context->handshaker;

@@ -47,6 +47,9 @@ int tls_context_set_automatic(struct tls_context *context, const struct tls_auto
 /** Borrowed until the next reload. */
 const struct tls_files *tls_context_files(const struct tls_context *context);
 
+/** The server port's PEM texts, the caller's to free, or NULL. @pair  certificate and key. */
+void tls_context_export(const struct tls_context *context, char **authorities, char **pair);
+
 struct tls_handshaker *tls_context_handshaker(const struct tls_context *context);
 
 /**
