@@ -197,12 +197,21 @@ static void on_read(uv_stream_t *tcp, ssize_t count, const uv_buf_t *buf)
 {
         struct grpc_link *link = tcp->data;
 
+        grpc_session_set_time(link->session, uv_now(tcp->loop));
         if (count < 0)
                 break_link(link, "");
         else if (count > 0 && link->broken == NULL &&
                  grpc_session_receive(link->session, (const uint8_t *)buf->base, (size_t)count) < 0)
                 break_link(link, "sent what is no gRPC");
         touch(link);
+}
+
+static const char *ask_limit(void *arg, const char *path)
+{
+        const struct grpc_link *link = arg;
+        const struct grpc_server_options *options = &link->server->options;
+
+        return options->limit(options->limit_arg, path, link->source_text);
 }
 
 // --- Time.
@@ -262,6 +271,8 @@ static struct grpc_link *add_link(struct grpc_server *server, uv_tcp_t *take_con
                                                .wake = on_wake,
                                                .calls_open = &server->stats.calls_open,
                                                .calls_max = CALLS_MAX,
+                                               .limit =
+                                                   server->options.limit != NULL ? ask_limit : NULL,
                                                .arg = link};
         int length = sizeof(link->source);
         const char *why = "came when there was no memory";
@@ -399,4 +410,9 @@ void grpc_server_destroy(struct grpc_server *take_server)
         }
         uv_close((uv_handle_t *)&take_server->timer, on_handle_closed);
         uv_close((uv_handle_t *)&take_server->idle, on_handle_closed);
+}
+
+void grpc_server_set_source_max(struct grpc_server *server, unsigned per_source_max)
+{
+        server->options.per_source_max = per_source_max;
 }

@@ -27,6 +27,9 @@ struct grpc_server_options {
         unsigned connections_max; /* in all; 0: 4096 */
         unsigned per_source_max;  /* connections of one address; 0: 100 */
         uint64_t patience_ms;     /* for HTTP/2 to begin, and for bytes to be taken; 0: 60000 */
+        /* Asked before each call. returns  NULL, or why it is over a limit. May be NULL. */
+        const char *(*limit)(void *limit_arg, const char *path, const char *source);
+        void *limit_arg;
 };
 
 /** Create it and take its byte from the demux. returns  0 or -ENOMEM. */
@@ -53,5 +56,8 @@ void grpc_server_stats(const struct grpc_server *server, struct grpc_server_stat
  * are cancelled before return. NULL is allowed and does nothing.
  */
 void grpc_server_destroy(struct grpc_server *take_server);
+
+/** Change the option, for new connections. */
+void grpc_server_set_source_max(struct grpc_server *server, unsigned per_source_max);
 
 #endif

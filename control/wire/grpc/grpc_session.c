@@ -148,6 +148,17 @@ static void fail_unknown(struct grpc_call *call)
         fail(call, GRPC_UNIMPLEMENTED, text);
 }
 
+static bool is_within_limits(struct grpc_call *call)
+{
+        const struct grpc_session_options *options = &call->session->options;
+        const char *refusal =
+            options->limit != NULL ? options->limit(options->arg, call->method->path) : NULL;
+
+        if (refusal != NULL)
+                fail(call, GRPC_RESOURCE_EXHAUSTED, refusal);
+        return refusal == NULL;
+}
+
 static void serve(struct grpc_call *call)
 {
         struct byte_buffer request = call->request;
@@ -169,7 +180,7 @@ static void serve(struct grpc_call *call)
                 fail(call, GRPC_UNIMPLEMENTED, "grpc: compressed messages are not supported");
         else if (ret < 0)
                 fail(call, GRPC_INTERNAL, "grpc: the request is not one message");
-        else
+        else if (is_within_limits(call))
                 call->method->serve(call->method->owner, call, message, len);
         byte_buffer_fini(&request);
         byte_buffer_fini(&call->metadata);
@@ -297,9 +308,12 @@ static void cancel(struct grpc_call *take_call)
 static int on_close(nghttp2_session *http, int32_t stream, uint32_t code, void *arg)
 {
         struct grpc_call *call = nghttp2_session_get_stream_user_data(http, stream);
+        struct grpc_session *session = arg;
+        // Also those that a bad frame makes this side reset, which libnghttp2 does not count.
+        const bool is_reset = code != NGHTTP2_NO_ERROR || (call != NULL && !call->is_finished);
 
-        (void)code;
-        (void)arg;
+        if (is_reset && !rate_limit_take(&session->resets, session->now_ms))
+                break_session(session, NGHTTP2_ENHANCE_YOUR_CALM);
         if (call != NULL) {
                 nghttp2_session_set_stream_user_data(http, stream, NULL);
                 cancel(call);
@@ -347,6 +361,7 @@ int grpc_session_create(const struct grpc_session_options *options, struct grpc_
                 return -ENOMEM;
         session->options = *options;
         LIST_INIT(&session->calls);
+        rate_limit_init(&session->resets, GRPC_RESETS_PER_S, GRPC_RESETS_BURST, 0);
         if (make_http(session) < 0 ||
             nghttp2_submit_settings(session->http, NGHTTP2_FLAG_NONE, settings,
                                     sizeof(settings) / sizeof(settings[0])) < 0) {
@@ -372,6 +387,11 @@ int grpc_session_receive(struct grpc_session *session, const uint8_t *bytes, siz
         ssize_t used = nghttp2_session_mem_recv(session->http, bytes, len);
 
         return used == (ssize_t)len && !session->is_broken ? 0 : -EPROTO;
+}
+
+void grpc_session_set_time(struct grpc_session *session, uint64_t now_ms)
+{
+        session->now_ms = now_ms;
 }
 
 size_t grpc_session_take_output(struct grpc_session *session, uint8_t *out, size_t size)

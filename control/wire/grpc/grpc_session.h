@@ -15,6 +15,10 @@
 
 struct grpc_session;
 
+/* Calls that end before their answer does, at once and each second; more end the session. */
+#define GRPC_RESETS_BURST 20000
+#define GRPC_RESETS_PER_S 200
+
 struct grpc_session_options {
         const struct grpc_method *methods; /* borrowed */
         size_t method_count;
@@ -23,6 +27,8 @@ struct grpc_session_options {
         unsigned *calls_open; /* of all sessions; borrowed */
         unsigned calls_max;   /* of them; more are refused */
         void *arg;
+        /* As in grpc_server_options. */
+        const char *(*limit)(void *arg, const char *path);
 };
 
 /** returns  0; -ENOMEM, also when the library is missing. */
@@ -36,6 +42,9 @@ void grpc_session_destroy(struct grpc_session *take_session);
  * returns  0; -EPROTO when bad bytes ended the session: its output says why.
  */
 int grpc_session_receive(struct grpc_session *session, const uint8_t *bytes, size_t len);
+
+/** Tell the time, by which the allowance of resets is renewed. */
+void grpc_session_set_time(struct grpc_session *session, uint64_t now_ms);
 
 /** Take bytes for the other side. returns  how many; 0 when there are none. */
 size_t grpc_session_take_output(struct grpc_session *session, uint8_t *out, size_t size);

@@ -4,6 +4,7 @@
 #include <nghttp2/nghttp2.h>
 #include <sys/queue.h>
 
+#include "control/base/bytes/rate_limit.h"
 #include "control/wire/grpc/grpc_session.h"
 
 struct queued_message {
@@ -44,6 +45,8 @@ struct grpc_session {
         size_t kept;            /* bytes of requests that are not whole */
         const uint8_t *pending; /* output to be taken before more is made */
         size_t pending_len;
+        struct rate_limit resets;
+        uint64_t now_ms;
         bool has_begun;
         bool is_broken;
 };

@@ -66,6 +66,7 @@ struct http_server_config {
         unsigned idle_timeout_s;           // 0: 120
         size_t body_limit;                 // bytes; 0: 1 MiB
         size_t header_limit;               // bytes; 0: 1 MiB
+        uint64_t spool_limit;              // bytes of all bodies in files; 0: 8 GiB
         const char *spool_dir;             // of bodies too large for memory, borrowed; NULL: memory
         const struct http_header *headers; // sent with every answer; borrowed for the server's life
         size_t header_count;
@@ -153,6 +154,7 @@ struct http_injection {
         size_t body_len;
         struct spool *take_spool; // the body instead, when not NULL; emptied unless that fails
         const char *origin;       // name of the node whose agent was asked; copied
+        const char *source;       // "ip:port" of the agent that passed it on; copied; or NULL
         unsigned hops;            // how often it has been passed on
         /* Called exactly once unless the request is cancelled, perhaps before http_server_inject()
          * returns; *answer is borrowed until return. */
@@ -189,6 +191,8 @@ bool http_request_takes_split(const struct http_request *request);
 
 /** The node whose agent the client asked, or NULL for this one. */
 const char *http_request_origin(const struct http_request *request);
+/** The source of its injection; "" without one. */
+const char *http_request_source(const struct http_request *request);
 /** How often the request has been passed on from agent to agent. */
 unsigned http_request_hops(const struct http_request *request);
 

@@ -77,6 +77,7 @@ struct http_server {
         struct http_router *router;
         struct http_prefix *writers;
         unsigned connection_count;
+        uint64_t spooled;                        // by all requests
         struct http_connection *oldest, *newest; // by their last sign of life
         struct http_connection *ready;           // with an answer to be sent
         struct http_peers peers;
@@ -144,6 +145,7 @@ struct http_request {
         size_t body_limit;
         size_t body_expected; // as announced; 0: not known
         struct spool *spool;  // the body, if it may be too large for memory
+        uint64_t spooled;     // bytes of it
 
         char *error; // the beginning of a refusal's text; NULL: none
         uint64_t begun_ns;

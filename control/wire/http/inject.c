@@ -5,6 +5,7 @@
 #include <strings.h>
 
 #include "control/wire/http/http_internal.h"
+#include "lictor/address.h"
 
 // How much is read of a stream at once, and gathered of one at most.
 #define STREAM_BLOCK_LEN 65536
@@ -24,6 +25,7 @@ struct http_injected {
         bool is_calling; // the handler is being called: its caller frees the request
         bool is_answered;
         bool splits;
+        char source[ADDRESS_TEXT_MAX];
         char *origin; // the texts follow the structure
         size_t headers_len;
         char headers[]; // "name\0value\0" one after the other, then the origin
@@ -60,6 +62,9 @@ static struct http_injected *copy_injection(const struct http_injection *injecti
                                            .arg = injection->arg,
                                            .hops = injection->hops,
                                            .headers_len = size};
+        if (injection->source != NULL)
+                memcpy(injected->source, injection->source,
+                       strnlen(injection->source, sizeof(injected->source) - 1));
         at = injected->headers;
         for (size_t i = 0; i < injection->header_count; i++) {
                 at = put_text(at, injection->headers[i].name);
@@ -375,6 +380,11 @@ const char *http_request_origin(const struct http_request *request)
         return request->injected != NULL && *request->injected->origin != '\0'
                    ? request->injected->origin
                    : NULL;
+}
+
+const char *http_request_source(const struct http_request *request)
+{
+        return request->injected != NULL ? request->injected->source : "";
 }
 
 unsigned http_request_hops(const struct http_request *request)

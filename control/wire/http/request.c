@@ -19,6 +19,8 @@ static void drop_spool(struct http_request *request)
                 spool_close(request->spool);
         free(request->spool);
         request->spool = NULL;
+        request->server->spooled -= request->spooled;
+        request->spooled = 0;
 }
 
 void http_request_destroy(struct http_request *request)
@@ -311,6 +313,8 @@ static int append_spool(struct http_request *request, const char *data, size_t l
 {
         const char *dir = request->server->config.spool_dir;
 
+        if (request->server->spooled + len > request->server->config.spool_limit)
+                return -EDQUOT;
         if (request->spool == NULL) {
                 request->spool = malloc(sizeof(*request->spool));
                 if (request->spool == NULL)
@@ -320,6 +324,8 @@ static int append_spool(struct http_request *request, const char *data, size_t l
                         return -EIO;
         }
         request->body_len += len;
+        request->spooled += len;
+        request->server->spooled += len;
         return spool_append(request->spool, (const uint8_t *)data, len);
 }
 

@@ -12,6 +12,7 @@
 
 #define DEFAULT_BODY_LIMIT     (1u << 20)
 #define DEFAULT_HEADER_LIMIT   (1u << 20)
+#define DEFAULT_SPOOL_LIMIT    (UINT64_C(8) << 30)
 #define DEFAULT_IDLE_TIMEOUT_S 120
 // Descriptors left for the rest of the process.
 #define DESCRIPTOR_RESERVE 256
@@ -33,6 +34,8 @@ static void set_defaults(struct http_server_config *config)
                 config->connection_limit = descriptor_limit();
         if (config->idle_timeout_s == 0)
                 config->idle_timeout_s = DEFAULT_IDLE_TIMEOUT_S;
+        if (config->spool_limit == 0)
+                config->spool_limit = DEFAULT_SPOOL_LIMIT;
         if (config->body_limit == 0)
                 config->body_limit = DEFAULT_BODY_LIMIT;
         if (config->header_limit == 0)

@@ -10,8 +10,9 @@
 #include "control/wire/relay/relay_internal.h"
 #include "lictor/random.h"
 
-#define TICK_MS    50u
-#define SHUFFLE_MS 120000u
+#define TICK_MS     50u
+#define PROPOSAL_MS 60000u
+#define SHUFFLE_MS  120000u
 /* How long the list of a datacenter's servers is used before it is read again. */
 #define LOOK_MS 200u
 /* Reads are tried again after a random time, at most this part of hold_ms. */
@@ -31,12 +32,19 @@ void relay_call_move(struct relay_call *call, struct relay_calls *list)
         call->list = list;
 }
 
+// One huge call, a snapshot to be restored, must leave room for the others.
+static size_t weight_of(const struct relay_call *call)
+{
+        return sizeof(*call) + (call->len < RELAY_KEPT_MAX / 4 ? call->len : RELAY_KEPT_MAX / 4);
+}
+
 static void remove_call(struct relay_call *call)
 {
         id_table_remove(&call->relay->calls, &call->node);
         deadlines_clear(&call->relay->deadlines, &call->deadline);
         relay_call_move(call, NULL);
         call->area->call_count--;
+        call->area->kept -= weight_of(call);
 }
 
 static void finish(struct relay_call *take_call, enum relay_error error, const uint8_t *bytes,
@@ -276,13 +284,15 @@ static struct relay_call *start_call(struct relay *relay, const struct relay_que
                               uv_now(relay->options.loop) + question->timeout_ms);
         id_table_add(&relay->calls, &call->node);
         area->call_count++;
+        area->kept += weight_of(call);
         relay->stats.calls++;
         if (!uv_is_active((uv_handle_t *)&relay->tick))
                 uv_timer_start(&relay->tick, on_tick, TICK_MS, TICK_MS);
         if (relay->closing) {
                 end_soon(call, RELAY_STOPPED);
-        } else if (!question->unlimited &&
-                   !rate_limit_take(&relay->limit, uv_now(relay->options.loop))) {
+        } else if (area->kept > RELAY_KEPT_MAX ||
+                   (!question->unlimited &&
+                    !rate_limit_take(&relay->limit, uv_now(relay->options.loop)))) {
                 relay->stats.limited++;
                 end_soon(call, RELAY_LIMITED);
         } else {
@@ -337,6 +347,7 @@ bool relay_take_message(struct relay *relay, enum relay_kind kind, uint64_t id,
                 finish(call, RELAY_OK, bytes, len);
         } else if (call->events.item != NULL) {
                 call->repeatable = false;
+                deadlines_clear(&relay->deadlines, &call->deadline);
                 call->events.item(call->events.arg, bytes, len);
         }
         return true;
@@ -350,8 +361,9 @@ const char *relay_error_text(enum relay_error error, bool own_datacenter)
         case RELAY_LIMITED:
                 return RELAY_RATE_TEXT;
         case RELAY_LOST:
-        case RELAY_LATE:
                 return "rpc error making call: EOF";
+        case RELAY_LATE:
+                return "rpc error making call: i/o deadline reached";
         case RELAY_STOPPED:
                 return "agent is shutting down";
         case RELAY_OK:
@@ -409,6 +421,7 @@ struct relay *relay_create(const struct relay_options *options)
                 return NULL;
         id_table_init(&relay->calls);
         relay->options = *options;
+        relay->timeout_ms = PROPOSAL_MS;
         TAILQ_INIT(&relay->waiting);
         TAILQ_INIT(&relay->ending);
         if (options->transport == NULL)
@@ -429,6 +442,16 @@ void relay_set_limit(struct relay *relay, double rate, double burst)
 {
         if (rate != relay->limit.per_s || burst != relay->limit.burst)
                 rate_limit_init(&relay->limit, rate, burst, uv_now(relay->options.loop));
+}
+
+void relay_set_timeout(struct relay *relay, uint64_t timeout_ms)
+{
+        relay->timeout_ms = timeout_ms;
+}
+
+uint64_t relay_timeout_ms(const struct relay *relay)
+{
+        return relay->timeout_ms;
 }
 
 void relay_close(struct relay *take_relay, void (*closed)(void *arg), void *arg)

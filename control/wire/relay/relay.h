@@ -20,6 +20,8 @@
 #define RELAY_NO_SERVERS_TEXT "No known Consul servers"
 #define RELAY_NO_PATH_TEXT    "No path to datacenter"
 #define RELAY_RATE_TEXT       "RPC rate limit exceeded"
+/* Bytes of the calls that wait for the servers of one datacenter; more calls are refused. */
+#define RELAY_KEPT_MAX ((size_t)128 << 20)
 
 /* In place of a datacenter, on a server: the leader of its own. */
 #define RELAY_LEADER "@leader"
@@ -66,13 +68,17 @@ struct relay *relay_create(const struct relay_options *options);
 /** Change the limit; a new one begins with a full burst. */
 void relay_set_limit(struct relay *relay, double rate, double burst);
 
+/** Set and get the time that servers have to answer a proposal; a minute at first, 0: any. */
+void relay_set_timeout(struct relay *relay, uint64_t timeout_ms);
+uint64_t relay_timeout_ms(const struct relay *relay);
+
 /** End all calls. @closed  called last, when the memory is freed; may be NULL. */
 void relay_close(struct relay *take_relay, void (*closed)(void *arg), void *arg);
 
 enum relay_error {
         RELAY_OK,
         RELAY_NO_SERVERS, /* no server could be asked: nothing was done */
-        RELAY_LIMITED,    /* over the rate: nothing was done */
+        RELAY_LIMITED,    /* over the rate, or too much waits already: nothing was done */
         RELAY_LOST,       /* the connection broke: what was asked may have been done */
         RELAY_LATE,       /* not answered in time: likewise */
         RELAY_STOPPED,    /* the relay is closed */
@@ -93,7 +99,7 @@ struct relay_question {
         const char *datacenter; /* "": this agent's own */
         bool repeatable;        /* it only reads: repeated when its connection breaks */
         bool unlimited;         /* the rate limit does not count it */
-        uint64_t timeout_ms;    /* 0: as long as the server is there */
+        uint64_t timeout_ms;    /* until the answer or its first item; 0: none */
         const void *bytes;      /* copied */
         size_t len;
         const char *token; /* sent in an ENVELOPE, which older servers refuse; NULL or "": none */

@@ -16,6 +16,7 @@ struct relay_area {
         struct rotation rotation;
         uint64_t looked_ms; /* when the list of servers was last read */
         unsigned call_count;
+        size_t kept; /* bytes of those calls */
         char datacenter[];
 };
 
@@ -66,6 +67,7 @@ struct relay {
         struct deadlines deadlines;
         struct id_table calls;
         uint64_t next_id, random;
+        uint64_t timeout_ms; /* of proposals */
         uv_timer_t tick, ending_timer;
         uint64_t shuffle_ms; /* when the servers are shuffled next */
         struct relay_stats stats;

@@ -189,6 +189,8 @@ static int send_own(void *stream, enum relay_kind kind, uint64_t id, const void 
 
 static void cancel_own(void *stream, uint64_t id)
 {
+        if (relay_stream_withdraw(stream, id))
+                return;
         relay_stream_cancel(stream, id);
         relay_stream_send(stream, RELAY_CANCEL, id, NULL, 0);
 }

@@ -35,8 +35,12 @@ static void on_proposed(void *arg, enum relay_error error, const uint8_t *bytes,
 static int send_proposal(struct relay *relay, const char *token, const uint8_t *bytes, size_t len,
                          propose_done_fn done, void *arg)
 {
-        const struct relay_question question = {
-            .kind = RELAY_PROPOSE, .datacenter = "", .bytes = bytes, .len = len, .token = token};
+        const struct relay_question question = {.kind = RELAY_PROPOSE,
+                                                .datacenter = "",
+                                                .bytes = bytes,
+                                                .len = len,
+                                                .timeout_ms = relay->timeout_ms,
+                                                .token = token};
         struct proposal *proposal;
 
         if (len > COMMAND_BYTES_MAX)

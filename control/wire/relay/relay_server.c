@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "control/base/bytes/id_table.h"
 #include "control/wire/relay/relay_stream.h"
@@ -40,6 +41,7 @@ struct relay_server {
         struct connection *connections;
         struct relay_server_stats stats;
         struct log_limit complaints;
+        unsigned per_source_max;
 };
 
 static void remove_incoming(struct relay_incoming *take_incoming)
@@ -198,6 +200,29 @@ static void free_tcp(uv_handle_t *handle)
         free(handle);
 }
 
+void relay_server_set_source_max(struct relay_server *server, unsigned per_source_max)
+{
+        server->per_source_max = per_source_max;
+}
+
+const char *relay_incoming_source(const struct relay_incoming *incoming)
+{
+        return incoming->connection->peer;
+}
+
+static bool is_source_full(const struct relay_server *server, const char *peer)
+{
+        const char *port = strrchr(peer, ':');
+        unsigned count = 0;
+
+        if (server->per_source_max == 0 || port == NULL)
+                return false;
+        for (const struct connection *other = server->connections; other != NULL;
+             other = other->next)
+                count += strncmp(other->peer, peer, (size_t)(port + 1 - peer)) == 0;
+        return count >= server->per_source_max;
+}
+
 void relay_server_accept(struct relay_server *server, uv_tcp_t *take_tcp, const char *peer)
 {
         struct connection *connection = calloc(1, sizeof(*connection));
@@ -208,7 +233,8 @@ void relay_server_accept(struct relay_server *server, uv_tcp_t *take_tcp, const 
                                                    .message_max = RELAY_REQUEST_MAX,
                                                    .partial_max = RELAY_REQUEST_MAX};
 
-        if (connection == NULL || server->stats.connections >= CONNECTION_MAX) {
+        if (connection == NULL || server->stats.connections >= CONNECTION_MAX ||
+            is_source_full(server, peer)) {
                 server->stats.refused++;
                 free(connection);
                 tls_stream_close((uv_handle_t *)take_tcp, free_tcp);

@@ -32,6 +32,12 @@ struct relay_server *relay_server_create(const struct relay_server_options *opti
 /** Close all connections and cancel their calls. The memory is freed in the loop's next turns. */
 void relay_server_destroy(struct relay_server *take_server);
 
+/** Limit the connections of one address from now on; 0, as at first: no limit. */
+void relay_server_set_source_max(struct relay_server *server, unsigned per_source_max);
+
+/** "ip:port" of the caller; borrowed until the call ends. */
+const char *relay_incoming_source(const struct relay_incoming *incoming);
+
 /** Take over a connection whose first byte has been read. @take_tcp  from malloc. */
 void relay_server_accept(struct relay_server *server, uv_tcp_t *take_tcp, const char *peer);
 

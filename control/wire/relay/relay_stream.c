@@ -37,6 +37,7 @@ struct relay_stream {
         struct outgoing **last;
         struct byte_buffer batch;
         size_t in_flight, queued;
+        uint64_t highest_id; /* ever queued: a higher one need not be looked for */
         unsigned handles_open;
         bool closing, ended, paused, parsing;
         bool broken; /* reported at the loop's next turn, as a caller may be sending now */
@@ -316,7 +317,8 @@ void relay_stream_begin(struct relay_stream *stream)
 static int enqueue(struct relay_stream *stream, enum relay_kind kind, uint64_t id,
                    uint8_t *take_bytes, size_t len)
 {
-        struct outgoing *outgoing = calloc(1, sizeof(*outgoing)), *before = stream->first;
+        struct outgoing *outgoing = calloc(1, sizeof(*outgoing));
+        struct outgoing *before = id <= stream->highest_id ? stream->first : NULL;
 
         if (outgoing == NULL) {
                 free(take_bytes);
@@ -326,6 +328,7 @@ static int enqueue(struct relay_stream *stream, enum relay_kind kind, uint64_t i
             (struct outgoing){.id = id, .kind = (uint8_t)kind, .bytes = take_bytes, .len = len};
         outgoing->after_last = &outgoing->after;
         stream->queued += len;
+        stream->highest_id = id > stream->highest_id ? id : stream->highest_id;
         while (before != NULL && before->id != id)
                 before = before->next;
         if (before != NULL) {
@@ -377,13 +380,35 @@ int relay_stream_send_buffer(struct relay_stream *stream, enum relay_kind kind, 
         return stream->closing || stream->ended ? -ENOTCONN : 0;
 }
 
-// A message that has begun is sent whole, or the other side would wait for the rest.
-void relay_stream_cancel(struct relay_stream *stream, uint64_t id)
+static struct outgoing **find_outgoing(struct relay_stream *stream, uint64_t id)
 {
         struct outgoing **at = &stream->first;
 
         while (*at != NULL && (*at)->id != id)
                 at = &(*at)->next;
+        return at;
+}
+
+bool relay_stream_withdraw(struct relay_stream *stream, uint64_t id)
+{
+        struct outgoing **at = find_outgoing(stream, id), *outgoing = *at;
+
+        if (outgoing == NULL || outgoing->sent > 0 || outgoing->kind == RELAY_MORE ||
+            outgoing->after != NULL)
+                return false;
+        *at = outgoing->next;
+        if (*at == NULL)
+                stream->last = at;
+        stream->queued -= outgoing->len;
+        free_outgoing(outgoing);
+        return true;
+}
+
+// A message that has begun is sent whole, or the other side would wait for the rest.
+void relay_stream_cancel(struct relay_stream *stream, uint64_t id)
+{
+        struct outgoing **at = find_outgoing(stream, id);
+
         if (*at == NULL)
                 return;
         for (struct outgoing *after = (*at)->after, *next; after != NULL; after = next) {
@@ -408,7 +433,6 @@ static void free_stream(struct relay_stream *stream)
         while (stream->first != NULL) {
                 struct outgoing *outgoing = take_first(stream);
 
-                relay_stream_cancel(stream, outgoing->id);
                 while (outgoing->after != NULL) {
                         struct outgoing *after = outgoing->after;
 

@@ -58,6 +58,9 @@ int relay_stream_send_buffer(struct relay_stream *stream, enum relay_kind kind, 
 /** Drop the queued messages of a call of which nothing has been sent. */
 void relay_stream_cancel(struct relay_stream *stream, uint64_t id);
 
+/** Drop a call's request if none of it has been sent. returns  whether that was so. */
+bool relay_stream_withdraw(struct relay_stream *stream, uint64_t id);
+
 /** Stop or resume reading. */
 void relay_stream_pause(struct relay_stream *stream, bool paused);
 

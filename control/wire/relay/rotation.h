@@ -10,6 +10,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "control/base/bytes/rate_limit.h"
+
 #define ROTATION_MAX         64u
 #define ROTATION_ADDRESS_MAX 64u
 #define ROTATION_BACKOFF_MS  100u
@@ -54,19 +56,5 @@ void rotation_fail(struct rotation *rotation, const char *address, uint64_t now_
 
 /** A server answered: its failures are forgotten. */
 void rotation_succeed(struct rotation *rotation, const char *address);
-
-/* A token bucket. */
-struct rate_limit {
-        double per_s; /* 0 or less: no limit */
-        double burst;
-        double tokens;
-        uint64_t at_ms;
-};
-
-/** Begin with a full bucket. */
-void rate_limit_init(struct rate_limit *limit, double per_s, double burst, uint64_t now_ms);
-
-/** Take a token. returns  false when there is none. */
-bool rate_limit_take(struct rate_limit *limit, uint64_t now_ms);
 
 #endif

@@ -237,3 +237,8 @@ void consul_rpc_close(struct consul_rpc *take_rpc, void (*closed)(void *arg), vo
         uv_close((uv_handle_t *)&take_rpc->timer, on_handle_closed);
         uv_close((uv_handle_t *)&take_rpc->idle, on_handle_closed);
 }
+
+void consul_rpc_set_source_max(struct consul_rpc *rpc, unsigned per_source_max)
+{
+        rpc->options.per_source_max = per_source_max;
+}

@@ -64,4 +64,7 @@ void consul_rpc_counters(const struct consul_rpc *rpc, struct consul_rpc_counter
  */
 void consul_rpc_close(struct consul_rpc *take_rpc, void (*closed)(void *arg), void *arg);
 
+/** Change the option, for new connections. */
+void consul_rpc_set_source_max(struct consul_rpc *rpc, unsigned per_source_max);
+
 #endif

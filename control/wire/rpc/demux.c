@@ -281,8 +281,7 @@ int demux_create(const struct demux_options *options, struct demux **out)
         demux->options = *options;
         if (demux->options.pending_max == 0)
                 demux->options.pending_max = PENDING_MAX;
-        if (demux->options.timeout_ms == 0)
-                demux->options.timeout_ms = TIMEOUT_MS;
+        demux_set_timeout(demux, options->timeout_ms);
         demux->log_limit.interval_ms = LOG_INTERVAL_MS;
         *out = demux;
         return 0;
@@ -315,6 +314,11 @@ int demux_listen(struct demux *demux, const struct sockaddr *address)
         if (ret == 0)
                 ret = uv_listen((uv_stream_t *)listener, BACKLOG, on_connection);
         return ret;
+}
+
+void demux_set_timeout(struct demux *demux, uint64_t timeout_ms)
+{
+        demux->options.timeout_ms = timeout_ms > 0 ? timeout_ms : TIMEOUT_MS;
 }
 
 uint16_t demux_port(const struct demux *demux)

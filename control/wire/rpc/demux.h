@@ -59,6 +59,9 @@ void demux_register(struct demux *demux, uint8_t first_byte, demux_accept_fn acc
  */
 int demux_listen(struct demux *demux, const struct sockaddr *address);
 
+/** Change the option, for new connections. */
+void demux_set_timeout(struct demux *demux, uint64_t timeout_ms);
+
 /** The port it listens on (the first address), host order; 0: none. */
 uint16_t demux_port(const struct demux *demux);
 
