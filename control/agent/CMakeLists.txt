@@ -1,6 +1,7 @@
 add_subdirectory(connect)
 add_subdirectory(front)
 add_subdirectory(health)
+add_subdirectory(limits)
 add_subdirectory(mesh)
 add_subdirectory(tokens)
 

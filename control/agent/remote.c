@@ -18,6 +18,7 @@
 #include "control/gossip/serf.h"
 #include "control/local/services/local.h"
 #include "control/wire/relay/relay.h"
+#include "lictor/bytes.h"
 
 static bool is_own_datacenter(const struct agent *agent, const char *datacenter)
 {
@@ -307,10 +308,13 @@ size_t remote_members_changed(struct agent *agent)
 void remote_set_limit(struct agent *agent)
 {
         const struct config_cluster *cluster = &agent->config->cluster;
+        struct relay *const relays[] = {
+            agent->relay, upstream_relay(consul_servers_upstream(agent->consul_servers))};
 
-        relay_set_limit(agent->relay, cluster->rpc_rate, cluster->rpc_max_burst);
-        relay_set_limit(upstream_relay(consul_servers_upstream(agent->consul_servers)),
-                        cluster->rpc_rate, cluster->rpc_max_burst);
+        for (size_t i = 0; i < ARRAY_LEN(relays); i++) {
+                relay_set_limit(relays[i], cluster->rpc_rate, cluster->rpc_max_burst);
+                relay_set_timeout(relays[i], cluster->rpc_client_timeout_ms);
+        }
 }
 
 int remote_start(struct agent *agent)

@@ -31,6 +31,7 @@ lictor_shell(ct_api
     keyring.c
     kv.c
     kv_stream.c
+    limits.c
     mesh.c
     metrics.c
     near.c

@@ -144,6 +144,9 @@ struct http_answer *api_cache_recall(void *app, const char *target, bool gzip)
         uint64_t hash = hash_of(cache, target, strlen(target), gzip);
         struct kept **set = cache->sets[hash % SET_COUNT];
 
+        // Requests that count against a limit must come to api_dispatch().
+        if (api->agent->limiter != NULL)
+                return NULL;
         for (size_t way = 0; way < WAYS; way++) {
                 struct kept *kept = set[way];
 

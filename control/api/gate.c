@@ -15,6 +15,8 @@
 #include <ctype.h>
 #include <string.h>
 
+#include "control/api/limits.h"
+
 #define NS_PER_MS INT64_C(1000000)
 
 static bool reads_cluster(const struct http_request *request)
@@ -146,7 +148,8 @@ void api_dispatch(struct http_request *request, const struct http_route *route, 
         api_warn_of_habits(api, request);
         unescape_name(api, request);
         api_attach_caller(api, request);
-        if (api_front_refuses(api, request) || !check_parts(request) || api_relay(api, request))
+        if (api_front_refuses(api, request) || !check_parts(request) ||
+            !api_is_within_limits(api, request) || api_relay(api, request))
                 return;
         if (is_judged_by_consul(api, request)) {
                 route->handler(request, api);

@@ -5,6 +5,7 @@
 #include <strings.h>
 
 #include "control/api/context.h"
+#include "control/api/limits.h"
 #include "control/api/read.h"
 #include "control/api/rights/rights.h"
 #include "control/api/routes.h"
@@ -243,6 +244,7 @@ static void relay_request(const struct api *api, struct http_request *request,
         struct relaying *relaying = malloc(sizeof(*relaying));
         struct byte_buffer bytes = BYTE_BUFFER_INIT;
         struct relay_question question = {.kind = RELAY_REQUEST,
+                                          .timeout_ms = api_call_timeout_ms(api, request),
                                           .datacenter = datacenter,
                                           .repeatable = http_request_method(request) == HTTP_GET};
 

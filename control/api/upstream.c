@@ -1,8 +1,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "control/agent/limits/request_limits.h"
 #include "control/agent/remote.h"
 #include "control/api/handlers.h"
+#include "control/api/limits.h"
 #include "control/api/read.h"
 #include "control/api/relay.h"
 #include "control/api/rights/rights.h"
@@ -139,12 +141,9 @@ void upstream_reply_meta(struct http_request *request, const struct consul_meta 
 
 static void reply_error(struct http_request *request, const char *error)
 {
-        unsigned status = 500;
+        unsigned status = request_limits_status(error, 500);
 
-        if (strcmp(error, RELAY_RATE_TEXT) == 0)
-                status = 429;
-        else if (strstr(error, "Permission denied") != NULL ||
-                 strstr(error, "ACL not found") != NULL)
+        if (strstr(error, "Permission denied") != NULL || strstr(error, "ACL not found") != NULL)
                 status = 403;
         else if (strstr(error, "Query not found") != NULL)
                 status = 404;
@@ -206,7 +205,7 @@ static bool start(struct asking *asking)
         const struct upstream_question question = {
             .method = asking->read->method,
             .repeatable = true,
-            .timeout_ms = asking->query.min_index > 0 ? 0 : UPSTREAM_ANSWER_MS,
+            .timeout_ms = api_call_timeout_ms(asking->api, asking->request),
             .done = on_answered,
             .arg = asking};
 

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "control/agent/limits/request_limits.h"
 #include "control/api/context.h"
 #include "control/api/relay.h"
 #include "control/api/rights/rights.h"
@@ -76,8 +77,8 @@ static void on_applied(void *arg, const struct fsm_result *result)
         else if (acl_is_refusal(result->error.text))
                 api_reply_refusal(request, result->error.text);
         else if (result->error.text[0] != '\0')
-                http_reply_text(request, 500, "%s%s", result->index > 0 ? pending.prefix : "",
-                                result->error.text);
+                http_reply_text(request, request_limits_status(result->error.text, 500), "%s%s",
+                                result->index > 0 ? pending.prefix : "", result->error.text);
         else
                 pending.answer(pending.api, request, result);
 }

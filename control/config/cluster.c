@@ -43,6 +43,8 @@ static void set_raft(struct config_cluster *cluster, const json_t *merged, bool 
             duration_ms(merged, "limits.rpc_client_timeout", 60 * NS_PER_S);
         cluster->rpc_max_conns_per_client =
             (unsigned)count_of(merged, "limits.rpc_max_conns_per_client", 100);
+        cluster->relay_max_conns_per_client =
+            (unsigned)count_of(merged, "limits.rpc_max_conns_per_client", 0);
         cluster->rpc_hold_timeout_ms =
             duration_ms(merged, "performance.rpc_hold_timeout", 7 * NS_PER_S);
         cluster->leave_drain_time_ms =

@@ -357,6 +357,8 @@ void config_swap_reloadable(struct config *running, struct config *fresh)
         SWAP(running->cluster.rpc_handshake_timeout_ms, fresh->cluster.rpc_handshake_timeout_ms);
         SWAP(running->http_max_connections_per_client, fresh->http_max_connections_per_client);
         SWAP(running->https_handshake_timeout_ms, fresh->https_handshake_timeout_ms);
+        SWAP(running->cluster.relay_max_conns_per_client,
+             fresh->cluster.relay_max_conns_per_client);
         SWAP(running->request_limits, fresh->request_limits);
         SWAP(running->log_level, fresh->log_level);
         SWAP(running->log_level_text, fresh->log_level_text);

@@ -99,8 +99,9 @@ struct config_cluster {
         double rpc_max_burst;
         uint64_t rpc_handshake_timeout_ms; /* for the first byte of a connection */
         unsigned rpc_max_conns_per_client;
-        uint64_t rpc_client_timeout_ms; /* of a client's calls, beyond their wait; 0: none */
-        uint64_t rpc_hold_timeout_ms;   /* how long a request waits for a leader */
+        unsigned relay_max_conns_per_client; /* the same setting, but without a default */
+        uint64_t rpc_client_timeout_ms;      /* of a client's calls, beyond their wait; 0: none */
+        uint64_t rpc_hold_timeout_ms;        /* how long a request waits for a leader */
         uint64_t leave_drain_time_ms;
         bool consul_rpc; /* Lictor's servers and datacenters are asked by Consul's RPC, too */
         struct config_autopilot autopilot;

@@ -9,8 +9,10 @@ lictor_shell(ct_start
     cluster.c
     data_dir.c
     descriptor_report.c
+    dns.c
     drop_report.c
     heartbeats.c
+    limits.c
     loop_meter.c
     metrics.c
     metrics_answers.c

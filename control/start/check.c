@@ -10,25 +10,6 @@
 #include "control/local/watch/handler.h"
 #include "lictor/bytes.h"
 
-static bool is_rate(const json_t *value)
-{
-        return json_is_number(value) && json_number_value(value) >= 0;
-}
-
-static int check_rates(const json_t *merged, char *error, size_t error_size)
-{
-        const json_t *limits = setting_get(merged, "limits.request_limits");
-
-        if (strcmp(setting_string(limits, "mode", ""), "enforcing") != 0 ||
-            !(is_rate(setting_get(limits, "read_rate")) ||
-              is_rate(setting_get(limits, "write_rate"))))
-                return 0;
-        return error_set(
-            error, error_size,
-            "limits.request_limits.mode is \"enforcing\": this version does not limit the "
-            "rate of requests; set the mode to \"disabled\" to run without limits");
-}
-
 static int check_encrypt(const json_t *merged, char *error, size_t error_size)
 {
         const char *key = setting_string(merged, "encrypt", "");
@@ -72,8 +53,6 @@ int start_check(const struct config *config, char *error, size_t error_size)
         const json_t *watches = setting_get(config->merged, "watches");
         int ret = config_acl_check(config, error, error_size);
 
-        if (ret == 0)
-                ret = check_rates(config->merged, error, error_size);
         if (ret == 0)
                 ret = check_sockets(config, error, error_size);
         if (ret == 0)

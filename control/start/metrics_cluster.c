@@ -164,7 +164,7 @@ static void add_server_port(struct metric_list *list, const struct agent *agent)
              port.accepted},
             {METRIC_COUNTER, "lictor.server_port.refused",
              "Connections that spoke no protocol, none in time, or were too many.",
-             port.unknown + port.silent + port.too_many},
+             port.unknown + port.untrusted + port.silent + port.too_many},
             {METRIC_GAUGE, "lictor.server_port.callers", "Agents connected for calls.",
              served.calls.connections},
             {METRIC_COUNTER, "lictor.server_port.calls", "Calls of other agents.",

@@ -42,4 +42,7 @@ void metrics_add_consul(struct metric_list *list, const struct agent *agent);
 /** Add the figures of the host, with telemetry.enable_host_metrics. */
 void metrics_add_host(struct metric_list *list, const struct agent *agent);
 
+/** Requests over limits.request_limits. */
+void metrics_add_limits(struct metric_list *list, const struct agent *agent);
+
 #endif

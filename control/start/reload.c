@@ -10,7 +10,6 @@
 #include "control/agent/remote.h"
 #include "control/agent/settings.h"
 #include "control/agent/tokens/tokens.h"
-#include "control/api/api.h"
 #include "control/config/reflect.h"
 #include "control/dns/resolver.h"
 #include "control/dns/shared_failover.h"
@@ -72,12 +71,10 @@ static int apply_again(struct agent *agent, char *error, size_t error_size)
         }
         if (ret == 0 && agent->runtime != NULL)
                 ret = runtime_set_guard(agent->runtime, &agent->config->dataplane.guard);
-        if (ret == 0 && agent->consul_servers != NULL)
-                remote_set_limit(agent);
         if (ret == 0 && agent->started)
                 ret = health_answers_configure(agent, error, error_size);
-        if (ret == 0 && agent->api != NULL)
-                api_set_limits(agent->api);
+        if (ret == 0)
+                ret = agent_set_limits(agent, error, error_size);
         // Last, since it restarts all watches even if none has changed.
         if (ret == 0 && agent->watches != NULL)
                 ret = agent_watch(agent, error, error_size);

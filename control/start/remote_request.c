@@ -197,6 +197,7 @@ void remote_request_serve(struct api *api, struct relay_incoming *take_incoming,
         injection.target = keep(&texts, &message.target);
         injection.origin = keep(&texts, &message.origin);
         // Never 0, which would earn the request this server's default token.
+        injection.source = relay_incoming_source(take_incoming);
         injection.hops = message.hops > 0 ? (unsigned)message.hops : 1;
         injection.header_count = message.header_count;
         for (uint32_t i = 0; i < message.header_count; i++) {

@@ -7,6 +7,7 @@
 
 #include "control/agent/agent_loads.h"
 #include "control/agent/datacenters.h"
+#include "control/agent/limits/request_limits.h"
 #include "control/agent/remote.h"
 #include "control/agent/rights/checked_log.h"
 #include "control/api/consul/service.h"
@@ -74,17 +75,19 @@ static void on_proposed(void *arg, const struct fsm_result *result)
 static void serve_proposal(struct remote_serving *remote, struct relay_incoming *incoming,
                            const struct relay_envelope *call)
 {
+        const char *refusal = request_limits_take(remote->agent, REQUEST_WRITE, "propose",
+                                                  relay_incoming_source(incoming));
         struct serving *serving = begin(remote->agent, incoming);
         struct fsm_result result;
         int ret = -ENOMEM;
 
-        if (serving != NULL)
+        if (serving != NULL && refusal == NULL)
                 ret = checked_log_propose(remote->agent, call->token, call->bytes, call->len,
                                           on_proposed, serving);
         if (ret == 0)
                 return;
         fsm_result_init(&result);
-        store_error_set(&result.error, "%s", strerror(-ret));
+        store_error_set(&result.error, "%s", refusal != NULL ? refusal : strerror(-ret));
         relay_incoming_on_cancel(incoming, NULL, NULL);
         answer_result(incoming, &result);
         fsm_result_fini(&result);
@@ -237,4 +240,9 @@ void remote_serve_stats(const struct remote_serving *serving, struct remote_serv
 {
         relay_server_stats(serving->server, &out->calls);
         feed_stats(serving->feed, &out->feed);
+}
+
+void remote_serve_set_source_max(struct remote_serving *serving, unsigned per_source_max)
+{
+        relay_server_set_source_max(serving->server, per_source_max);
 }

@@ -25,4 +25,7 @@ struct remote_serve_stats {
 /** Counters since the start. */
 void remote_serve_stats(const struct remote_serving *serving, struct remote_serve_stats *out);
 
+/** As relay_server_set_source_max(). */
+void remote_serve_set_source_max(struct remote_serving *serving, unsigned per_source_max);
+
 #endif

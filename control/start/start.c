@@ -16,9 +16,7 @@
 #include "control/agent/health/health_answers.h"
 #include "control/agent/mesh/mesh.h"
 #include "control/agent/remote.h"
-#include "control/agent/remote_query.h"
 #include "control/agent/rights/own_rights.h"
-#include "control/agent/settings.h"
 #include "control/agent/tokens/tokens.h"
 #include "control/api/api.h"
 #include "control/api/consul/service.h"
@@ -38,13 +36,11 @@
 #include "control/local/event/events.h"
 #include "control/local/probes/probes.h"
 #include "control/local/services/local.h"
-#include "control/start/blocked_signals.h"
 #include "control/start/check.h"
 #include "control/start/data_dir.h"
 #include "control/start/loop_meter.h"
 #include "control/start/metrics.h"
 #include "control/start/notify.h"
-#include "control/start/port_report.h"
 #include "control/start/remote_serve.h"
 #include "control/start/start_internal.h"
 #include "control/state/store/store.h"
@@ -147,6 +143,8 @@ static int start_local(struct agent *agent, char *error, size_t error_size)
                                                      : &agent->local_catalog.catalog,
             .on_load = agent_loads_set,
             .load_arg = agent,
+            .check_tls = agent->config->tls.is_for_checks ? agent->tls : NULL,
+            .check_server_name = agent->config->tls.server_name,
             .store = agent->store,
         };
         int ret;
@@ -215,85 +213,6 @@ static int measure_turns(struct agent *agent, char *error, size_t error_size)
         return 0;
 }
 
-static void log_addresses(const struct agent *agent, const struct config_listen *listen,
-                          const char *message, const char *network)
-{
-        char text[CONFIG_ADDRESS_TEXT_MAX];
-
-        for (size_t i = 0; i < listen->count; i++)
-                log_info(agent->log, "agent", "%s: address=%s network=%s", message,
-                         config_address_text(&listen->addresses[i], text), network);
-}
-
-static int start_resolver(struct agent *agent, char *error, size_t error_size)
-{
-        struct dns_resolver_config settings = {.dataplane = agent->dataplane,
-                                               .publisher = agent->publisher};
-        struct dns_failover failover;
-        int ret;
-
-        agent_recursor_settings(agent->config, &settings.recursors);
-        settings.recursors.log = agent->log;
-        remote_dns(agent, &settings.elsewhere);
-        remote_query_dns(agent, &failover);
-        mesh_dns(agent, &settings.virtual_ips);
-        if (agent->front != NULL)
-                front_dns(agent->front, &settings.elsewhere, &failover);
-        ret = shared_failover_create(&agent->loop, &failover, &agent->shared_failover);
-        if (ret == 0) {
-                shared_failover_set_age(agent->shared_failover, agent->config->dns.cache_age_ms);
-                settings.failover = shared_failover_front(agent->shared_failover);
-        }
-        settings.renewal = (struct dns_renewal){agent, remote_wait};
-        agent->dns_freshness = dns_freshness_start(agent);
-        agent->datacenters = datacenters_start(agent);
-        if (agent->dns_freshness == NULL || agent->datacenters == NULL)
-                ret = -ENOMEM;
-        if (ret == 0)
-                ret = dns_resolver_start(&agent->loop, &settings, &agent->dns_resolver);
-        if (ret < 0)
-                snprintf(error, error_size, "Failed to start DNS: %s", strerror(-ret));
-        return ret;
-}
-
-static int start_dns(struct agent *agent, char *error, size_t error_size)
-{
-        const struct dns_tcp_config settings = {
-            .addresses = agent->config->dns_listen.addresses,
-            .address_count = agent->config->dns_listen.count,
-            .resolver = agent->dns_resolver,
-        };
-        char reason[900] = "";
-        const char *driver;
-        int ret;
-
-        ret = dns_tcp_start(&agent->loop, &settings, &agent->dns_tcp, reason, sizeof(reason));
-        if (ret < 0) {
-                snprintf(error, error_size, "Failed to start DNS: %s", reason);
-                return ret;
-        }
-        blocked_signals_begin();
-        ret = runtime_start(&agent->config->dataplane, agent->dataplane, &agent->runtime, reason,
-                            sizeof(reason));
-        blocked_signals_end();
-        if (ret < 0) {
-                snprintf(error, error_size, "Failed to start the data plane: %s", reason);
-                return ret;
-        }
-        dns_tcp_guard(agent->dns_tcp, agent->runtime);
-        probes_attach(agent->probes, agent->runtime);
-        ret = dns_slow_start(&agent->loop, agent->runtime, agent->dns_resolver, &agent->dns_slow);
-        if (ret < 0)
-                snprintf(error, error_size, "cannot watch the slow path: %s", strerror(-ret));
-        for (size_t i = 0; (driver = runtime_port_driver(agent->runtime, i)) != NULL; i++)
-                log_info(agent->log, "agent", "Serving port: device=%s driver=%s",
-                         agent->config->dataplane.ports[i].device, driver);
-        port_report_choices(agent->runtime, agent->log);
-        log_addresses(agent, &agent->config->dns_listen, "Started DNS server", "udp");
-        log_addresses(agent, &agent->config->dns_listen, "Started DNS server", "tcp");
-        return ret;
-}
-
 static int start_api(struct agent *agent, char *error, size_t error_size)
 {
         char reason[512] = "";
@@ -303,8 +222,8 @@ static int start_api(struct agent *agent, char *error, size_t error_size)
                 snprintf(error, error_size, "Failed to start HTTP: %s", reason);
                 return ret;
         }
-        log_addresses(agent, &agent->config->http_listen, "Started HTTP server", "tcp");
-        log_addresses(agent, &agent->config->https_listen, "Started HTTPS server", "tcp");
+        agent_log_addresses(agent, &agent->config->http_listen, "Started HTTP server", "tcp");
+        agent_log_addresses(agent, &agent->config->https_listen, "Started HTTPS server", "tcp");
         snprintf(error, error_size, "out of memory");
         ret = connect_create(agent, consul_service_call, consul_service_cancel);
         if (ret == 0)
@@ -343,10 +262,11 @@ int agent_start(struct agent *agent, char *error, size_t error_size)
             start_events,
             agent_await_registry,
             agent_publish,
-            start_resolver,
-            start_dns,
+            agent_start_resolver,
+            agent_start_dns,
             agent_start_beats,
             start_api,
+            agent_set_limits,
             agent_start_own,
             health_answers_configure,
             measure_turns,
@@ -447,6 +367,7 @@ static void free_parts(struct agent *agent)
         if (agent->store != NULL)
                 store_destroy(agent->store);
         free(agent->drop_report);
+        free(agent->limiter);
         free(agent->descriptor_report);
 }
 

@@ -49,10 +49,21 @@ int agent_publish(struct agent *agent, char *error, size_t error_size);
 int agent_restore_beats(struct agent *agent, char *error, size_t error_size);
 int agent_start_beats(struct agent *agent, char *error, size_t error_size);
 
+/** Start what answers the questions that workers cannot; then the listeners and the workers. */
+int agent_start_resolver(struct agent *agent, char *error, size_t error_size);
+int agent_start_dns(struct agent *agent, char *error, size_t error_size);
+
+/** Log a line for each address of a service. */
+void agent_log_addresses(const struct agent *agent, const struct config_listen *listen,
+                         const char *message, const char *network);
+
 /** Write pid_file, if it is set. */
 int agent_write_pid_file(struct agent *agent, char *error, size_t error_size);
 
 /** Make agent->tls of the files that agent_prepare() has read. */
 int agent_start_tls(struct agent *agent, char *error, size_t error_size);
+
+/** Apply the block `limits` to the parts that run: at the start and after a reload. */
+int agent_set_limits(struct agent *agent, char *error, size_t error_size);
 
 #endif

@@ -4,6 +4,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "control/agent/limits/request_limits.h"
 #include "control/api/consul/consul_internal.h"
 #include "control/base/bytes/memory.h"
 #include "control/wire/consul/relayed.h"
@@ -254,11 +255,16 @@ void consul_call_serve(struct consul_service *service, const struct consul_metho
                        struct pack_slice args, struct rpc_call *take_rpc,
                        struct relay_incoming *take_incoming)
 {
-        struct consul_call *call = malloc(sizeof(*call));
+        const char *refusal =
+            request_limits_take_call(service->agent, method->rpc.name,
+                                     take_rpc != NULL ? rpc_call_source_text(take_rpc)
+                                                      : relay_incoming_source(take_incoming));
+        struct consul_call *call = refusal == NULL ? malloc(sizeof(*call)) : NULL;
         struct byte_buffer nothing = BYTE_BUFFER_INIT;
 
         if (call == NULL) {
-                end_call(take_rpc, take_incoming, CONSUL_MEMORY_TEXT, &nothing);
+                end_call(take_rpc, take_incoming, refusal != NULL ? refusal : CONSUL_MEMORY_TEXT,
+                         &nothing);
                 return;
         }
         *call = (struct consul_call){.service = service,

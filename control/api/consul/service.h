@@ -67,4 +67,7 @@ struct consul_call_time {
 bool consul_service_next_time(const struct consul_service *service, size_t *cursor,
                               struct consul_call_time *out);
 
+/** Limit the gRPC connections of one address from now on. */
+void consul_service_set_source_max(struct consul_service *service, unsigned per_source_max);
+
 #endif

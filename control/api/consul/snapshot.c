@@ -25,7 +25,9 @@
 #define CONNECTIONS_MAX 8u
 #define PATIENCE_MS     60000u // until the client has to send or take something
 #define CHUNK_SIZE      65536u
-#define PIECE_MAX       ((size_t)1 << 20) // written at once
+#define PIECE_MAX       ((size_t)1 << 20)   // written at once
+#define ARCHIVE_MAX     (UINT64_C(4) << 30) // as over HTTP
+#define UNWRITTEN_TEXT  "failed to write the snapshot file"
 #define TARGET_SIZE     320u
 
 enum snapshot_op { SNAPSHOT_SAVE = 0, SNAPSHOT_RESTORE = 1 };
@@ -51,6 +53,7 @@ struct snapshot_link {
         bool is_spooling;     // the archive is still being received or written
         bool is_paused;       // nothing is read until the disk has caught up
         struct spool archive; // to be restored
+        uint64_t received;    // bytes of it
         char target[TARGET_SIZE];
         char token[REQUEST_MAX];
         struct http_request *request; // injected, until it is answered
@@ -225,11 +228,11 @@ static bool is_plain(const char *datacenter)
 static void on_alloc(uv_handle_t *tcp, size_t suggested, uv_buf_t *buf);
 static void on_read(uv_stream_t *tcp, ssize_t count, const uv_buf_t *buf);
 
-static void refuse_archive(struct snapshot_link *link)
+static void refuse_archive(struct snapshot_link *link, const char *why)
 {
         link->is_spooling = false;
         spool_close(&link->archive);
-        refuse(link, "failed to write the snapshot file");
+        refuse(link, why);
 }
 
 static void finish_archive(struct snapshot_link *link)
@@ -240,14 +243,15 @@ static void finish_archive(struct snapshot_link *link)
         if (ret == 0)
                 ask(link);
         else if (ret != -EINPROGRESS)
-                refuse_archive(link);
+                refuse_archive(link, UNWRITTEN_TEXT);
 }
 
 static void on_spooled(void *arg)
 {
         struct snapshot_link *link = arg;
 
-        be_patient(link);
+        if (link->is_finished || link->is_paused)
+                be_patient(link);
         if (link->is_finished) {
                 finish_archive(link);
         } else if (link->is_paused) {
@@ -300,8 +304,14 @@ static void take_archive(struct snapshot_link *link, const uint8_t *bytes, size_
         // Only a request to restore has an archive; bytes behind another one are ignored.
         if (len == 0 || !link->is_spooling)
                 return;
-        if (spool_append(&link->archive, bytes, len) < 0) {
-                refuse_archive(link);
+        link->received += len;
+        // Only a whole chunk is progress, or a trickle could hold one of the connections for ever.
+        if (link->received % CHUNK_SIZE < len)
+                be_patient(link);
+        if (link->received > ARCHIVE_MAX) {
+                refuse_archive(link, "the snapshot is larger than 4 GiB");
+        } else if (spool_append(&link->archive, bytes, len) < 0) {
+                refuse_archive(link, UNWRITTEN_TEXT);
         } else if (spool_is_backed_up(&link->archive)) {
                 link->is_paused = true;
                 tls_stream_read_stop((uv_stream_t *)link->tcp);
@@ -347,8 +357,6 @@ static void on_read(uv_stream_t *tcp, ssize_t count, const uv_buf_t *buf)
         struct snapshot_link *link = tcp->data;
 
         if (count > 0) {
-                if (!link->is_asked || link->is_spooling)
-                        be_patient(link);
                 take_bytes(link, (const uint8_t *)buf->base, (size_t)count);
         } else if (count == UV_EOF && link->is_asked && !link->is_answered) {
                 link->is_finished = true;

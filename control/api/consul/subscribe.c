@@ -3,6 +3,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "control/agent/limits/request_limits.h"
 #include "control/api/consul/bridge.h"
 #include "control/api/consul/consul_internal.h"
 #include "control/cluster/server/server.h"
@@ -314,6 +315,8 @@ int consul_subscribe_start(struct consul_service *service)
                                               .demux = server_demux(service->agent->server),
                                               .log = service->agent->log,
                                               .methods = services->methods,
+                                              .limit = request_limits_take_call,
+                                              .limit_arg = service->agent,
                                               .per_source_max =
                                                   cluster->rpc_max_conns_per_client > 0
                                                       ? (unsigned)cluster->rpc_max_conns_per_client
@@ -327,6 +330,11 @@ int consul_subscribe_start(struct consul_service *service)
             "/subscribe.StateChangeSubscription/Subscribe", serve_call, service};
         options.method_count = services->count;
         return grpc_server_create(&options, &service->grpc);
+}
+
+void consul_service_set_source_max(struct consul_service *service, unsigned per_source_max)
+{
+        grpc_server_set_source_max(service->grpc, per_source_max);
 }
 
 void consul_subscribe_stop(struct consul_service *service)

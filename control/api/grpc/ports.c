@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "control/agent/limits/request_limits.h"
 #include "control/api/grpc/grpc_api.h"
 #include "control/wire/grpc/grpc_listener.h"
 #include "control/wire/grpc/grpc_server.h"
@@ -84,8 +85,12 @@ int grpc_ports_open(struct agent *agent, char *error, size_t error_size)
                                    grpc_server_accept};
         const struct port secure = {"grpc_tls", &config->ports.grpc_tls, &config->grpc_tls_listen,
                                     grpc_server_accept_tls};
-        struct grpc_server_options options = {
-            .tls = agent->tls, .loop = &agent->loop, .log = agent->log, .per_source_max = UINT_MAX};
+        struct grpc_server_options options = {.tls = agent->tls,
+                                              .loop = &agent->loop,
+                                              .log = agent->log,
+                                              .limit = request_limits_take_call,
+                                              .limit_arg = agent,
+                                              .per_source_max = UINT_MAX};
         struct grpc_ports *ports;
         int ret;
 

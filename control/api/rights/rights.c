@@ -1,6 +1,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "control/agent/limits/request_limits.h"
 #include "control/api/context.h"
 #include "control/api/rights/rights_internal.h"
 #include "control/state/acl/visible.h"
@@ -47,7 +48,8 @@ const struct acl_identity *api_identity(const struct http_request *request)
 
 void api_reply_refusal(struct http_request *request, const char *text)
 {
-        http_reply_text(request, acl_is_refusal(text) ? 403 : 500, "%s", text);
+        http_reply_text(request, acl_is_refusal(text) ? 403 : request_limits_status(text, 500),
+                        "%s", text);
 }
 
 bool api_require(struct http_request *request, enum acl_resource resource, enum acl_access access,

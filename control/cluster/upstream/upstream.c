@@ -145,7 +145,7 @@ static int propose(struct log_proposer *self, const struct command *command, pro
         struct proposal *proposal = malloc(sizeof(*proposal));
         struct byte_buffer args = BYTE_BUFFER_INIT;
         struct upstream_question question = {
-            .timeout_ms = UPSTREAM_ANSWER_MS, .done = on_proposed, .arg = proposal};
+            .timeout_ms = relay_timeout_ms(route->relay), .done = on_proposed, .arg = proposal};
         int ret = -ENOMEM;
 
         if (proposal == NULL)

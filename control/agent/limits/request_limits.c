@@ -1,0 +1,122 @@
+#include "control/agent/limits/request_limits.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/random.h>
+
+#include "control/cluster/server/server.h"
+#include "control/wire/relay/relay.h"
+#include "lictor/bytes.h"
+
+#define ELSEWHERE_TEXT "rate limit exceeded, try again later or against a different server"
+#define LATER_TEXT                                                                                 \
+        "rate limit exceeded for operation that can only be performed by the leader, try again "   \
+        "later"
+#define COMPLAINT_INTERVAL_MS 10000
+
+static struct request_limiter *create(void)
+{
+        static const char *const names[] = {"global/read", "global/write", "ip/read", "ip/write"};
+        struct request_limiter *limiter = calloc(1, sizeof(*limiter));
+        uint64_t seed;
+
+        if (limiter == NULL)
+                return NULL;
+        if (getrandom(&seed, sizeof(seed), 0) < 0)
+                seed = uv_hrtime();
+        for (size_t i = 0; i < ARRAY_LEN(limiter->classes); i++)
+                limiter_init(&limiter->classes[i], seed);
+        for (size_t i = 0; i < ARRAY_LEN(names); i++)
+                limiter->limits[i].name = names[i];
+        limiter->complaints.interval_ms = COMPLAINT_INTERVAL_MS;
+        return limiter;
+}
+
+int request_limits_configure(struct agent *agent, char *error, size_t error_size)
+{
+        const struct config_request_limits *config = &agent->config->request_limits;
+
+        if (!agent->config->server || config->mode == CONFIG_LIMITS_DISABLED) {
+                free(agent->limiter);
+                agent->limiter = NULL;
+                return 0;
+        }
+        if (agent->limiter == NULL)
+                agent->limiter = create();
+        if (agent->limiter == NULL) {
+                snprintf(error, error_size, "out of memory");
+                return -ENOMEM;
+        }
+        limiter_set(&agent->limiter->classes[REQUEST_READ], config->read_rate,
+                    config->read_rate_per_client, uv_now(&agent->loop));
+        limiter_set(&agent->limiter->classes[REQUEST_WRITE], config->write_rate,
+                    config->write_rate_per_client, uv_now(&agent->loop));
+        return 0;
+}
+
+const char *request_limits_take(const struct agent *agent, enum request_class kind,
+                                const char *name, const char *source)
+{
+        const bool enforces = agent->config->request_limits.mode == CONFIG_LIMITS_ENFORCING;
+        struct request_limiter *limiter = agent->limiter;
+        enum limiter_verdict verdict;
+        uint64_t suppressed;
+        size_t limit;
+
+        if (limiter == NULL || kind == REQUEST_EXEMPT)
+                return NULL;
+        verdict = limiter_take(&limiter->classes[kind], source, uv_now(&agent->loop));
+        if (verdict == LIMITER_ALLOWS)
+                return NULL;
+        limit = verdict == LIMITER_OVER_SOURCE ? REQUEST_EXEMPT + kind : kind;
+        limiter->limits[limit].exceeded++;
+        if (log_limit_allow(&limiter->complaints, uv_now(&agent->loop), &suppressed))
+                log_warn(agent->log, "agent.server.rpc-rate-limit",
+                         "RPC exceeded allowed rate limit: rpc=%s source_addr=%s limit_type=%s "
+                         "limit_enforced=%s suppressed=%llu",
+                         name, source, limiter->limits[limit].name, enforces ? "true" : "false",
+                         (unsigned long long)suppressed);
+        if (!enforces)
+                return NULL;
+        return kind == REQUEST_WRITE && server_leads(agent->server) ? LATER_TEXT : ELSEWHERE_TEXT;
+}
+
+// Operators must be able to see and mend a cluster that is overloaded.
+static enum request_class class_of(const char *method)
+{
+        static const char *const exempt[] = {"Status.", "Operator.Raft", "Operator.Autopilot",
+                                             "Operator.ServerHealth", "/TransferLeader"};
+        static const char *const writing[] = {"Apply", "Delete", "Deregister", "EventFire",
+                                              "Login", "Logout", "Update",     "Register",
+                                              "Renew", "Set",    "Sign",       "SignIntermediate"};
+        const size_t len = strlen(method);
+
+        for (size_t i = 0; i < ARRAY_LEN(exempt); i++) {
+                if (strstr(method, exempt[i]) != NULL)
+                        return REQUEST_EXEMPT;
+        }
+        for (size_t i = 0; i < ARRAY_LEN(writing); i++) {
+                const size_t end_len = strlen(writing[i]);
+
+                if (len >= end_len && strcmp(method + len - end_len, writing[i]) == 0)
+                        return REQUEST_WRITE;
+        }
+        return REQUEST_READ;
+}
+
+const char *request_limits_take_call(void *agent, const char *method, const char *source)
+{
+        const struct agent *self = agent;
+
+        return self->limiter != NULL ? request_limits_take(self, class_of(method), method, source)
+                                     : NULL;
+}
+
+unsigned request_limits_status(const char *error, unsigned otherwise)
+{
+        if (strstr(error, ELSEWHERE_TEXT) != NULL || strstr(error, RELAY_RATE_TEXT) != NULL)
+                return 429;
+        return strstr(error, LATER_TEXT) != NULL ? 503 : otherwise;
+}

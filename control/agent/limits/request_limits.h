@@ -1,0 +1,43 @@
+#ifndef CONTROL_AGENT_LIMITS_REQUEST_LIMITS_H
+#define CONTROL_AGENT_LIMITS_REQUEST_LIMITS_H
+
+/**
+ * limits.request_limits on a server: asked by HTTP, Consul's RPC, gRPC and the relay.
+ *
+ * context  the loop's thread.
+ */
+
+#include "control/agent/agent.h"
+#include "control/agent/limits/limiter.h"
+
+enum request_class { REQUEST_READ, REQUEST_WRITE, REQUEST_EXEMPT };
+
+/* agent->limiter; freed with free(). */
+struct request_limiter {
+        struct limiter classes[REQUEST_EXEMPT];
+        struct {
+                const char *name;
+                uint64_t exceeded;
+        } limits[2 * REQUEST_EXEMPT]; /* the global ones, then those by source */
+        struct log_limit complaints;
+};
+
+/** Take up the configuration, at the start and after a reload. returns  0 or -ENOMEM. */
+int request_limits_configure(struct agent *agent, char *error, size_t error_size);
+
+/**
+ * Count a request.
+ * @name    for the log.
+ * @source  "ip:port".
+ * returns  NULL, or the static text of its refusal.
+ */
+const char *request_limits_take(const struct agent *agent, enum request_class kind,
+                                const char *name, const char *source);
+
+/** The same for a method of Consul's RPC or a path of gRPC, whose name tells the class. */
+const char *request_limits_take_call(void *agent, const char *method, const char *source);
+
+/** The HTTP status for an error that tells of a rate limit, here or elsewhere; else @otherwise. */
+unsigned request_limits_status(const char *error, unsigned otherwise);
+
+#endif

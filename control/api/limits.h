@@ -1,0 +1,12 @@
+#ifndef CONTROL_API_LIMITS_H
+#define CONTROL_API_LIMITS_H
+
+#include "control/api/context.h"
+
+/** Count a request against limits.request_limits. returns  false when it has been refused. */
+bool api_is_within_limits(const struct api *api, struct http_request *request);
+
+/** How long servers have to begin their answer: limits.rpc_client_timeout. returns  0: for ever. */
+uint64_t api_call_timeout_ms(const struct api *api, const struct http_request *request);
+
+#endif

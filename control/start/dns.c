@@ -1,0 +1,99 @@
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "control/agent/datacenters.h"
+#include "control/agent/dns_freshness.h"
+#include "control/agent/front/front.h"
+#include "control/agent/mesh/mesh.h"
+#include "control/agent/remote.h"
+#include "control/agent/remote_query.h"
+#include "control/agent/settings.h"
+#include "control/dns/dns_tcp.h"
+#include "control/dns/publisher/publisher.h"
+#include "control/dns/resolver.h"
+#include "control/dns/shared_failover.h"
+#include "control/dns/slow.h"
+#include "control/local/probes/probes.h"
+#include "control/start/blocked_signals.h"
+#include "control/start/port_report.h"
+#include "control/start/start_internal.h"
+
+void agent_log_addresses(const struct agent *agent, const struct config_listen *listen,
+                         const char *message, const char *network)
+{
+        char text[CONFIG_ADDRESS_TEXT_MAX];
+
+        for (size_t i = 0; i < listen->count; i++)
+                log_info(agent->log, "agent", "%s: address=%s network=%s", message,
+                         config_address_text(&listen->addresses[i], text), network);
+}
+
+int agent_start_resolver(struct agent *agent, char *error, size_t error_size)
+{
+        struct dns_resolver_config settings = {.dataplane = agent->dataplane,
+                                               .publisher = agent->publisher};
+        struct dns_failover failover;
+        int ret;
+
+        agent_recursor_settings(agent->config, &settings.recursors);
+        settings.recursors.log = agent->log;
+        remote_dns(agent, &settings.elsewhere);
+        remote_query_dns(agent, &failover);
+        mesh_dns(agent, &settings.virtual_ips);
+        if (agent->front != NULL)
+                front_dns(agent->front, &settings.elsewhere, &failover);
+        ret = shared_failover_create(&agent->loop, &failover, &agent->shared_failover);
+        if (ret == 0) {
+                shared_failover_set_age(agent->shared_failover, agent->config->dns.cache_age_ms);
+                settings.failover = shared_failover_front(agent->shared_failover);
+        }
+        settings.renewal = (struct dns_renewal){agent, remote_wait};
+        agent->dns_freshness = dns_freshness_start(agent);
+        agent->datacenters = datacenters_start(agent);
+        if (agent->dns_freshness == NULL || agent->datacenters == NULL)
+                ret = -ENOMEM;
+        if (ret == 0)
+                ret = dns_resolver_start(&agent->loop, &settings, &agent->dns_resolver);
+        if (ret < 0)
+                snprintf(error, error_size, "Failed to start DNS: %s", strerror(-ret));
+        return ret;
+}
+
+int agent_start_dns(struct agent *agent, char *error, size_t error_size)
+{
+        const struct dns_tcp_config settings = {
+            .addresses = agent->config->dns_listen.addresses,
+            .address_count = agent->config->dns_listen.count,
+            .resolver = agent->dns_resolver,
+        };
+        char reason[900] = "";
+        const char *driver;
+        int ret;
+
+        ret = dns_tcp_start(&agent->loop, &settings, &agent->dns_tcp, reason, sizeof(reason));
+        if (ret < 0) {
+                snprintf(error, error_size, "Failed to start DNS: %s", reason);
+                return ret;
+        }
+        blocked_signals_begin();
+        ret = runtime_start(&agent->config->dataplane, agent->dataplane, &agent->runtime, reason,
+                            sizeof(reason));
+        blocked_signals_end();
+        if (ret < 0) {
+                snprintf(error, error_size, "Failed to start the data plane: %s", reason);
+                return ret;
+        }
+        dns_tcp_guard(agent->dns_tcp, agent->runtime);
+        probes_attach(agent->probes, agent->runtime);
+        ret = dns_slow_start(&agent->loop, agent->runtime, agent->dns_resolver, &agent->dns_slow);
+        if (ret < 0)
+                snprintf(error, error_size, "cannot watch the slow path: %s", strerror(-ret));
+        for (size_t i = 0; (driver = runtime_port_driver(agent->runtime, i)) != NULL; i++)
+                log_info(agent->log, "agent", "Serving port: device=%s driver=%s",
+                         agent->config->dataplane.ports[i].device, driver);
+        port_report_choices(agent->runtime, agent->log);
+        agent_log_addresses(agent, &agent->config->dns_listen, "Started DNS server", "udp");
+        agent_log_addresses(agent, &agent->config->dns_listen, "Started DNS server", "tcp");
+        return ret;
+}

@@ -1,0 +1,53 @@
+#include <limits.h>
+
+#include "control/agent/limits/request_limits.h"
+#include "control/agent/remote.h"
+#include "control/api/api.h"
+#include "control/api/consul/service.h"
+#include "control/cluster/server/server.h"
+#include "control/start/metrics_internal.h"
+#include "control/start/remote_serve.h"
+#include "control/start/start_internal.h"
+#include "control/wire/rpc/consul_rpc.h"
+#include "control/wire/rpc/demux.h"
+#include "lictor/bytes.h"
+
+static void limit_server_port(const struct agent *agent)
+{
+        const struct config_cluster *cluster = &agent->config->cluster;
+        const unsigned per_source_max =
+            cluster->rpc_max_conns_per_client > 0 ? cluster->rpc_max_conns_per_client : UINT_MAX;
+
+        demux_set_timeout(server_demux(agent->server), cluster->rpc_handshake_timeout_ms);
+        consul_rpc_set_source_max(server_rpc(agent->server), per_source_max);
+        consul_service_set_source_max(agent->consul, per_source_max);
+        remote_serve_set_source_max(agent->serving, cluster->relay_max_conns_per_client);
+}
+
+int agent_set_limits(struct agent *agent, char *error, size_t error_size)
+{
+        // A reload during the start: the start will come here with the new settings.
+        if (agent->api == NULL)
+                return 0;
+        api_set_limits(agent->api);
+        if (agent->server != NULL)
+                limit_server_port(agent);
+        else if (agent->relay != NULL && agent->consul_servers != NULL)
+                remote_set_limit(agent);
+        return request_limits_configure(agent, error, error_size);
+}
+
+void metrics_add_limits(struct metric_list *list, const struct agent *agent)
+{
+        const bool enforces = agent->config->request_limits.mode == CONFIG_LIMITS_ENFORCING;
+
+        for (size_t i = 0; agent->limiter != NULL && i < ARRAY_LEN(agent->limiter->limits); i++) {
+                struct metric *metric =
+                    metric_add(list, METRIC_COUNTER, "consul.rpc.rate_limit.exceeded",
+                               "Requests over a rate of limits.request_limits.",
+                               agent->limiter->limits[i].exceeded);
+
+                metric_label(metric, "limit_type", agent->limiter->limits[i].name);
+                metric_label(metric, "mode", enforces ? "enforcing" : "permissive");
+        }
+}
