@@ -252,9 +252,9 @@ void api_set_limits(struct api *api)
                                config->https_handshake_timeout_ms);
 }
 
-int api_connect(struct api *api)
+int api_listen_inside(struct api *api, char *name, size_t name_size)
 {
-        return http_server_connect(api->http);
+        return http_server_listen_inside(api->http, name, name_size);
 }
 
 uint16_t api_port(const struct api *api, size_t i)

@@ -50,7 +50,7 @@ bool api_next_request_time(const struct api *api, size_t *cursor, struct api_req
 /** Take up the limits of connections after a reload. */
 void api_set_limits(struct api *api);
 
-/** As http_server_connect(). */
-int api_connect(struct api *api);
+/** As http_server_listen_inside(). */
+int api_listen_inside(struct api *api, char *name, size_t name_size);
 
 #endif

@@ -25,24 +25,19 @@ static void on_order(void *arg, const struct event *event)
                                   event->payload_len);
 }
 
-static int connect_inside(void *arg)
-{
-        const struct agent *agent = arg;
-
-        return api_connect(agent->api);
-}
-
 static bool find_own_api(struct agent *agent)
 {
+        struct ask_target inside = {.url = "http://localhost", .is_abstract = true};
         const struct config *config = agent->config;
 
         if (config->http_listen.count > 0)
                 return ask_target_of(&config->http_listen.addresses[0], &agent->own_api) == 0;
         // HTTPS may ask for a client certificate that the agent does not have.
-        if (config->https_listen.count > 0)
-                agent->own_api = (struct ask_target){
-                    .url = "http://127.0.0.1", .connect = connect_inside, .arg = agent};
-        return config->https_listen.count > 0;
+        if (config->https_listen.count == 0 ||
+            api_listen_inside(agent->api, inside.unix_path, sizeof(inside.unix_path)) < 0)
+                return false;
+        agent->own_api = inside;
+        return true;
 }
 
 static const char *exec_token(void *agent)

@@ -190,21 +190,6 @@ static int make_headers(struct ask *ask, const struct ask_spec *spec)
         return ok ? 0 : -ENOMEM;
 }
 
-static curl_socket_t open_own(void *arg, curlsocktype purpose, struct curl_sockaddr *address)
-{
-        const struct ask_target *own = arg;
-        int fd = own->connect(own->arg);
-
-        (void)purpose, (void)address;
-        return fd >= 0 ? fd : CURL_SOCKET_BAD;
-}
-
-static int tell_connected(void *arg, curl_socket_t fd, curlsocktype purpose)
-{
-        (void)arg, (void)fd, (void)purpose;
-        return CURL_SOCKOPT_ALREADY_CONNECTED;
-}
-
 static void set_options(struct ask *ask, const struct ask_spec *spec)
 {
         CURL *easy = transfer_handle(ask->transfer);
@@ -217,12 +202,10 @@ static void set_options(struct ask *ask, const struct ask_spec *spec)
                 curl_easy_setopt(easy, CURLOPT_FORBID_REUSE, 0L);
         }
         if (spec->own != NULL && spec->own->unix_path[0] != '\0')
-                curl_easy_setopt(easy, CURLOPT_UNIX_SOCKET_PATH, spec->own->unix_path);
-        if (spec->own != NULL && spec->own->connect != NULL) {
-                curl_easy_setopt(easy, CURLOPT_OPENSOCKETFUNCTION, open_own);
-                curl_easy_setopt(easy, CURLOPT_OPENSOCKETDATA, spec->own);
-                curl_easy_setopt(easy, CURLOPT_SOCKOPTFUNCTION, tell_connected);
-        }
+                curl_easy_setopt(easy,
+                                 spec->own->is_abstract ? CURLOPT_ABSTRACT_UNIX_SOCKET
+                                                        : CURLOPT_UNIX_SOCKET_PATH,
+                                 spec->own->unix_path);
         curl_easy_setopt(easy, CURLOPT_CUSTOMREQUEST, spec->method);
         if (spec->body != NULL) {
                 curl_easy_setopt(easy, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)spec->body_len);

@@ -23,9 +23,7 @@
 struct ask_target {
         char url[ASK_TARGET_MAX];       /* "http://127.0.0.1:8500" */
         char unix_path[ASK_TARGET_MAX]; /* "" for TCP */
-        /* Opens connections instead, unless NULL. returns  a socket or a negative errno. */
-        int (*connect)(void *arg);
-        void *arg;
+        bool is_abstract;               /* unix_path is a name outside the file system */
 };
 
 /**

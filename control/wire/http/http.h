@@ -120,10 +120,11 @@ void http_server_set_limits(struct http_server *server, unsigned connections_per
                             uint64_t handshake_timeout_ms);
 
 /**
- * Connect from within the process, in plain text and without a listener, as a client on loopback.
- * returns  a non-blocking socket for the caller to close, or a negative errno.
+ * Listen for this process alone, in plain text; it counts as a client on loopback.
+ * @name    gets the name of the abstract Unix socket, without its leading NUL.
+ * returns  0 or a negative errno.
  */
-int http_server_connect(struct http_server *server);
+int http_server_listen_inside(struct http_server *server, char *name, size_t name_size);
 
 /** Port of the i-th address, in host order. */
 uint16_t http_server_port(const struct http_server *server, size_t i);

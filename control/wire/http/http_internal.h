@@ -25,6 +25,7 @@ struct http_listener {
         int fd;
         uint16_t port;
         bool is_tls;
+        bool is_inside; // see http_server_listen_inside()
 };
 
 enum http_phase {

@@ -84,6 +84,20 @@ static void take_connection(const struct http_listener *listener, int fd,
                 close(fd);
 }
 
+// Takes the descriptor. Any process of the host can connect to an abstract socket.
+static void take_inside(struct http_server *server, int fd)
+{
+        const struct sockaddr_in from = {.sin_family = AF_INET,
+                                         .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+        struct ucred peer;
+        socklen_t len = sizeof(peer);
+
+        if (getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &len) < 0 || peer.pid != getpid() ||
+            http_connection_take(server, fd, (const struct sockaddr *)&from, sizeof(from), NULL,
+                                 false) < 0)
+                close(fd);
+}
+
 // Without a free descriptor no connection can be taken, not even to be refused: the one held in
 // reserve does that, so that clients need not wait for others to end.
 static bool refuse_by_reserve(struct http_listener *listener)
@@ -123,7 +137,9 @@ static void on_connection(uv_poll_t *poll, int status, int events)
                                 http_listen_pause(server);
                         break;
                 }
-                if (server->connection_count < server->config.connection_limit)
+                if (listener->is_inside)
+                        take_inside(server, fd);
+                else if (server->connection_count < server->config.connection_limit)
                         take_connection(listener, fd, (struct sockaddr *)&peer, len);
                 else
                         refuse(listener, fd);
@@ -227,41 +243,72 @@ static uint16_t bound_port(int fd)
         return ntohs(((struct sockaddr_in *)&address)->sin_port);
 }
 
+// Makes the next listener of a listening socket, which is closed on failure.
+static int add_listener(struct http_server *server, int take_fd)
+{
+        struct http_listener *listener = &server->listeners[server->listener_count];
+        int ret = uv_poll_init(server->loop, &listener->poll, take_fd);
+
+        if (ret < 0) {
+                close(take_fd);
+                return ret;
+        }
+        listener->server = server;
+        listener->fd = take_fd;
+        listener->port = bound_port(take_fd);
+        listener->poll.data = listener;
+        server->listener_count++;
+        server->open_handle_count++;
+        return uv_poll_start(&listener->poll, UV_READABLE, on_connection);
+}
+
 int http_listen_open(struct http_server *server, char *error, size_t error_size)
 {
         const struct http_server_config *config = &server->config;
-        int ret;
 
         for (size_t i = 0; i < config->address_count + config->tls_address_count; i++) {
                 struct http_listener *listener = &server->listeners[i];
+                char text[ADDRESS_TEXT_MAX];
+                int ret;
 
-                listener->server = server;
                 listener->is_tls = i >= config->address_count;
                 listener->address = listener->is_tls
                                         ? config->tls_addresses[i - config->address_count]
                                         : config->addresses[i];
-                listener->fd = open_socket(&listener->address, &server->config.unix_permissions);
-                ret = listener->fd;
-                if (ret >= 0) {
-                        ret = uv_poll_init(server->loop, &listener->poll, listener->fd);
-                        if (ret < 0)
-                                close(listener->fd);
-                }
+                ret = open_socket(&listener->address, &config->unix_permissions);
+                if (ret >= 0)
+                        ret = add_listener(server, ret);
                 if (ret < 0) {
-                        char text[ADDRESS_TEXT_MAX];
-
                         snprintf(error, error_size, "HTTP cannot listen on %s: %s",
                                  describe(&listener->address, text, sizeof(text)),
                                  ret == -EADDRINUSE ? "address already in use" : strerror(-ret));
                         return ret;
                 }
-                listener->port = bound_port(listener->fd);
-                listener->poll.data = listener;
-                server->listener_count++;
-                server->open_handle_count++;
-                uv_poll_start(&listener->poll, UV_READABLE, on_connection);
         }
         return 0;
+}
+
+int http_server_listen_inside(struct http_server *server, char *name, size_t name_size)
+{
+        struct sockaddr_un address = {.sun_family = AF_UNIX};
+        socklen_t len = sizeof(address);
+        int fd, ret;
+
+        if (server->listener_count == HTTP_LISTEN_MAX)
+                return -ENOSPC;
+        fd = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+        if (fd < 0)
+                return -errno;
+        // Given no name, the kernel chooses an abstract one.
+        if (bind(fd, (struct sockaddr *)&address, sizeof(sa_family_t)) < 0 ||
+            getsockname(fd, (struct sockaddr *)&address, &len) < 0 || listen(fd, SOMAXCONN) < 0) {
+                ret = -errno;
+                close(fd);
+                return ret;
+        }
+        snprintf(name, name_size, "%s", address.sun_path + 1);
+        server->listeners[server->listener_count].is_inside = true;
+        return add_listener(server, fd);
 }
 
 static void on_listener_closed(uv_handle_t *handle)

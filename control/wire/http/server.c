@@ -170,23 +170,6 @@ void http_server_set_limits(struct http_server *server, unsigned connections_per
         server->config.handshake_timeout_ms = handshake_timeout_ms;
 }
 
-int http_server_connect(struct http_server *server)
-{
-        const struct sockaddr_in from = {.sin_family = AF_INET,
-                                         .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
-        int pair[2], ret;
-
-        if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, pair) < 0)
-                return -errno;
-        ret = http_connection_take(server, pair[0], (const struct sockaddr *)&from, sizeof(from),
-                                   NULL, false);
-        if (ret == 0)
-                return pair[1];
-        close(pair[0]);
-        close(pair[1]);
-        return ret;
-}
-
 uint16_t http_server_port(const struct http_server *server, size_t i)
 {
         return i < server->listener_count ? server->listeners[i].port : 0;
