@@ -68,6 +68,7 @@ class Servers(TestCase):
         self.assertIs(f.ask("KVS.Apply", Op="lock", DirEnt=lock), True)
         self.assertEqual(o.ask("KVS.Get", Key="lock")["Entries"][0]["Session"], session)
         self.assertEqual(o.ask("Session.Renew", SessionID=session)["Sessions"][0]["ID"], session)
+        self.assertIsNone(f.ask("Session.Renew", SessionID=session[:24] + "0" * 12)["Sessions"])
         self.assertEqual(o.ask("Txn.Read", Ops=[{"KV": {"Verb": "get", "DirEnt": {"Key": "lock"}}}])
                          ["Results"][0]["KV"]["LockIndex"], 1)
 

@@ -15,11 +15,14 @@ class LocalState(TestCase):
                 "ID": "script", "Name": "script", "Interval": "1s",
                 "Args": ["/bin/sh", "-c", f"echo x >> {marker}"]})
             agent.put("/v1/agent/check/pass/ttl?note=well")
+            agent.put("/v1/agent/check/register", {"Name": "quiet", "TTL": "10m", "Status": "passing"})
+            agent.put("/v1/agent/check/pass/quiet")
             agent.kill()
             agent.start()
             checks = eventually(lambda: agent.get("/v1/agent/checks")[1])
             self.assertEqual((checks["ttl"]["Status"], checks["ttl"]["Output"]),
                              ("passing", "well"))
+            self.assertEqual(checks["quiet"]["Status"], "passing")
             self.assertEqual(agent.get("/v1/agent/services")[1]["web/1"]["Port"], 80)
             if os.path.exists(marker):
                 os.unlink(marker)

@@ -48,16 +48,30 @@ static int append(void *arg, const uint8_t *bytes, size_t len)
         return 0;
 }
 
+// Rows that came from Consul may hold anything, and go back.
+static void write_back(const struct byte_buffer *state)
+{
+        struct byte_buffer back = BYTE_BUFFER_INIT;
+        struct store *store = store_create();
+        struct store_snapshot *snapshot;
+
+        if (store_snapshot_read(store, state->bytes, state->len) < 0)
+                abort();
+        snapshot = store_snapshot_gather(store);
+        (void)snapshot_consul_export(snapshot, append, &back);
+        store_snapshot_release(snapshot);
+        store_destroy(store);
+        byte_buffer_fini(&back);
+}
+
 // What is taken of a state of Consul's must be a state here.
 static void convert(const uint8_t *data, size_t size)
 {
         char left_out[SNAPSHOT_LEFT_OUT_MAX] = "", error[SNAPSHOT_ERROR_MAX] = "";
         struct byte_buffer state = BYTE_BUFFER_INIT;
-        uint64_t index;
 
-        if (snapshot_consul_convert(data, size, "dc1", append, &state, left_out, error) == 0 &&
-            store_snapshot_check(state.bytes, state.len, &index) < 0)
-                abort();
+        if (snapshot_consul_convert(data, size, "dc1", append, &state, left_out, error) == 0)
+                write_back(&state);
         byte_buffer_fini(&state);
 }
 
