@@ -106,12 +106,9 @@ static const struct schema_field limit_fields[] = {
 };
 
 static const struct schema_field performance_fields[] = {
-    LATER("grpc_keepalive_interval", DURATION),
-    LATER("grpc_keepalive_timeout", DURATION),
-    DURATION("leave_drain_time"),
-    INT("raft_multiplier"),
-    DURATION("rpc_hold_timeout"),
-    END,
+    DURATION("grpc_keepalive_interval"), DURATION("grpc_keepalive_timeout"),
+    DURATION("leave_drain_time"),        INT("raft_multiplier"),
+    DURATION("rpc_hold_timeout"),        END,
 };
 
 static const struct schema_field port_fields[] = {

@@ -5,8 +5,11 @@
 
 #include "control/agent/limits/request_limits.h"
 #include "control/api/grpc/grpc_api.h"
+#include "control/config/settings.h"
 #include "control/wire/grpc/grpc_listener.h"
 #include "control/wire/grpc/grpc_server.h"
+
+#define NS_PER_S INT64_C(1000000000)
 
 struct grpc_ports {
         struct agent *agent;
@@ -78,6 +81,17 @@ static int open_port(struct grpc_ports *ports, const struct port *port, char *er
         return 0;
 }
 
+// A duration in the range of TCP's keep-alive options.
+static unsigned seconds_of(const struct config *config, const char *path, int64_t fallback_s)
+{
+        int64_t seconds =
+            setting_duration_ns(config->merged, path, fallback_s * NS_PER_S) / NS_PER_S;
+
+        if (seconds < 1)
+                return 1;
+        return seconds < INT16_MAX ? (unsigned)seconds : INT16_MAX;
+}
+
 int grpc_ports_open(struct agent *agent, char *error, size_t error_size)
 {
         struct config *config = agent->config;
@@ -105,6 +119,8 @@ int grpc_ports_open(struct agent *agent, char *error, size_t error_size)
         grpc_services_init(&ports->services, agent, false);
         options.methods = ports->services.methods;
         options.method_count = ports->services.count;
+        options.keepalive_s = seconds_of(config, "performance.grpc_keepalive_interval", 30);
+        options.keepalive_timeout_s = seconds_of(config, "performance.grpc_keepalive_timeout", 20);
         ret = grpc_server_create(&options, &ports->server);
         if (ret == 0)
                 ret = open_port(ports, &plain, error, error_size);

@@ -261,6 +261,18 @@ static const char *over_limit(const struct grpc_server *server,
                                                                                  : NULL;
 }
 
+static void keep_alive(uv_tcp_t *tcp, const struct grpc_server_options *options)
+{
+        const int count = 3, interval_s = ((int)options->keepalive_timeout_s + count - 1) / count;
+        uv_os_fd_t fd;
+
+        uv_tcp_keepalive(tcp, 1, options->keepalive_s > 0 ? options->keepalive_s : TCP_KEEPALIVE_S);
+        if (interval_s == 0 || uv_fileno((uv_handle_t *)tcp, &fd) < 0)
+                return;
+        (void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPINTVL, &interval_s, sizeof(interval_s));
+        (void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPCNT, &count, sizeof(count));
+}
+
 // returns  NULL when the connection is refused.
 static struct grpc_link *add_link(struct grpc_server *server, uv_tcp_t *take_connection,
                                   const char *peer)
@@ -304,7 +316,7 @@ static struct grpc_link *add_link(struct grpc_server *server, uv_tcp_t *take_con
         LIST_INSERT_HEAD(&server->links, link, entry);
         server->stats.connections++;
         server->stats.connections_open++;
-        uv_tcp_keepalive(take_connection, 1, TCP_KEEPALIVE_S);
+        keep_alive(take_connection, &server->options);
         uv_tcp_nodelay(take_connection, 1);
         if (!uv_is_active((uv_handle_t *)&server->timer))
                 uv_timer_start(&server->timer, on_tick, TICK_MS, TICK_MS);

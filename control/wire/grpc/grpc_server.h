@@ -24,9 +24,11 @@ struct grpc_server_options {
         const struct log *log;             /* may be NULL */
         const struct grpc_method *methods; /* with their owners */
         size_t method_count;
-        unsigned connections_max; /* in all; 0: 4096 */
-        unsigned per_source_max;  /* connections of one address; 0: 100 */
-        uint64_t patience_ms;     /* for HTTP/2 to begin, and for bytes to be taken; 0: 60000 */
+        unsigned connections_max;     /* in all; 0: 4096 */
+        unsigned per_source_max;      /* connections of one address; 0: 100 */
+        unsigned keepalive_s;         /* of silence before TCP probes a connection; 0: 60 */
+        unsigned keepalive_timeout_s; /* for an answer to its probes; 0: the system's */
+        uint64_t patience_ms;         /* for HTTP/2 to begin, and for bytes to be taken; 0: 60000 */
         /* Asked before each call. returns  NULL, or why it is over a limit. May be NULL. */
         const char *(*limit)(void *limit_arg, const char *path, const char *source);
         void *limit_arg;
