@@ -25,6 +25,7 @@ foreach(module
   config
   state/acl
   state/fsm
+  state/mesh
   state/query
   state/store
   wire/consul

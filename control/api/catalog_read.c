@@ -202,8 +202,8 @@ static void write_connect_nodes(const struct api_read *read, struct json_writer 
 void api_catalog_service(struct http_request *request, void *app)
 {
         static const struct api_query query = {
-            store_service_index, write_service_nodes, api_service_node_selectors,
-            .watch = api_watch_service, .shows_consistency = true};
+            store_service_index,        write_service_nodes,       api_service_node_selectors,
+            .watch = api_watch_service, .shows_consistency = true, .may_merge = true};
 
         api_read_named(app, request, &query, "Missing service name");
 }
@@ -211,8 +211,8 @@ void api_catalog_service(struct http_request *request, void *app)
 void api_catalog_connect(struct http_request *request, void *app)
 {
         static const struct api_query query = {
-            api_index_catalog, write_connect_nodes, api_service_node_selectors,
-            .watch = api_watch_catalog, .shows_consistency = true};
+            api_index_catalog,          write_connect_nodes,       api_service_node_selectors,
+            .watch = api_watch_catalog, .shows_consistency = true, .may_merge = true};
 
         api_read_named(app, request, &query, "Missing service name");
 }
@@ -341,9 +341,12 @@ static void write_node_services(const struct api_read *read, struct json_writer 
 
 void api_catalog_node_services(struct http_request *request, void *app)
 {
-        static const struct api_query query = {index_of_node, write_node_services,
-                                               api_service_selectors, .watch = watch_found_node,
-                                               .shows_consistency = true};
+        static const struct api_query query = {index_of_node,
+                                               write_node_services,
+                                               api_service_selectors,
+                                               .watch = watch_found_node,
+                                               .shows_consistency = true,
+                                               .may_merge = true};
 
         api_read_named(app, request, &query, "Missing node name");
 }

@@ -173,9 +173,9 @@ static void read_service(struct http_request *request, void *app, const struct a
 
 void api_health_service(struct http_request *request, void *app)
 {
-        static const struct api_query query = {store_service_index, write_instances,
-                                               api_health_selectors, .watch = api_watch_service,
-                                               .shows_consistency = true};
+        static const struct api_query query = {
+            store_service_index,        write_instances,           api_health_selectors,
+            .watch = api_watch_service, .shows_consistency = true, .may_merge = true};
 
         read_service(request, app, &query);
 }
@@ -196,7 +196,8 @@ void api_health_connect(struct http_request *request, void *app)
                                                api_health_selectors,
                                                .watch = api_watch_health,
                                                .permits = permits_destination,
-                                               .shows_consistency = true};
+                                               .shows_consistency = true,
+                                               .may_merge = true};
 
         read_service(request, app, &query);
 }

@@ -9,6 +9,7 @@
 #include "control/api/routes.h"
 #include "control/base/text/duration.h"
 #include "control/base/text/filter.h"
+#include "control/state/mesh/central.h"
 
 uint64_t api_index_nodes(const struct store *store, const char *name)
 {
@@ -226,11 +227,15 @@ bool api_filter_keeps(const struct api *api, const struct filter *filter, api_it
 void api_write_item(const struct api_read *read, struct json_writer *w, const char *key,
                     api_item_fn write, const void *item)
 {
-        if (!api_filter_keeps(read->api, read->filter, write, item))
-                return;
-        if (key != NULL)
-                json_writer_key(w, key);
-        write(read->api, w, item);
+        if (read->merges)
+                item = central_merge(read->api->agent->store, item);
+        if (api_filter_keeps(read->api, read->filter, write, item)) {
+                if (key != NULL)
+                        json_writer_key(w, key);
+                write(read->api, w, item);
+        }
+        if (read->merges)
+                record_release(item);
 }
 
 bool api_matches_node_meta(const struct http_request *request, const struct catalog_node *node)

@@ -13,7 +13,7 @@
 struct http_request;
 struct api_query;
 
-#define API_WATCHES_MAX 3
+#define API_WATCHES_MAX 4
 
 // One read. Lives on the stack unless it blocks.
 struct api_read {
@@ -22,6 +22,7 @@ struct api_read {
         const struct api_query *query;
         const char *name; // what the path names; may be ""
         struct filter *filter;
+        bool merges; // ?merge-central-config, where the query has it
         uint64_t min_index;
         const char *hash;  // ?hash, "" without
         uint64_t restores; // of the store, when the read began
@@ -46,6 +47,7 @@ struct api_query {
         // Gives the whole answer, perhaps by api_reply_read(). NULL: api_reply_read().
         void (*reply)(const struct api_read *read);
         bool shows_consistency; // in a header, as Consul does for the catalog and for queries
+        bool may_merge;         // its items are services, to which central defaults can be added
         // Asks for the right to the name, before the read blocks and again before it is answered.
         // returns  false when it has refused. May be NULL.
         bool (*permits)(const struct api_read *read);

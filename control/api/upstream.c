@@ -114,6 +114,7 @@ static void fill_query(struct asking *asking)
         if (*query->separator == '\0')
                 query->separator = param_of(asking, "seperator");
         query->limit = strtoll(param_of(asking, "limit"), NULL, 10);
+        query->merge_central = http_request_param(request, "merge-central-config") != NULL;
         query->connect = asking->read->connect || strcmp(param_of(asking, "connect"), "true") == 0;
         query->ingress = asking->read->handler == api_health_ingress;
         query->agent =

@@ -12,6 +12,7 @@
 #include "control/base/text/filter.h"
 #include "control/base/text/strconv.h"
 #include "control/local/services/local.h"
+#include "control/state/mesh/central.h"
 #include "lictor/random.h"
 
 // Consul's limits of ?wait.
@@ -60,6 +61,8 @@ static uint64_t current_index(const struct api_read *read)
 {
         uint64_t index = read->query->index(read->api->agent->store, read->name);
 
+        if (read->merges && central_index(read->api->agent->store) > index)
+                index = central_index(read->api->agent->store);
         // ?index=0 would not block.
         return index > 0 ? index : 1;
 }
@@ -162,6 +165,8 @@ static bool is_behind(const struct api_read *read)
 
 static void start_watching(struct api_read *read)
 {
+        if (read->merges)
+                store_watch_table(read->api->agent->store, api_next_watch(read), STORE_DOCUMENTS);
         if (read->query->watch != NULL)
                 read->query->watch(read);
         else
@@ -213,15 +218,17 @@ void api_read(struct api *api, struct http_request *request, const struct api_qu
               const char *name)
 {
         const char *hash = http_request_param(request, "hash");
-        struct api_read read = {.api = api,
-                                .request = request,
-                                .query = query,
-                                .name = name,
-                                .hash = hash != NULL ? hash : "",
-                                .hub = query->has_changed != NULL
-                                           ? local_watches(api->agent->local)
-                                           : store_watches(api->agent->store),
-                                .restores = store_restore_count(api->agent->store)};
+        struct api_read read = {
+            .api = api,
+            .request = request,
+            .query = query,
+            .name = name,
+            .merges =
+                query->may_merge && http_request_param(request, "merge-central-config") != NULL,
+            .hash = hash != NULL ? hash : "",
+            .hub = query->has_changed != NULL ? local_watches(api->agent->local)
+                                              : store_watches(api->agent->store),
+            .restores = store_restore_count(api->agent->store)};
         uint64_t wait_ms;
 
         // The agent's own state has no datacenter and is always fresh.

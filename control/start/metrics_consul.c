@@ -9,6 +9,7 @@
 #include "control/cluster/server/server.h"
 #include "control/gossip/member/members.h"
 #include "control/start/metrics_internal.h"
+#include "control/state/mesh/entries/entry.h"
 #include "control/state/query/census.h"
 #include "lictor/bytes.h"
 #include "lictor/version.h"
@@ -30,6 +31,20 @@ static void add_twice(struct metric_list *list, const struct agent *agent, const
                 metric_label(metric, "datacenter", agent->config->datacenter);
                 if (kind != NULL)
                         metric_label(metric, "kind", kind);
+        }
+}
+
+static void add_entries(struct metric_list *list, const struct agent *agent)
+{
+        for (size_t i = 0; i < entry_kind_count; i++) {
+                struct store_iter it;
+                uint64_t count = 0;
+
+                store_documents(agent->store, entry_kinds[i]->name, &it);
+                while (store_next_document(&it) != NULL)
+                        count++;
+                add_twice(list, agent, TWICE("state.config_entries"), "Config entries.", count,
+                          entry_kinds[i]->name);
         }
 }
 
@@ -62,6 +77,7 @@ static void add_state(struct metric_list *list, const struct agent *agent)
                           kind);
         }
         json_decref(usage);
+        add_entries(list, agent);
 }
 
 static void add_members(struct metric_list *list, const struct agent *agent)

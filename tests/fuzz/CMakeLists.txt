@@ -45,3 +45,4 @@ lictor_fuzz(beat SOURCES beat.c LIBS dp_beat dp_table ct_beat_record ct_pack ct_
 lictor_fuzz(upstream SOURCES upstream.c LIBS lictor-control)
 lictor_fuzz(grpc SOURCES grpc.c LIBS lictor-control)
 lictor_fuzz(acl_rules SOURCES acl_rules.c LIBS lictor-control)
+lictor_fuzz(config_entry SOURCES config_entry.c LIBS lictor-control)

@@ -188,6 +188,7 @@ void mesh_start(struct agent *agent)
         struct mesh_error ignored = {0};
         json_t *entries;
 
+        mesh_follow_defaults(agent);
         if (agent->server == NULL)
                 return;
         if (!authority_is_primary(agent)) {

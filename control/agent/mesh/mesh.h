@@ -30,6 +30,9 @@ void mesh_await(struct task *task, const struct mesh_method *method, json_t *tak
  * others. They end with agent->connect. */
 void mesh_start(struct agent *agent);
 
+/** Keep the central defaults merged into this agent's proxies. mesh_start() calls it. */
+void mesh_follow_defaults(struct agent *agent);
+
 /** Check config_entries.bootstrap. returns  0 or -EINVAL. context  any thread. */
 int mesh_check_config(const struct config *config, char *error, size_t error_size);
 

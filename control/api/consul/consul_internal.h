@@ -129,7 +129,7 @@ bool consul_require(struct consul_call *call, enum acl_resource resource, enum a
 
 // --- read.c: methods that read.
 
-#define CONSUL_WATCHES_MAX 3
+#define CONSUL_WATCHES_MAX 4
 
 struct consul_waiting;
 

@@ -5,6 +5,7 @@
 
 #include "control/api/consul/consul_internal.h"
 #include "control/base/text/filter.h"
+#include "control/state/mesh/central.h"
 #include "lictor/random.h"
 
 // Limits of MaxQueryTime, and the part of it that is added at random: watchers that were woken
@@ -94,6 +95,8 @@ static uint64_t current_index(const struct consul_read *read)
         uint64_t index =
             kind->index != NULL ? kind->index(read) : consul_tables_index(read, kind->tables);
 
+        if (read->query.merge_central && central_index(read->store) > index)
+                index = central_index(read->store);
         // A client that sends zero back would not block.
         return index > 0 ? index : 1;
 }
@@ -186,6 +189,8 @@ static void wait_for_change(struct consul_call *call, struct consul_read *read)
         for (size_t i = 0; i < CONSUL_WATCHES_MAX; i++)
                 read->waiting->watches[i] =
                     (struct watch){.fire = on_touched, .arg = read->waiting};
+        if (read->query.merge_central)
+                consul_watch_tables(read, CONSUL_TABLE(STORE_DOCUMENTS));
         if (kind->watch != NULL)
                 kind->watch(read);
         else
@@ -342,11 +347,18 @@ void consul_items_begin(struct consul_items *items, const struct consul_read *re
 
 static void put_item(struct consul_items *items, const void *record)
 {
-        if (!api_filter_keeps(items->read->service->agent->api, items->read->filter, items->shape,
-                              record))
-                return;
-        items->put(items, record);
-        items->count++;
+        const struct consul_read *read = items->read;
+        bool merges =
+            read->query.merge_central && ((const struct record *)record)->kind == RECORD_SERVICE;
+
+        if (merges)
+                record = central_merge(read->store, record);
+        if (api_filter_keeps(read->service->agent->api, read->filter, items->shape, record)) {
+                items->put(items, record);
+                items->count++;
+        }
+        if (merges)
+                record_release(record);
 }
 
 void consul_items_add(struct consul_items *items, const char *node, const void *record)

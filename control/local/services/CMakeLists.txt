@@ -17,6 +17,7 @@ lictor_shell(ct_services
     local_configure.c
     local_durable.c
     local_files.c
+    local_proxies.c
     local_push.c
     local_receipt.c
     local_report.c

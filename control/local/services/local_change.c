@@ -276,6 +276,7 @@ static int fill_service(struct local_state *local, const json_t *definition, boo
                 local_files_save_service(local, entry);
         entry->saved = local_durable_added(local);
         watch_notify(local->watches, LOCAL_WATCH_SERVICE, id, strlen(id));
+        local_report_proxy(local, entry);
         local_touch_aliases(local, id);
         return 0;
 }

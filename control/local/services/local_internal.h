@@ -6,6 +6,7 @@
 #include "control/local/services/definition.h"
 #include "control/local/services/edges_internal.h"
 #include "control/local/services/local.h"
+#include "control/local/services/local_proxies.h"
 #include "control/state/store/watch.h"
 
 // Consul's minimum for deregistering critical services.
@@ -113,6 +114,8 @@ struct local_state {
         struct local_walk walk;
 
         struct watch_hub *watches;
+        local_proxy_fn report_proxy; // may be NULL
+        void *report_proxy_arg;
         struct deadlines deadlines;
         bool is_behind; // the last burst left deadlines that were due
         struct local_edges edges;
@@ -187,6 +190,9 @@ void local_run_alias(struct local_state *local, struct local_check_entry *entry)
 // Updates aliases after a change of a check of the service, or of the node with "".
 void local_touch_aliases(struct local_state *local, const char *service_id);
 void local_on_catalog_change(void *arg, const char *node);
+
+// local_proxies.c: after a registration; does nothing for other services.
+void local_report_proxy(const struct local_state *local, const struct local_service_entry *entry);
 
 // local_push.c: pushes changes to the catalog.
 void local_push_begin_register(const struct local_state *local, struct command *command);

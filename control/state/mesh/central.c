@@ -284,3 +284,11 @@ const struct service_record *central_merge(const struct store *store,
         mesh_view_fini(&view);
         return record;
 }
+
+uint64_t central_index(const struct store *store)
+{
+        uint64_t proxies = store_documents_index(store, ENTRY_PROXY_DEFAULTS);
+        uint64_t services = store_documents_index(store, ENTRY_SERVICE_DEFAULTS);
+
+        return proxies > services ? proxies : services;
+}

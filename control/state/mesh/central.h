@@ -16,4 +16,7 @@ struct service_record *central_apply(const struct service_record *record, const 
 const struct service_record *central_merge(const struct store *store,
                                            const struct service_record *record);
 
+/** The last index that changed any defaults. */
+uint64_t central_index(const struct store *store);
+
 #endif

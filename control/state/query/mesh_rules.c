@@ -75,6 +75,7 @@ static void check_upstream(const json_t *upstream, struct faults *faults)
 {
         const char *type = text_of(upstream, "DestinationType");
         const char *name = text_of(upstream, "DestinationName");
+        bool is_central = json_is_true(find(upstream, "CentrallyConfigured"));
         bool has_port = number_of(upstream, "LocalBindPort") != 0;
         bool has_path = *text_of(upstream, "LocalBindSocketPath") != '\0';
 
@@ -82,9 +83,9 @@ static void check_upstream(const json_t *upstream, struct faults *faults)
                 add(faults, "unknown upstream destination type: \"%.60s\"", type);
         else if (*name == '\0')
                 add(faults, "upstream destination name cannot be empty");
-        else if (strcmp(name, "*") == 0)
+        else if (strcmp(name, "*") == 0 && !is_central)
                 add(faults, "upstream destination name cannot be a wildcard");
-        else if (!has_port && !has_path)
+        else if (!has_port && !has_path && !is_central)
                 add(faults,
                     "upstream local bind port or local socket path must be defined and nonzero");
         else if (has_port && has_path)

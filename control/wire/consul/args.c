@@ -39,6 +39,7 @@ static const struct wire_field query_fields[] = {
     QUERY(tag_filter, "TagFilter", WIRE_BOOL),
     QUERY(connect, "Connect", WIRE_BOOL),
     QUERY(ingress, "Ingress", WIRE_BOOL),
+    QUERY(merge_central, "MergeCentralConfig", WIRE_BOOL),
     QUERY(use_service_kind, "UseServiceKind", WIRE_BOOL),
     QUERY(min_index, "MinQueryIndex", WIRE_U64),
     QUERY(max_wait_ns, "MaxQueryTime", WIRE_I64),

@@ -30,7 +30,7 @@ struct consul_query {
         struct consul_source source, agent;
         int64_t limit;
         bool global; /* usage of all datacenters */
-        bool tag_filter, connect, ingress, use_service_kind;
+        bool tag_filter, connect, ingress, use_service_kind, merge_central;
 
         uint64_t min_index;
         int64_t max_wait_ns, max_stale_ns;
