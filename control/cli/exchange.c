@@ -116,7 +116,7 @@ static char *full_path(const struct client_options *options, const char *path)
                 full = NULL;
         // The first parameter of all begins the query.
         if (full != NULL && strchr(path, '?') == NULL) {
-                first = full + strlen(path);
+                first = full + prefix_len + strlen(path);
                 if (*first == '&')
                         *first = '?';
         }

@@ -47,6 +47,8 @@ class Leaving(GossipCase):
                   for name, rejoin in (("stays", False), ("returns", True))}
         self.until(lambda: len(self.server.members()) == 3)
         for name, agent in agents.items():
+            # The server lists an agent before that has the server's answer, and somebody to tell.
+            self.until(lambda: "node1" in agent.members())
             self.leaves(agent, signal.SIGINT)
             self.until(lambda: self.server.members()[name] == "left")
             del agent.config["start_join"]
