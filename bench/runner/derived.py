@@ -29,7 +29,8 @@ def micro(results: Results) -> Iterator[Figure]:
                 yield Figure(f"memory a name, {size}", row["bytes_per_name"], "bytes", "lower",
                              "≤ 400 bytes" if names >= 100000 else "")
             case "frames", _:
-                stage = "frame to frame" if row["stage"] == "all" else f"{row['stage']} alone"
+                whole = {"all": "frame to frame", "guarded": "frame to frame with all limits"}
+                stage = whole.get(row["stage"], row["stage"] + " alone")
                 yield Figure(f"{stage}, {size}", row["cycles"], "cycles", "lower")
             case "change", "port":
                 yield Figure(f"a change to one of {row['instances']:,} instances", row["us"], "µs", "lower",
