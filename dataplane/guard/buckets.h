@@ -19,11 +19,16 @@ struct buckets {
         uint64_t pairs[1u << BUCKET_PAIR_BITS][2];
 };
 
+static inline uint64_t *buckets_pair(struct buckets *table, uint64_t hash)
+{
+        return table->pairs[hash >> (64 - BUCKET_PAIR_BITS)];
+}
+
 /** Take a token that comes back after @interval_ns. returns  whether there was one. */
 static inline bool buckets_take(struct buckets *table, uint64_t hash, uint64_t interval_ns,
                                 uint64_t now_ns)
 {
-        uint64_t *pair = table->pairs[hash >> (64 - BUCKET_PAIR_BITS)];
+        uint64_t *pair = buckets_pair(table, hash);
         const uint16_t tag = (uint16_t)(hash >> 32);
         const uint64_t depth = (uint64_t)BUCKET_DEPTH_NS << BUCKET_TAG_BITS;
         const uint64_t cost = interval_ns << BUCKET_TAG_BITS;
@@ -40,7 +45,10 @@ static inline bool buckets_take(struct buckets *table, uint64_t hash, uint64_t i
                 pair[i] = (credit < depth ? pair[i] : full) + cost;
                 return true;
         }
-        pair[(empty | UINT16_MAX) - pair[1] > (empty | UINT16_MAX) - pair[0]] = full + cost;
+        // Both are written: later loads would wait for a store whose address depends on the pair.
+        pair[1] =
+            (empty | UINT16_MAX) - pair[1] > (empty | UINT16_MAX) - pair[0] ? pair[0] : pair[1];
+        pair[0] = full + cost;
         return true;
 }
 

@@ -8,6 +8,9 @@
 #define RCODE_BADCOOKIE 23u
 #define EACH_BYTE       UINT64_C(0x0101010101010101)
 
+// A loop over a burst, with the registers to itself.
+#define STAGE __attribute__((flatten, noinline)) static
+
 // Only the upper half of the result is good. The secret factor keeps collisions from being chosen.
 static uint64_t mix(uint64_t word, uint64_t factor)
 {
@@ -22,19 +25,14 @@ static uint64_t hash_network(const struct guard_rules *rules, struct guard_addre
                mix(client.low & rules->ipv6_mask.low, rules->hash[1]);
 }
 
-// Answers are alike when they have records for one name, whatever its case; or none and one code,
-// or else random names would each have their own bucket.
-static uint64_t hash_response(const struct guard_rules *rules, const struct dns_message *message,
-                              const struct guard_ticket *ticket)
+// Whatever the case of its letters.
+__attribute__((noinline)) static uint64_t hash_name(const struct guard_rules *rules,
+                                                    const struct dns_message *message)
 {
         const uint8_t *at = message->data + DNS_HEADER_LENGTH,
                       *end = message->data + message->length;
-        uint64_t hash = ticket->network;
+        uint64_t hash = 0;
 
-        if (load_be16(message->data + 6) == 0)
-                return mix(hash + message->rcode, rules->hash[2]);
-        if (ticket->name_hash != 0)
-                return mix(hash + ticket->name_hash, rules->hash[2]);
         for (uint64_t root = 0; root == 0 && end - at >= 8; at += 8) {
                 const uint64_t word = lictor_load_le64(at);
 
@@ -107,32 +105,100 @@ take_cookie(const struct guard *g, struct dns_message *message, struct guard_add
         return false;
 }
 
-bool guard_admit(struct guard *g, struct dns_message *message, struct guard_address client,
-                 enum dns_transport transport, struct guard_ticket *ticket)
+// Whether a burst is of one client, as most are behind a resolver; it is then judged once.
+static bool is_one_client(const struct guard_address clients[], size_t n)
 {
-        const struct guard_rules *rules = g->rules;
-        bool is_open = true;
+        uint64_t differing = 0;
 
-        if (!guard_rules_allow(rules, client)) {
-                message->verdict = DNS_DROP_DENIED;
-                return false;
+        for (size_t i = 1; i < n; i++)
+                differing |=
+                    (clients[i].high ^ clients[0].high) | (clients[i].low ^ clients[0].low);
+        return differing == 0;
+}
+
+// returns  the set of those that are denied.
+STAGE uint32_t issue_tickets(const struct guard_rules *restrict rules,
+                             const struct dns_message messages[],
+                             const struct guard_address clients[], size_t distinct,
+                             enum dns_transport transport, struct guard_ticket *restrict tickets,
+                             size_t n)
+{
+        uint32_t denied = 0;
+        uint64_t network = 0;
+        bool allows = false;
+
+        for (size_t i = 0; i < n; i++) {
+                if (i < distinct) {
+                        allows = guard_rules_allow(rules, clients[i]);
+                        network = hash_network(rules, clients[i]);
+                }
+                if (__builtin_expect(!allows, 0))
+                        denied |= 1u << i;
+                tickets[i].network = network;
+                // An empty datagram proves nothing.
+                tickets[i].forgeable_length =
+                    transport == DNS_UDP
+                        ? (uint16_t)(messages[i].length + (messages[i].length == 0))
+                        : 0;
+                tickets[i].cookie_limit = 0;
         }
-        ticket->network = hash_network(rules, client);
-        ticket->forgeable_length = transport == DNS_UDP ? message->length : 0;
-        ticket->cookie_limit = 0;
-        ticket->name_hash = 0;
-        if (message->length > DNS_HEADER_LENGTH && message->data[11] != 0 &&
-            rules->settings.cookies)
-                is_open = take_cookie(g, message, client, transport, ticket);
-        // Proven sources have a bucket of their own, which forged queries cannot empty.
-        if (rules->client_interval_ns != 0 &&
-            !buckets_take(&g->clients,
-                          ticket->network + (ticket->forgeable_length == 0 ? rules->hash[3] : 0),
-                          rules->client_interval_ns, g->now_ns)) {
-                message->verdict = DNS_DROP_CLIENT_RATE;
-                return false;
+        return denied;
+}
+
+// Proven sources have a bucket of their own, which forged queries cannot empty.
+static bool take_tokens(struct guard *g, const struct guard_ticket *ticket, size_t count)
+{
+        const uint64_t cost_ns = count * g->rules->client_interval_ns;
+
+        return cost_ns <= BUCKET_DEPTH_NS &&
+               buckets_take(&g->clients,
+                            ticket->network +
+                                (ticket->forgeable_length == 0 ? g->rules->hash[3] : 0),
+                            cost_ns, g->now_ns);
+}
+
+// returns  the set of those above their rate.
+STAGE uint32_t count_clients(struct guard *restrict g, const struct guard_ticket tickets[],
+                             uint32_t denied, size_t n)
+{
+        uint32_t limited = 0;
+
+        for (size_t i = 0; i < n; i++)
+                if ((denied >> i & 1) == 0 && !take_tokens(g, &tickets[i], 1))
+                        limited |= 1u << i;
+        return limited;
+}
+
+static void drop(struct dns_message messages[], uint32_t set, enum dns_verdict verdict)
+{
+        for (; set != 0; set &= set - 1)
+                messages[__builtin_ctz(set)].verdict = (uint8_t)verdict;
+}
+
+uint32_t guard_admit_burst(struct guard *g, struct dns_message messages[],
+                           const struct guard_address clients[], enum dns_transport transport,
+                           struct guard_ticket tickets[], unsigned n)
+{
+        const bool is_one = is_one_client(clients, n), cookies = g->rules->settings.cookies;
+        const uint32_t denied =
+            issue_tickets(g->rules, messages, clients, is_one ? 1 : n, transport, tickets, n);
+        uint32_t answered = 0, limited = 0;
+        unsigned proven = 0;
+
+        for (size_t i = 0; cookies && i < n; i++) {
+                if (messages[i].length <= DNS_HEADER_LENGTH || messages[i].data[11] == 0 ||
+                    (denied >> i & 1) != 0)
+                        continue;
+                if (!take_cookie(g, &messages[i], clients[i], transport, &tickets[i]))
+                        answered |= 1u << i;
+                proven += tickets[i].forgeable_length == 0;
         }
-        return is_open;
+        if (g->rules->client_interval_ns != 0 &&
+            !(is_one && denied == 0 && (proven == 0 || proven == n) && take_tokens(g, tickets, n)))
+                limited = count_clients(g, tickets, denied, n);
+        drop(messages, denied, DNS_DROP_DENIED);
+        drop(messages, limited, DNS_DROP_CLIENT_RATE);
+        return denied | limited | answered;
 }
 
 __attribute__((noinline)) static void give_cookie(struct dns_message *message,
@@ -169,13 +235,41 @@ static bool amplifies(const struct guard_rules *rules, const struct dns_message 
                message->length + (ticket->cookie_limit != 0 ? COOKIE_ROOM : 0) > limit;
 }
 
-bool guard_release(struct guard *g, struct dns_message *message, const struct guard_ticket *ticket)
+// Answers are alike when they have records for one name; or none and one code, or else random
+// names would each have their own bucket. returns  the set of those above their rate.
+STAGE uint32_t count_responses(struct guard *restrict g, const struct dns_message messages[],
+                               const struct guard_ticket tickets[], uint64_t *restrict hashes,
+                               size_t n)
 {
-        const struct guard_rules *rules = g->rules;
-        const bool is_limited = ticket->forgeable_length != 0 && rules->response_interval_ns != 0 &&
-                                !buckets_take(&g->responses, hash_response(rules, message, ticket),
-                                              rules->response_interval_ns, g->now_ns);
-        const bool truncates = is_limited || amplifies(rules, message, ticket);
+        const uint64_t factor = g->rules->hash[2], interval_ns = g->rules->response_interval_ns,
+                       now_ns = g->now_ns;
+        uint32_t limited = 0;
+
+        for (size_t i = 0; i < n; i++) {
+                uint64_t subject = hashes[i];
+
+                if (messages[i].verdict != DNS_ANSWERED || tickets[i].forgeable_length == 0) {
+                        hashes[i] = 0;
+                        continue;
+                }
+                if (__builtin_expect(load_be16(messages[i].data + 6) == 0, 0))
+                        subject = messages[i].rcode;
+                else if (__builtin_expect(subject == 0, 0))
+                        subject = hash_name(g->rules, &messages[i]);
+                hashes[i] = (tickets[i].network ^ subject) * factor | 1;
+                __builtin_prefetch(buckets_pair(&g->responses, hashes[i]));
+        }
+        for (size_t i = 0; i < n; i++)
+                if (hashes[i] != 0 && !buckets_take(&g->responses, hashes[i], interval_ns, now_ns))
+                        limited |= 1u << i;
+        return limited;
+}
+
+// returns  whether the answer was truncated.
+static bool edit_answer(struct guard *g, struct dns_message *message,
+                        const struct guard_ticket *ticket, bool is_limited)
+{
+        const bool truncates = is_limited || amplifies(g->rules, message, ticket);
 
         if (is_limited && !slips(g)) {
                 message->verdict = DNS_DROP_RESPONSE_RATE;
@@ -186,4 +280,29 @@ bool guard_release(struct guard *g, struct dns_message *message, const struct gu
         if (ticket->cookie_limit != 0)
                 give_cookie(message, ticket);
         return truncates;
+}
+
+unsigned guard_release_burst(struct guard *g, struct dns_message messages[],
+                             const struct guard_ticket tickets[], uint64_t hashes[], unsigned n)
+{
+        const uint32_t limited = g->rules->response_interval_ns != 0
+                                     ? count_responses(g, messages, tickets, hashes, n)
+                                     : 0;
+        const uint32_t factor =
+            g->rules->settings.amplification != 0 ? g->rules->settings.amplification : DNS_UDP_MAX;
+        uint32_t edited = limited;
+        unsigned truncated = 0;
+
+        for (size_t i = 0; i < n; i++)
+                if (__builtin_expect(tickets[i].cookie_limit != 0 ||
+                                         messages[i].length > tickets[i].forgeable_length * factor,
+                                     0))
+                        edited |= 1u << i;
+        for (; edited != 0; edited &= edited - 1) {
+                const int i = __builtin_ctz(edited);
+
+                if (messages[i].verdict == DNS_ANSWERED)
+                        truncated += edit_answer(g, &messages[i], &tickets[i], limited >> i & 1);
+        }
+        return truncated;
 }

@@ -22,23 +22,41 @@ struct guard {
 /* What is kept of a query until its answer. A zeroed ticket releases any answer as it is. */
 struct guard_ticket {
         uint64_t network;          /* a hash of the client's */
-        uint64_t name_hash;        /* may be set by who has hashed the name already */
         uint16_t forgeable_length; /* the query's; 0 when TCP or a cookie proves its source */
         uint16_t cookie_limit;     /* the answer's size with the cookie; 0: it gets none */
         uint8_t cookie[COOKIE_SIZE];
 };
 
 /**
- * Admit a query. Its cookie is taken out, and its capacity lowered to leave room for the answer's.
- * returns  false when the responder is not to see it: its verdict is set.
+ * Admit up to SVC_BURST_MAX queries. A cookie is taken out of its query, whose capacity is lowered
+ * to leave room for the answer's.
+ * returns  a bit for each that the responder is not to see: its verdict is set.
  */
-bool guard_admit(struct guard *g, struct dns_message *message, struct guard_address client,
-                 enum dns_transport transport, struct guard_ticket *ticket);
+uint32_t guard_admit_burst(struct guard *g, struct dns_message messages[],
+                           const struct guard_address clients[], enum dns_transport transport,
+                           struct guard_ticket tickets[], unsigned n);
 
 /**
- * Release a message whose verdict is DNS_ANSWERED, or change the verdict. Any guard may do so.
- * returns  whether it was truncated.
+ * Release those whose verdict is DNS_ANSWERED, or change the verdict. Any guard may do so.
+ * @hashes  of their names, 0 where there is none yet; overwritten.
+ * returns  how many were truncated.
  */
-bool guard_release(struct guard *g, struct dns_message *message, const struct guard_ticket *ticket);
+unsigned guard_release_burst(struct guard *g, struct dns_message messages[],
+                             const struct guard_ticket tickets[], uint64_t hashes[], unsigned n);
+
+/** returns  whether one query is admitted. */
+static inline bool guard_admit(struct guard *g, struct dns_message *message,
+                               struct guard_address client, enum dns_transport transport,
+                               struct guard_ticket *ticket)
+{
+        return guard_admit_burst(g, message, &client, transport, ticket, 1) == 0;
+}
+
+/** returns  whether one answer was truncated. */
+static inline bool guard_release(struct guard *g, struct dns_message *message,
+                                 const struct guard_ticket *ticket)
+{
+        return guard_release_burst(g, message, ticket, &(uint64_t){0}, 1) != 0;
+}
 
 #endif

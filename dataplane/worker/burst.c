@@ -138,64 +138,52 @@ STAGE unsigned classify(struct burst *b, const struct frame_host *host,
         return message_count;
 }
 
-// Those that the guard turns away go to the end. @datagrams  their port; NULL for frames.
-// returns  how many are admitted.
-STAGE unsigned admit(struct burst *restrict b, const struct port_queue *datagrams,
-                     struct guard *restrict guard, struct dns_message *restrict messages,
-                     uint8_t owners[], unsigned n)
-{
-        for (unsigned m = 0; m < n;) {
-                const uint8_t i = owners[m];
-                const struct guard_address client =
-                    datagrams != NULL ? port_operations(datagrams)->source(&b->packets[i])
-                                      : port_frame_source(b->packets[i].data, &b->infos[i]);
-                struct dns_message refused;
+#define SWAP(a, b)                                                                                 \
+        do {                                                                                       \
+                const __typeof__(a) kept = (a);                                                    \
+                (a) = (b);                                                                         \
+                (b) = kept;                                                                        \
+        } while (0)
 
-                if (guard_admit(guard, &messages[m], client, DNS_UDP, &b->tickets[i])) {
-                        m++;
+// Those that the guard turns away are moved to the end, out of the responder's sight.
+// @datagrams  their port; NULL for frames.
+__attribute__((noinline)) static void
+respond_guarded(struct burst *b, const struct port_queue *datagrams, struct dns_env env,
+                struct guard *guard, struct dns_message messages[], uint8_t owners[], unsigned n,
+                struct runtime_counters *counters)
+{
+        struct guard_address clients[PORT_BURST_MAX];
+        struct guard_ticket tickets[PORT_BURST_MAX];
+        uint64_t hashes[PORT_BURST_MAX] = {0};
+        unsigned admitted = n;
+
+        assert(n > 0);
+        for (size_t m = 0; m < n; m++)
+                clients[m] =
+                    datagrams != NULL
+                        ? port_operations(datagrams)->source(&b->packets[owners[m]])
+                        : port_frame_source(b->packets[owners[m]].data, &b->infos[owners[m]]);
+        for (uint32_t set = guard_admit_burst(guard, messages, clients, DNS_UDP, tickets, n);
+             set != 0;) {
+                const int last = 31 - __builtin_clz(set);
+
+                set ^= 1u << last;
+                admitted--;
+                SWAP(messages[last], messages[admitted]);
+                SWAP(owners[last], owners[admitted]);
+                SWAP(tickets[last], tickets[admitted]);
+        }
+        env.key_hashes = hashes;
+        dns_respond_burst(&env, messages, admitted);
+        counter_add(&counters->guard_truncated,
+                    guard_release_burst(guard, messages, tickets, hashes, n));
+        for (size_t m = 0; m < admitted; m++) {
+                if (__builtin_expect(messages[m].verdict != DNS_PUNT, 1))
                         continue;
-                }
-                refused = messages[m];
-                messages[m] = messages[--n];
-                messages[n] = refused;
-                owners[m] = owners[n];
-                owners[n] = i;
-        }
-        return n;
-}
-
-STAGE void release(struct burst *restrict b, struct guard *restrict guard,
-                   struct dns_message *restrict messages, const uint8_t owners[],
-                   const uint64_t hashes[], unsigned n, struct runtime_counters *counters)
-{
-        for (unsigned m = 0; m < n; m++) {
-                const uint8_t i = owners[m];
-
-                b->tickets[i].name_hash = hashes[m];
-                if (messages[m].verdict != DNS_ANSWERED) {
-                        // The slow path gets the query as the guard has left it.
-                        b->infos[i].message_length = messages[m].length;
-                        b->infos[i].message_max = messages[m].capacity;
-                } else if (guard_release(guard, &messages[m], &b->tickets[i])) {
-                        counter_add(&counters->guard_truncated, 1);
-                }
-        }
-}
-
-static void respond(struct burst *b, const struct port_queue *datagrams, const struct dns_env *env,
-                    struct guard *guard, struct dns_message messages[], uint8_t owners[],
-                    unsigned n, struct runtime_counters *counters)
-{
-        if (guard == NULL) {
-                dns_respond_burst(env, messages, n);
-        } else {
-                uint64_t hashes[PORT_BURST_MAX] = {0};
-                struct dns_env guarded = *env;
-
-                guarded.key_hashes = hashes;
-                dns_respond_burst(&guarded, messages,
-                                  admit(b, datagrams, guard, messages, owners, n));
-                release(b, guard, messages, owners, hashes, n, counters);
+                // The slow path gets the query as the guard has left it.
+                b->infos[owners[m]].message_length = messages[m].length;
+                b->infos[owners[m]].message_max = messages[m].capacity;
+                b->tickets[owners[m]] = tickets[m];
         }
 }
 
@@ -260,7 +248,10 @@ void burst_serve_frames(struct burst *b, const struct frame_host *host, const st
         settle_leftovers(b, host, &leftovers, counters);
         if (n == 0)
                 return;
-        respond(b, NULL, env, guard, messages, owners, n, counters);
+        if (guard != NULL)
+                respond_guarded(b, NULL, *env, guard, messages, owners, n, counters);
+        else
+                dns_respond_burst(env, messages, n);
         count_messages(messages, n, counters);
         finish(b, host, messages, owners, n, fills_checksums);
 }
@@ -285,7 +276,10 @@ void burst_answer_datagrams(struct burst *b, const struct port_queue *queue,
                 b->infos[i].message_max = b->packets[i].capacity;
                 owners[i] = (uint8_t)i;
         }
-        respond(b, queue, env, guard, messages, owners, n, counters);
+        if (guard != NULL)
+                respond_guarded(b, queue, *env, guard, messages, owners, n, counters);
+        else
+                dns_respond_burst(env, messages, n);
         count_messages(messages, n, counters);
         for (unsigned m = 0; m < n; m++) {
                 b->fates[owners[m]] = (uint8_t)fate_of(&messages[m]);

@@ -24,7 +24,7 @@ struct burst {
         struct port_packet packets[PORT_BURST_MAX];
         struct frame_info infos[PORT_BURST_MAX];     /* of frames; of datagrams only message_max */
         uint8_t fates[PORT_BURST_MAX];               /* enum burst_fate, set by burst_answer_* */
-        struct guard_ticket tickets[PORT_BURST_MAX]; /* with a guard */
+        struct guard_ticket tickets[PORT_BURST_MAX]; /* of those punted past a guard */
         bool has_tickets;                            /* set by the caller */
 };
 

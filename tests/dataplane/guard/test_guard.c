@@ -143,6 +143,20 @@ Test(guard, forged_sources_neither_starve_others_nor_free_the_limited)
         cr_expect_eq(ask(address("10.0.0.1"), "web", 1, DNS_UDP), '-');
 }
 
+Test(guard, a_burst_of_one_client_gets_what_its_queries_would_singly)
+{
+        static const uint32_t refused[] = {0, 0, 0xc, 0xf};
+        const struct guard_address one = address("10.0.0.1"), clients[] = {one, one, one, one};
+        struct dns_message messages[4] = {0};
+        struct guard_ticket tickets[4];
+
+        start((struct guard_settings){.client_rate = 10});
+        for (size_t i = 0; i < ARRAY_LEN(refused); i++)
+                cr_expect_eq(guard_admit_burst(&g, messages, clients, DNS_UDP, tickets, 4),
+                             refused[i]);
+        cr_expect_eq(ask(one, "web", 1, DNS_TCP), 'A');
+}
+
 // The values are those of RFC 9018, appendix A.
 #define SECRET     "e5e973e5a6b2a43f48e7dc849e37bfcf"
 #define NEW_SECRET "445536bcd2513298075a5d379663c962"
