@@ -119,6 +119,7 @@ struct agent {
         struct beats *beats;
         struct events *events;
         struct connect *connect; /* certificates of the service mesh */
+        json_t *enrollment;      /* of auto_encrypt or auto_config, at the start */
         struct api *api;
         struct grpc_ports *grpc_ports; /* NULL while none is open */
         struct dns_tcp *dns_tcp;

@@ -122,6 +122,14 @@ static int add_all(const struct config_input *input, json_t *merged, struct line
 {
         int ret = 0;
 
+        if (input->automatic != NULL) {
+                json_t *settings = automatic_settings(input->automatic);
+
+                ret = settings != NULL
+                          ? add_settings(merged, "auto_config", settings, false, later, error)
+                          : -ENOMEM;
+                json_decref(settings);
+        }
         for (size_t i = 0; ret == 0 && i < input->source_count; i++)
                 ret = add_source(input, merged, input->sources[i].path, later, warnings, error);
         if (ret == 0 && input->flags != NULL)
@@ -143,7 +151,7 @@ static int build_all(struct build *build)
                      {build_check, false},    {build_limits, false},    {build_cluster, false},
                      {build_gossip, false},   {build_dataplane, false}, {build_features, false},
                      {build_reflect, false},  {build_probes, false},    {build_connect, false},
-                     {build_guard, false}};
+                     {build_guard, false},    {build_automatic, false}};
         int ret = schema_check_durations(config_schema, build->merged, &build->errors);
 
         build->listed = true;

@@ -247,7 +247,8 @@ struct config_input {
         const struct config_source *sources;
         size_t source_count;
         enum config_format format;
-        json_t *flags; /* settings in the files' form, laid over them; borrowed; may be NULL */
+        json_t *flags;     /* settings in the files' form, laid over them; borrowed; may be NULL */
+        json_t *automatic; /* of auto_config, by dotted paths, beneath the files; likewise */
         const char *const *fragments; /* HCL texts of -hcl, laid over the flags */
         size_t fragment_count;
         bool dev_mode;

@@ -14,4 +14,7 @@ bool config_connect_enabled(const struct config *config);
  */
 bool config_connect_requested(const struct config *config);
 
+/** auto_config's JWT from the environment or the settings; "" if it is in a file. */
+const char *config_intro_token(const json_t *merged);
+
 #endif

@@ -127,6 +127,9 @@ int source_read_file(const char *path, enum config_format format, json_t **out, 
 int source_list(const char *path, enum config_format forced, struct lines *out,
                 struct lines *warnings, char **error);
 
+/** config_input.automatic in the files' form. returns  a new reference. */
+json_t *automatic_settings(json_t *dotted);
+
 /** Merge overlay into base: scalars replace, lists append, objects merge key by key. */
 int settings_merge(json_t *base, const json_t *overlay);
 
@@ -166,6 +169,7 @@ int build_reflect(struct build *build); /* after build_dataplane */
 int build_follow(struct build *build);  /* after build_dns */
 int build_probes(struct build *build);
 int build_connect(struct build *build);
+int build_automatic(struct build *build); /* last */
 int build_guard(struct build *build);
 
 /** Checks of several settings together, the most important first. */

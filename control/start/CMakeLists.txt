@@ -11,6 +11,7 @@ lictor_shell(ct_start
     descriptor_report.c
     dns.c
     drop_report.c
+    enrollment.c
     heartbeats.c
     limits.c
     loop_meter.c

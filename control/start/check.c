@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "control/agent/enroll/introduction.h"
 #include "control/agent/mesh/mesh.h"
 #include "control/base/bytes/ascii.h"
 #include "control/config/config.h"
@@ -55,6 +56,8 @@ int start_check(const struct config *config, char *error, size_t error_size)
 
         if (ret == 0)
                 ret = check_sockets(config, error, error_size);
+        if (ret == 0)
+                ret = introduction_check(config, error, error_size);
         if (ret == 0)
                 ret = check_encrypt(config->merged, error, error_size);
         if (ret == 0)

@@ -245,6 +245,7 @@ int agent_start(struct agent *agent, char *error, size_t error_size)
 {
         static int (*const parts[])(struct agent *, char *, size_t) = {
             agent_start_tls,
+            agent_enroll,
             check_settings,
             agent_write_pid_file,
             agent_start_registry,
@@ -366,6 +367,7 @@ static void free_parts(struct agent *agent)
                 fsm_destroy(agent->fsm);
         if (agent->store != NULL)
                 store_destroy(agent->store);
+        json_decref(agent->enrollment);
         free(agent->drop_report);
         free(agent->limiter);
         free(agent->descriptor_report);

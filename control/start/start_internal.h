@@ -62,6 +62,8 @@ int agent_write_pid_file(struct agent *agent, char *error, size_t error_size);
 
 /** Make agent->tls of the files that agent_prepare() has read. */
 int agent_start_tls(struct agent *agent, char *error, size_t error_size);
+/** With auto_encrypt or auto_config: get a certificate. agent->config may be replaced. */
+int agent_enroll(struct agent *agent, char *error, size_t error_size);
 
 /** Apply the block `limits` to the parts that run: at the start and after a reload. */
 int agent_set_limits(struct agent *agent, char *error, size_t error_size);

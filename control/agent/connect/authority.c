@@ -138,13 +138,11 @@ static void on_transformed(struct task *task)
         if (request == NULL)
                 store_state(task);
         else
-                task_call(
-                    task, "ConnectCA.SignIntermediate",
-                    json_pack("{ss ss sO}", "Datacenter", agent->config->primary_datacenter,
-                              "Token",
-                              setting_string(agent->config->merged, "acl.tokens.replication", ""),
-                              "CSR", request),
-                    on_intermediate);
+                task_call(task, "ConnectCA.SignIntermediate",
+                          json_pack("{ss ss sO}", "Datacenter", agent->config->primary_datacenter,
+                                    "Token", tokens_own(agent->tokens, OWN_TOKEN_REPLICATION),
+                                    "CSR", request),
+                          on_intermediate);
 }
 
 static json_t *transform(json_t *vars, struct store_error *error)

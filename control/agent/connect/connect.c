@@ -3,6 +3,7 @@
 
 #include "control/agent/connect/authority.h"
 #include "control/agent/connect/connect_internal.h"
+#include "control/agent/enroll/enroll.h"
 
 int connect_create(struct agent *agent, connect_serve_fn serve, void (*cancel)(void *take_call))
 {
@@ -18,7 +19,10 @@ int connect_create(struct agent *agent, connect_serve_fn serve, void (*cancel)(v
         TAILQ_INIT(&connect->queue);
         TAILQ_INIT(&connect->mirrors);
         agent->connect = connect;
+        if (serve == NULL)
+                return 0;
         authority_start(agent);
+        enroll_maintain(agent);
         return 0;
 }
 

@@ -18,7 +18,12 @@
 typedef void (*connect_serve_fn)(struct agent *agent, const struct upstream_question *question,
                                  void **call);
 
-/** Make agent->connect. @cancel  ends a call of @serve. returns  0 or -ENOMEM. */
+/**
+ * Make agent->connect, and begin its background work.
+ * @serve   NULL: only tasks are wanted, before the agent has started.
+ * @cancel  ends a call of @serve.
+ * returns  0 or -ENOMEM.
+ */
 int connect_create(struct agent *agent, connect_serve_fn serve, void (*cancel)(void *take_call));
 
 /** End agent->connect, after the API and before the relay. The loop's next turns free it. */

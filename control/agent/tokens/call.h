@@ -12,6 +12,7 @@
 #include <jansson.h>
 
 struct acl_call;
+struct acl_method;
 struct tokens;
 
 #define ACL_BUSY_TEXT "rate limit exceeded: too many ACL requests are under way"
@@ -28,6 +29,9 @@ typedef void (*acl_done_fn)(void *arg, json_t *answer, const char *error);
  */
 struct acl_call *acl_call_start(struct tokens *tokens, const char *method, json_t *take_args,
                                 acl_done_fn done, void *arg);
+/** Likewise, also for the servers' own methods. */
+struct acl_call *acl_call_method(struct tokens *tokens, const struct acl_method *method,
+                                 json_t *take_args, acl_done_fn done, void *arg);
 /** Cancel a call, whose change may still be applied. NULL is allowed. */
 void acl_call_cancel(struct acl_call *take_call);
 

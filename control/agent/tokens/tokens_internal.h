@@ -128,9 +128,6 @@ bool grant_fetch_start(struct grant_fetch *fetch);
 void grant_fetch_cancel(struct grant_fetch *fetch);
 
 // --- call.c
-// acl_call_start(), also for the leader's own methods.
-struct acl_call *acl_call_method(struct tokens *tokens, const struct acl_method *method,
-                                 json_t *take_args, acl_done_fn done, void *arg);
 void acl_call_finish(struct acl_call *take_call, json_t *answer, const char *error);
 // Ends a hold. returns  false if the call has ended meanwhile.
 bool acl_call_resume(struct acl_call *call);

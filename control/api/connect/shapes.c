@@ -3,6 +3,7 @@
 #include <time.h>
 
 #include "control/base/text/json_schema.h"
+#include "control/base/text/timestamp.h"
 #include "control/wire/pki/pki.h"
 
 #define NAMES(...) ((const char *const[]){__VA_ARGS__, NULL})
@@ -22,11 +23,9 @@ static json_t *select_members(const json_t *from, const char *const names[])
 
 json_t *connect_time_text(int64_t unix_s)
 {
-        struct tm utc = {0};
-        char text[40];
+        char text[TIMESTAMP_TEXT_MAX];
 
-        gmtime_r(&(time_t){unix_s}, &utc);
-        return json_stringn(text, strftime(text, sizeof(text), "%Y-%m-%dT%H:%M:%SZ", &utc));
+        return json_string(timestamp_format((struct timespec){.tv_sec = unix_s}, text));
 }
 
 json_t *connect_shape_roots(const json_t *roots, connect_time_fn time_of)

@@ -7,6 +7,7 @@ lictor_shell(ct_consul
     catalog.c
     change.c
     connect_ca.c
+    enrollment.c
     health.c
     keys.c
     mesh.c

@@ -8,7 +8,7 @@
 // Holds a configuration with a key and a chain of roots.
 #define ARGS_MAX (128u << 10)
 
-static json_t *binary_time(int64_t unix_s)
+json_t *consul_ca_time(int64_t unix_s)
 {
         return consul_binary_time(unix_s, 0);
 }
@@ -29,9 +29,7 @@ void consul_answer_by(struct consul_call *call, task_step_fn first, json_t *take
         consul_call_on_cancel(call, task_cancel, task);
 }
 
-// Serves a call by a task whose variables are its arguments. The caller chooses those, so only
-// named ones are passed on to the authority.
-static void serve(struct consul_call *call, task_step_fn first)
+void consul_ca_serve(struct consul_call *call, task_step_fn first)
 {
         struct msgpack_reader r = wire_reader_of(call->args);
         json_t *args;
@@ -87,7 +85,7 @@ json_t *consul_ca_stored_roots(const struct store *store, connect_time_fn time_o
 
 static void write_roots(const struct consul_read *read, struct byte_buffer *b)
 {
-        json_t *roots = consul_ca_stored_roots(read->store, binary_time);
+        json_t *roots = consul_ca_stored_roots(read->store, consul_ca_time);
 
         wire_pair_text(b, "ActiveRootID", json_schema_string(roots, "ActiveRootID"));
         wire_pair_text(b, "TrustDomain", json_schema_string(roots, "TrustDomain"));
@@ -147,7 +145,7 @@ static void get_configuration(struct task *task)
 
 void consul_ca_configuration(struct consul_call *call)
 {
-        serve(call, get_configuration);
+        consul_ca_serve(call, get_configuration);
 }
 
 static void on_configured(struct task *task)
@@ -163,12 +161,12 @@ static void set_configuration(struct task *task)
 
 void consul_ca_configure(struct consul_call *call)
 {
-        serve(call, set_configuration);
+        consul_ca_serve(call, set_configuration);
 }
 
 // --- Signatures.
 
-static void sign_for_caller(struct task *task, task_step_fn next)
+void consul_ca_sign_for_caller(struct task *task, task_step_fn next)
 {
         const struct consul_call *call = task->data;
 
@@ -179,17 +177,17 @@ static void sign_for_caller(struct task *task, task_step_fn next)
 
 static void on_signed(struct task *task)
 {
-        task_finish(task, connect_shape_leaf(task->result, binary_time));
+        task_finish(task, connect_shape_leaf(task->result, consul_ca_time));
 }
 
 static void sign(struct task *task)
 {
-        sign_for_caller(task, on_signed);
+        consul_ca_sign_for_caller(task, on_signed);
 }
 
 void consul_ca_sign(struct consul_call *call)
 {
-        serve(call, sign);
+        consul_ca_serve(call, sign);
 }
 
 static void sign_intermediate(struct task *task)
@@ -200,5 +198,5 @@ static void sign_intermediate(struct task *task)
 
 void consul_ca_sign_intermediate(struct consul_call *call)
 {
-        serve(call, sign_intermediate);
+        consul_ca_serve(call, sign_intermediate);
 }

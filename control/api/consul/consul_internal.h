@@ -32,6 +32,7 @@ struct consul_service {
         size_t kept;               // bytes of long arguments that waiting reads hold
         struct grpc_services grpc_services;
         struct grpc_server *grpc;
+        struct consul_rpc *anonymous; // connections of agents without a certificate
         struct subscriptions *subscriptions;
         struct consul_followings followings; // calls of it, not ended yet
         struct consul_snapshots snapshots;   // connections

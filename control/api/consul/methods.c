@@ -16,7 +16,6 @@
 // Consul's error texts for features that are off.
 static const char no_acl[] = "ACL support disabled";
 static const char no_connect[] = "Connect must be enabled in order to use this endpoint";
-static const char no_auto_config[] = "AutoConfig is disabled";
 static const char no_federation[] = "federation states cannot be kept by this server";
 
 const struct consul_method consul_methods[] = {
@@ -127,8 +126,8 @@ const struct consul_method consul_methods[] = {
     CALL("ACL.TokenRead", consul_acl, true, ANYONE),
     CALL("ACL.TokenSet", consul_acl, true, ANYONE),
 
-    REFUSE("AutoConfig.InitialConfiguration", no_auto_config),
-    REFUSE("AutoEncrypt.Sign", no_connect),
+    CALL("AutoConfig.InitialConfiguration", consul_auto_config, true, ANYONE),
+    CALL("AutoEncrypt.Sign", consul_auto_encrypt, true, BY_HANDLER),
     CALL("ConnectCA.ConfigurationGet", consul_ca_configuration, false, OPERATOR_WRITE),
     CALL("ConnectCA.ConfigurationSet", consul_ca_configure, false, OPERATOR_WRITE),
     METHOD("ConnectCA.Roots", consul_ca_roots, &consul_ca_roots_kind, false, ANYONE),

@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <stdlib.h>
 
+#include "control/api/consul/connect_ca.h"
 #include "control/api/consul/consul_internal.h"
 #include "control/cluster/server/server.h"
 #include "control/wire/rpc/consul_rpc.h"
@@ -43,6 +44,8 @@ int consul_service_create(struct agent *agent, struct consul_service **out)
         consul_snapshot_start(service);
         *out = service; // the agent destroys it, also on failure
         ret = add_methods(agent, service);
+        if (ret == 0)
+                ret = consul_enrollment_start(service);
         return ret == 0 ? consul_subscribe_start(service) : ret;
 }
 
@@ -53,6 +56,8 @@ void consul_service_destroy(struct consul_service *take_service)
         add_methods(take_service->agent, NULL);
         while (!LIST_EMPTY(&take_service->calls))
                 consul_call_stop(LIST_FIRST(&take_service->calls));
+        if (take_service->anonymous != NULL)
+                consul_rpc_close(take_service->anonymous, NULL, NULL);
         consul_subscribe_stop(take_service);
         consul_snapshot_stop(take_service);
         free(take_service);

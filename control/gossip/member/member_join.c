@@ -109,8 +109,7 @@ static void on_found(void *arg, const struct name_answer *answer)
         step(joining);
 }
 
-// Splits "host", "host:port", "[v6]:port" or a bare IPv6 address. returns 0 or -EINVAL.
-static int split(const char *address, char *host, size_t size, uint16_t *port)
+int member_address_split(const char *address, char *host, size_t size, uint16_t *port)
 {
         const char *colon = strrchr(address, ':'), *end;
         bool bracketed = address[0] == '[';
@@ -155,7 +154,7 @@ static void resolve(struct joining *joining)
 
         joining->port =
             (uint16_t)(joining->group->which == MEMBER_WAN ? ports->serf_wan : ports->serf_lan);
-        ret = split(address, joining->host, sizeof(joining->host), &joining->port);
+        ret = member_address_split(address, joining->host, sizeof(joining->host), &joining->port);
         if (ret == 0 &&
             names_find(options->names, joining->host, joining->port, 0, on_found, joining) == NULL)
                 ret = -ENOMEM;

@@ -200,3 +200,10 @@ int members_keys(struct members *members, enum member_pool pool, enum key_action
         byte_buffer_fini(&payload);
         return ret;
 }
+
+const struct keyring_key *members_primary_key(const struct members *members)
+{
+        const struct keyring *ring = &members->groups[MEMBER_LAN].keyring;
+
+        return ring->key_count > 0 ? &ring->keys[0] : NULL;
+}

@@ -60,6 +60,9 @@ void members_counters(const struct members *members, enum member_pool pool,
 /** Whether a pool's messages are encrypted. */
 bool members_encrypted(const struct members *members, enum member_pool pool);
 
+/** The key that the LAN pool encrypts with now; NULL without encryption. */
+const struct keyring_key *members_primary_key(const struct members *members);
+
 #define MEMBER_DATACENTERS_MAX 256u
 
 struct member_datacenter {
@@ -91,6 +94,9 @@ bool members_next_place(const struct members *members, const char *datacenter, s
 
 /** Write an address as "ip:port" or "[ip]:port". */
 void member_address_text(const struct swim_address *address, char out[64]);
+
+/** Split "host", "host:port", "[v6]:port" or a bare IPv6 address. returns  0 or -EINVAL. */
+int member_address_split(const char *address, char *host, size_t size, uint16_t *port);
 
 /** Read a member's tags. */
 void members_info(const struct serf_member *member, struct member_info *out);

@@ -227,9 +227,11 @@ static void drop_unmarked(struct local_state *local)
                 }
         }
         for (size_t i = local->service_count; i > 0; i--) {
-                struct local_service_entry *entry = local->services[i - 1];
+                // A parent takes its sidecar along.
+                struct local_service_entry *entry =
+                    i <= local->service_count ? local->services[i - 1] : NULL;
 
-                if (entry->from_config && !entry->marked) {
+                if (entry != NULL && entry->from_config && !entry->marked) {
                         local_push_removal(local, entry->record->service.id, "", NULL, NULL);
                         local_forget_service(local, entry);
                 }

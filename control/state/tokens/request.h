@@ -79,6 +79,7 @@ const struct acl_method *acl_method_find(const char *name);
 /* The leader's own methods, which have no name that others could call. */
 extern const struct acl_method acl_initialize; /* built-in objects; {"Secret"} of a manager */
 extern const struct acl_method acl_reap;       /* deletes expired tokens */
+extern const struct acl_method acl_issue;      /* ACL.TokenSet without a right, for auto_config */
 /* {"Kind": number, "Set": [objects], "Keep": {ID: any}}: with Keep, other global ones go. */
 extern const struct acl_method acl_replicate;
 

@@ -85,3 +85,4 @@ static enum acl_outcome replicate(struct acl_request *r)
 const struct acl_method acl_initialize = {.name = "initialize", .run = initialize};
 const struct acl_method acl_reap = {.name = "reap", .run = reap};
 const struct acl_method acl_replicate = {.name = "replicate", .run = replicate};
+const struct acl_method acl_issue = {.name = "issue", .run = acl_set_token, .kind = ACL_TOKENS};

@@ -12,3 +12,4 @@ lictor_core(ct_consul_wire
     wire_value.c
   DEPENDS PkgConfig::JANSSON)
 lictor_core(ct_mesh_wire SOURCES mesh_wire.c DEPENDS PkgConfig::JANSSON)
+lictor_core(ct_auto_config_wire SOURCES auto_config.c DEPENDS PkgConfig::JANSSON)

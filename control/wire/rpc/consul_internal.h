@@ -64,6 +64,7 @@ struct consul_link {
         struct call_streams streams;
         struct call_stream_queue held, partial, due;
         unsigned call_count;
+        uint64_t first_tick_ms;
         size_t kept;              /* bytes of calls that are not whole, or held */
         struct byte_buffer stash; /* input that waits until output has been taken */
         struct chunk_writer writer;

@@ -236,6 +236,13 @@ void consul_link_tick(struct consul_link *link, uint64_t now_ms)
 
         if (link->broken != NULL)
                 return;
+        if (link->first_tick_ms == 0)
+                link->first_tick_ms = now_ms;
+        if (link->rpc->options.is_anonymous &&
+            now_ms - link->first_tick_ms >= link->rpc->options.call_ms) {
+                consul_link_break(link, "stayed too long without a certificate");
+                return;
+        }
         if (link->yamux != NULL && yamux_tick(link->yamux, now_ms) < 0) {
                 consul_link_break(link, yamux_complaint(link->yamux));
                 return;

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "control/wire/tls/context.h"
 #include "control/wire/tls/stream.h"
 
 #define CONNECTIONS_MAX 16384u
@@ -161,6 +162,17 @@ static void on_multiplexed(void *arg, uv_tcp_t *take_tcp, const char *peer)
 
 // --- The service.
 
+static void register_bytes(struct consul_rpc *rpc, demux_accept_fn single,
+                           demux_accept_fn multiplexed)
+{
+        if (rpc->options.is_anonymous) {
+                demux_register(rpc->options.demux, TLS_RPC_ANONYMOUS_BYTE, single, rpc);
+                return;
+        }
+        demux_register(rpc->options.demux, DEMUX_CONSUL_RPC, single, rpc);
+        demux_register(rpc->options.demux, DEMUX_CONSUL_YAMUX, multiplexed, rpc);
+}
+
 static void set_defaults(struct consul_rpc_options *options)
 {
         if (options->connections_max == 0)
@@ -199,8 +211,7 @@ int consul_rpc_create(const struct consul_rpc_options *options, struct consul_rp
         uv_idle_init(options->loop, &rpc->idle);
         rpc->timer.data = rpc->idle.data = rpc;
         rpc->handles_open = 2;
-        demux_register(options->demux, DEMUX_CONSUL_RPC, on_single, rpc);
-        demux_register(options->demux, DEMUX_CONSUL_YAMUX, on_multiplexed, rpc);
+        register_bytes(rpc, on_single, on_multiplexed);
         *out = rpc;
         return 0;
 }
@@ -230,8 +241,7 @@ void consul_rpc_close(struct consul_rpc *take_rpc, void (*closed)(void *arg), vo
         take_rpc->is_closing = true;
         take_rpc->closed = closed;
         take_rpc->closed_arg = arg;
-        demux_register(take_rpc->options.demux, DEMUX_CONSUL_RPC, NULL, NULL);
-        demux_register(take_rpc->options.demux, DEMUX_CONSUL_YAMUX, NULL, NULL);
+        register_bytes(take_rpc, NULL, NULL);
         while (!LIST_EMPTY(&take_rpc->links))
                 consul_link_close(LIST_FIRST(&take_rpc->links));
         uv_close((uv_handle_t *)&take_rpc->timer, on_handle_closed);

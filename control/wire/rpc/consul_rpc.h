@@ -26,6 +26,7 @@ struct consul_rpc_options {
         uint64_t call_ms;         /* for a call to come whole, once begun; 0: 60000 */
         uint64_t keepalive_ms;    /* between pings of a yamux session; 0: 30000 */
         uint64_t patience_ms;     /* for the answer to a ping, or any other byte; 0: 10000 */
+        bool is_anonymous;        /* serves byte 7 instead, each connection for call_ms */
 };
 
 /**

@@ -1,0 +1,81 @@
+#include "control/agent/enroll/enroll_internal.h"
+
+static json_t *enrolled(const struct task *task, const char *member)
+{
+        return json_object_get(task_var(task, "Enrollment"), member);
+}
+
+static void on_changed(struct task *task)
+{
+        json_object_del(task->vars, "Failures");
+        enroll_apply(task->agent, task_var(task, "Enrollment"));
+        enroll_save(task, enroll_renew);
+}
+
+static void on_enrolled(struct task *task)
+{
+        task_keep(task, "Enrollment");
+        on_changed(task);
+}
+
+static void on_roots(struct task *task)
+{
+        json_object_set(task_var(task, "Enrollment"), "Roots", task->result);
+        on_changed(task);
+}
+
+static void on_signed(struct task *task)
+{
+        json_t *leaf = leaf_create(task->result, task_var(task, "Key"), enrolled(task, "Roots"));
+
+        if (json_object_set_new(task_var(task, "Enrollment"), "Leaf", leaf) < 0)
+                task_resume(task, "the server's certificate cannot be read", NULL);
+        else
+                on_changed(task);
+}
+
+static void on_requested(struct task *task)
+{
+        const struct agent *agent = task->agent;
+
+        task_call(task, "ConnectCA.Sign",
+                  json_pack("{ss ss sO}", "Datacenter", agent->config->datacenter, "Token",
+                            tokens_own(agent->tokens, OWN_TOKEN_AGENT), "CSR", task->result),
+                  on_signed);
+}
+
+static void on_woken(struct task *task)
+{
+        if (json_is_true(task->result))
+                enroll_request(task, on_requested);
+        else
+                roots_read(task, task->agent->config->datacenter, 0, 0, on_roots);
+}
+
+static void on_failed(struct task *task)
+{
+        // The first failures are those of every start, before gossip has found a server.
+        log_write(task->agent->log,
+                  json_schema_int(task->vars, "Failures") < 3 ? LOG_LEVEL_DEBUG : LOG_LEVEL_WARN,
+                  ENROLL_LOG, "cannot update the agent's certificate, will retry: error=\"%s\"",
+                  task->error.text);
+        task_back_off(task, enroll_renew);
+}
+
+// A valid certificate is renewed over ordinary RPC; without one the agent must enroll again.
+void enroll_renew(struct task *task)
+{
+        json_t *leaf = enrolled(task, "Leaf");
+
+        task->on_error = on_failed;
+        if (task_var(task, "Enrollment") != NULL && leaf == NULL)
+                task_finish(task, json_null());
+        else if (leaf == NULL || leaf_has_expired(leaf))
+                task_run(task, enroll, json_object(), on_enrolled);
+        else
+                task_run(task, leaf_await_renewal,
+                         json_pack("{ss sO sI}", "Datacenter", task->agent->config->datacenter,
+                                   "Previous", leaf, "RootsIndex",
+                                   json_schema_int(enrolled(task, "Roots"), "Index")),
+                         on_woken);
+}
