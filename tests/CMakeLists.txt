@@ -46,6 +46,7 @@ foreach(module
   gossip
   gossip/member
   gossip/pool
+  cluster/authority
   cluster/follow
   cluster/leader
   cluster/loads
