@@ -17,6 +17,34 @@ static const char *yes_no(bool value)
         return value ? "true" : "false";
 }
 
+// The lines that Consul 1.16 adds to the banner, and its end.
+static void print_security(const struct log *log, const struct config *config)
+{
+        static const char *const versions[] = {"TLS_AUTO", "TLSv1_0", "TLSv1_1", "TLSv1_2",
+                                               "TLSv1_3"};
+        const struct config_tls_listener *https = &config->tls.listeners[TLS_HTTPS];
+        const struct config_tls_listener *grpc = &config->tls.listeners[TLS_GRPC];
+        const struct config_tls_listener *rpc = &config->tls.listeners[TLS_RPC];
+        char text[1024];
+
+        snprintf(text, sizeof(text),
+                 "          gRPC-TLS: %d\n"
+                 "       ACL Enabled: %s\n"
+                 "ACL Default Policy: %s\n"
+                 "         HTTPS TLS: Verify Incoming: %s, Verify Outgoing: %s, Min Version: %s\n"
+                 "          gRPC TLS: Verify Incoming: %s, Min Version: %s\n"
+                 "  Internal RPC TLS: Verify Incoming: %s, Verify Outgoing: %s "
+                 "(Verify Hostname: %s), Min Version: %s\n\n"
+                 "==> Log data will now stream in as it occurs:\n\n",
+                 config->ports.grpc_tls, yes_no(config->acl.enabled),
+                 config->acl.default_allows ? "allow" : "deny", yes_no(https->verify_incoming),
+                 yes_no(https->verify_outgoing), versions[https->min_version],
+                 yes_no(grpc->verify_incoming), versions[grpc->min_version],
+                 yes_no(rpc->verify_incoming), yes_no(rpc->verify_outgoing),
+                 yes_no(config->tls.verify_server_hostname), versions[rpc->min_version]);
+        log_print(log, false, text);
+}
+
 // The block operators' scripts look for, labels right-aligned as Consul prints it.
 static void print_banner(const struct log *log, const struct agent *agent)
 {
@@ -26,6 +54,7 @@ static void print_banner(const struct log *log, const struct agent *agent)
         if (asprintf(&text,
                      "==> Starting Lictor agent...\n"
                      "           Version: '%s' (Consul API %s)\n"
+                     "        Build Date: '" LICTOR_BUILD_DATE "'\n"
                      "           Node ID: '%s'\n"
                      "         Node name: '%s'\n"
                      "        Datacenter: '%s' (Segment: '%s')\n"
@@ -33,8 +62,7 @@ static void print_banner(const struct log *log, const struct agent *agent)
                      "       Client Addr: %s (HTTP: %d, HTTPS: %d, gRPC: %d, DNS: %d)\n"
                      "      Cluster Addr: %s (LAN: %d, WAN: %d)\n"
                      "           Encrypt: Gossip: %s, TLS-Outgoing: %s, TLS-Incoming: %s, "
-                     "Auto-Encrypt-TLS: %s\n\n"
-                     "==> Log data will now stream in as it occurs:\n\n",
+                     "Auto-Encrypt-TLS: %s\n",
                      LICTOR_VERSION, LICTOR_CONSUL_API_VERSION, agent->node_id, config->node_name,
                      config->datacenter, config->server ? "<all>" : "", yes_no(config->server),
                      yes_no(config->bootstrap), config->client_text, config->ports.http,
@@ -47,6 +75,7 @@ static void print_banner(const struct log *log, const struct agent *agent)
                 return;
         log_print(log, false, text);
         free(text);
+        print_security(log, config);
 }
 
 // Logged, and printed where the operator looks for errors: after the log, which may go there, too.

@@ -45,6 +45,13 @@ class OneServer(TestCase):
         for body in ({}, {"Colour": "red"}):
             self.assertEqual(self.agent.request("POST", "/v1/peering/token", body)[0], 400)
 
+    def test_exports_add_up_in_one_entry(self):
+        for peers, status in (("east", 0), ("west,east", 0), ("north,", 1)):
+            result = cli(self.agent, "services", "export", "-name=web", f"-consumer-peers={peers}")
+            self.assertEqual(result[0], status, result)
+        [service] = self.agent.get("/v1/config/exported-services/default")[1]["Services"]
+        self.assertEqual([consumer["Peer"] for consumer in service["Consumers"]], ["east", "west"])
+
     def test_a_query_for_a_peer_finds_nothing_local(self):
         self.agent.register("db", Address="10.0.0.5")
         for name, peer in (("theirs", "east"), ("ours", "")):
