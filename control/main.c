@@ -1,6 +1,13 @@
+#include <stdlib.h>
+
 #include "control/cli/cli.h"
+#include "control/cli/secret_arguments.h"
 
 int main(int argc, char *argv[])
 {
-        return cli_run(argc, argv);
+        char **arguments = secret_arguments_hide(argc, argv);
+        const int status = cli_run(argc, arguments);
+
+        free(arguments);
+        return status;
 }

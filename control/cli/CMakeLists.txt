@@ -74,6 +74,7 @@ lictor_shell(ct_cli
     refuse.c
     reload.c
     rtt.c
+    secret_arguments.c
     services.c
     snapshot.c
     snapshot_inspect.c

@@ -6,6 +6,7 @@
 #include "control/base/log/log_file.h"
 #include "control/cli/agent_flags.h"
 #include "control/cli/cli.h"
+#include "control/start/privileges.h"
 #include "control/start/start.h"
 #include "lictor/version.h"
 
@@ -171,6 +172,9 @@ static int build_and_run(const struct agent_flags *flags)
                         "==> Invalid log level: %s. Valid log levels are: [TRACE DEBUG INFO WARN "
                         "ERR]\n",
                         options.config->log_level_text);
+                config_destroy(options.config);
+        } else if ((ret = privileges_drop(options.config)) < 0) {
+                fprintf(stderr, "==> cannot drop capabilities: %s\n", strerror(-ret));
                 config_destroy(options.config);
         } else if (open_log(options.config, &log) < 0) {
                 config_destroy(options.config);

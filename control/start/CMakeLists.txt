@@ -28,6 +28,7 @@ lictor_shell(ct_start
     pid_file.c
     pool.c
     port_report.c
+    privileges.c
     registry.c
     reload.c
     remote_request.c

@@ -14,6 +14,7 @@ if(TARGET lictor)
     contract
     checks_rpc
     lifecycle
+    privileges
     config_errors
     config_files
     health_port
