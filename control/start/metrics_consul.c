@@ -48,20 +48,6 @@ static void add_entries(struct metric_list *list, const struct agent *agent)
         }
 }
 
-static void add_entries(struct metric_list *list, const struct agent *agent)
-{
-        for (size_t i = 0; i < entry_kind_count; i++) {
-                struct store_iter it;
-                uint64_t count = 0;
-
-                store_documents(agent->store, entry_kinds[i]->name, &it);
-                while (store_next_document(&it) != NULL)
-                        count++;
-                add_twice(list, agent, TWICE("state.config_entries"), "Config entries.", count,
-                          entry_kinds[i]->name);
-        }
-}
-
 static void add_state(struct metric_list *list, const struct agent *agent)
 {
         const struct store *store = agent->store;
@@ -91,7 +77,6 @@ static void add_state(struct metric_list *list, const struct agent *agent)
                           kind);
         }
         json_decref(usage);
-        add_entries(list, agent);
         add_entries(list, agent);
 }
 
