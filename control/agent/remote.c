@@ -7,6 +7,7 @@
 #include "control/agent/consul_servers.h"
 #include "control/agent/dns_freshness.h"
 #include "control/agent/front/front.h"
+#include "control/agent/rights/own_rights.h"
 #include "control/agent/rights/rights.h"
 #include "control/cluster/follow/follower.h"
 #include "control/cluster/loads/loads.h"
@@ -299,10 +300,14 @@ void remote_call_stats(const struct agent *agent, struct relay_stats *out)
 
 size_t remote_members_changed(struct agent *agent)
 {
+        size_t alive;
+
         if (agent->consul_servers == NULL)
                 return 0;
         follower_wake(agent->follower);
-        return consul_servers_look(agent->consul_servers);
+        alive = consul_servers_look(agent->consul_servers);
+        own_rights_refresh(agent->own_rights);
+        return alive;
 }
 
 void remote_set_limit(struct agent *agent)

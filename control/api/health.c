@@ -180,22 +180,13 @@ void api_health_service(struct http_request *request, void *app)
         read_service(request, app, &query);
 }
 
-// Proxies tell where their destination is.
-static bool permits_destination(const struct api_read *read)
-{
-        if (acl_allows(api_identity(read->request), ACL_SERVICE, ACL_READ, read->name))
-                return true;
-        api_reply_refusal(read->request, ACL_DENIED_TEXT);
-        return false;
-}
-
 void api_health_connect(struct http_request *request, void *app)
 {
         static const struct api_query query = {api_index_health,
                                                write_connect,
                                                api_health_selectors,
                                                .watch = api_watch_health,
-                                               .permits = permits_destination,
+                                               .permits = api_permits_destination,
                                                .shows_consistency = true,
                                                .may_merge = true};
 

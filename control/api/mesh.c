@@ -35,20 +35,29 @@ static void write_empty_list(const struct api_read *read, struct json_writer *w)
         json_writer_end_array(w);
 }
 
-static void write_null(const struct api_read *read, struct json_writer *w)
+static void write_empty_map(const struct api_read *read, struct json_writer *w)
 {
         (void)read;
-        json_writer_null(w);
+        json_writer_begin_object(w);
+        json_writer_end_object(w);
 }
 
-static const struct api_query empty_list = {index_of_nothing, write_empty_list, NULL,
-                                            .watch = watch_nothing, .shows_consistency = true};
+static void reply_missing(const struct api_read *read)
+{
+        api_reply_index(read);
+        http_reply_empty(read->request, 404);
+}
+
+static const struct api_query empty_list = {
+    index_of_nothing,       write_empty_list,         NULL, .permits = api_permits_service,
+    .watch = watch_nothing, .shows_consistency = true};
 
 void api_health_ingress(struct http_request *request, void *app)
 {
-        static const struct api_query query = {index_of_nothing, write_empty_list,
-                                               api_health_selectors, .watch = watch_nothing,
-                                               .shows_consistency = true};
+        static const struct api_query query = {
+            index_of_nothing,       write_empty_list,
+            api_health_selectors,   .permits = api_permits_destination,
+            .watch = watch_nothing, .shows_consistency = true};
 
         api_read_named(app, request, &query, "Missing service name");
 }
@@ -60,10 +69,32 @@ void api_gateway_list(struct http_request *request, void *app)
 
 void api_catalog_gateway_services(struct http_request *request, void *app)
 {
-        static const struct api_query query = {index_of_nothing, write_null, NULL,
-                                               .watch = watch_nothing, .shows_consistency = true};
+        api_gateway_list(request, app);
+}
 
-        api_read_named(app, request, &query, "Missing gateway name");
+// Federation states list the mesh gateways of datacenters; none are kept.
+void api_federation_states(struct http_request *request, void *app)
+{
+        static const struct api_query query = {index_of_nothing, write_empty_list,
+                                               .watch = watch_nothing};
+
+        api_read(app, request, &query, "");
+}
+
+void api_federation_gateways(struct http_request *request, void *app)
+{
+        static const struct api_query query = {index_of_nothing, write_empty_map,
+                                               .watch = watch_nothing};
+
+        api_read(app, request, &query, "");
+}
+
+void api_federation_state(struct http_request *request, void *app)
+{
+        static const struct api_query query = {index_of_nothing, .watch = watch_nothing,
+                                               .reply = reply_missing};
+
+        api_read_named(app, request, &query, "Missing datacenter name");
 }
 
 void api_service_topology(struct http_request *request, void *app)
@@ -78,7 +109,7 @@ void api_service_topology(struct http_request *request, void *app)
                 http_reply_text(request, 400, "Missing service kind");
         else if (*kind != '\0' && strcmp(kind, "ingress-gateway") != 0)
                 http_reply_text(request, 400, "Unsupported service kind \"%.60s\"", kind);
-        else
+        else if (api_require(request, ACL_SERVICE, ACL_READ, name))
                 http_reply_text(request, 500,
                                 "failed to get sources for discovery chain target \"%.128s\": "
                                 "failed to fetch discovery chain for \"%.128s\": no cluster ca "

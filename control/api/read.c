@@ -83,6 +83,19 @@ void api_watch_service(struct api_read *read)
                          read->name);
 }
 
+bool api_permits_service(const struct api_read *read)
+{
+        return api_require(read->request, ACL_SERVICE, ACL_READ, read->name);
+}
+
+bool api_permits_destination(const struct api_read *read)
+{
+        if (acl_allows(api_identity(read->request), ACL_SERVICE, ACL_READ, read->name))
+                return true;
+        api_reply_refusal(read->request, ACL_DENIED_TEXT);
+        return false;
+}
+
 const char *api_param(const struct http_request *request, const char *key)
 {
         const char *value = http_request_param(request, key);

@@ -62,6 +62,10 @@ void api_read_named(struct api *api, struct http_request *request, const struct 
 // Answer with what the query writes; and only the headers of that, with the read's index.
 void api_reply_read(const struct api_read *read);
 void api_reply_index(const struct api_read *read);
+// For api_query.permits: service:read for the name. The second refuses without saying what is
+// missing, as Consul does for the proxies and gateways that lead to a service.
+bool api_permits_service(const struct api_read *read);
+bool api_permits_destination(const struct api_read *read);
 // One more watch of the read, API_WATCHES_MAX at most; to be added to a hub at once.
 struct watch *api_next_watch(struct api_read *read);
 // Seed the jitter of waits, when the API starts.

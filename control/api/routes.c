@@ -179,6 +179,10 @@ const struct api_route api_routes[] = {
 
     {HTTP_GET, "/v1/internal/ui/catalog-overview", api_ui_catalog_overview, OPERATOR_READ, FRESH},
     {HTTP_GET, "/v1/internal/ui/exported-services", api_ui_exported_services, ANY_TOKEN, FRESH},
+    {HTTP_GET, "/v1/internal/federation-states", api_federation_states, OPERATOR_READ, FRESH},
+    {HTTP_GET, "/v1/internal/federation-states/mesh-gateways", api_federation_gateways,
+     SERVICE_READ, FRESH},
+    {HTTP_GET, "/v1/internal/federation-state/", api_federation_state, OPERATOR_READ, FRESH},
     {HTTP_GET, "/v1/internal/ui/nodes", api_ui_nodes, NODE_READ, FRESH},
     {HTTP_GET, "/v1/internal/ui/node/", api_ui_node, NODE_READ, FRESH},
     {HTTP_GET, "/v1/internal/ui/services", api_ui_services, SERVICE_READ, FRESH},

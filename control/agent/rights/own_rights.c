@@ -172,6 +172,16 @@ static const char *token_for_local(void *agent, enum local_token which)
         return rights_own_secret(agent, own[which]);
 }
 
+static void warn_of_open_ports(const struct agent *agent)
+{
+        const struct config_tls *tls = &agent->config->tls;
+
+        if (!tls->listeners[TLS_RPC].verify_incoming || !tls->verify_server_hostname)
+                log_warn(agent->log, "agent.acl",
+                         "ACLs do not guard Raft on the server port: set verify_incoming and "
+                         "verify_server_hostname for tls.internal_rpc");
+}
+
 void own_rights_start(struct agent *agent, struct local_options *options)
 {
         struct own_rights *own;
@@ -185,6 +195,7 @@ void own_rights_start(struct agent *agent, struct local_options *options)
         *own =
             (struct own_rights){.agent = agent, .listener = {.changed = apply_secrets, .arg = own}};
         if (agent->server != NULL) {
+                warn_of_open_ports(agent);
                 checked_log_init(&own->log, agent);
                 options->proposer = &own->log.proposer;
                 options->catalog = &own->log.catalog;
@@ -196,6 +207,12 @@ void own_rights_start(struct agent *agent, struct local_options *options)
         apply_secrets(own);
         // Nothing may be published while the token is still being resolved.
         on_dns_rights(own, NULL);
+}
+
+void own_rights_refresh(struct own_rights *own)
+{
+        if (own != NULL && !own->is_stopped)
+                rights_hold_refresh(&own->dns);
 }
 
 void own_rights_stop(struct own_rights *own)

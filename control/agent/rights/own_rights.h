@@ -11,6 +11,8 @@
 void own_rights_start(struct agent *agent, struct local_options *options);
 /** Stop following changes; the last rights stay in force. NULL is allowed, as below. */
 void own_rights_stop(struct own_rights *own);
+/** Resolve the DNS token again, because servers may have become known. */
+void own_rights_refresh(struct own_rights *own);
 /** After the loop has ended. */
 void own_rights_free(struct own_rights *take_own);
 

@@ -12,10 +12,18 @@ void consul_refuse(struct consul_call *call)
 
 // --- The mesh.
 
+static void require_gateway(const struct consul_read *read, struct store_error *error)
+{
+        if (*read->query.service_name != '\0')
+                consul_read_require(read, ACL_SERVICE, ACL_READ, read->query.service_name, error);
+}
+
 // A read whose answer is always @value, a msgpack value of one byte.
 #define EMPTY(kind, name, value)                                                                   \
-        const struct consul_read_kind kind = {                                                     \
-            .tables = CONSUL_TABLE(STORE_SERVICES), .pair = (name), .empty = (value)}
+        const struct consul_read_kind kind = {.refuse = require_gateway,                           \
+                                              .tables = CONSUL_TABLE(STORE_SERVICES),              \
+                                              .pair = (name),                                      \
+                                              .empty = (value)}
 
 EMPTY(consul_gateway_services, "Services", CONSUL_NIL);
 EMPTY(consul_gateway_dump, "Dump", CONSUL_NIL);
@@ -28,7 +36,8 @@ void consul_service_topology(struct consul_call *call)
 {
         struct consul_query query;
 
-        if (consul_call_query(call, &query))
+        if (consul_call_query(call, &query) &&
+            consul_require(call, ACL_SERVICE, ACL_READ, query.service_name))
                 consul_call_refuse(call,
                                    "failed to get sources for discovery chain target \"%.128s\": "
                                    "failed to fetch discovery chain for \"%.128s\": no cluster ca "

@@ -270,6 +270,8 @@ struct svc_entry *publisher_compile(struct publisher *p, const struct publisher_
                 fill_tag(p, &tag, 0, 0, &set);
                 return plane_compile_service(p->dp, &set);
         case PUBLISHER_MESH:
+                if (!acl_allows(p->rights.identity, ACL_SERVICE, ACL_READ, name->name))
+                        return NULL;
                 gather(p, name->name, NULL, wan, true);
                 set = (struct lictor_service){
                     .kind = LICTOR_SERVICE,

@@ -103,7 +103,9 @@ static void look_for_servers(struct relay *relay, struct relay_area *area)
         uint64_t now_ms = uv_now(relay->options.loop);
         struct found found = {.count = 0};
 
-        if (area->looked_ms != 0 && now_ms - area->looked_ms < LOOK_MS)
+        // An empty list is read again at once, or an agent that has just joined would find no
+        // server.
+        if (area->rotation.count > 0 && now_ms - area->looked_ms < LOOK_MS)
                 return;
         area->looked_ms = now_ms;
         relay->options.servers(relay->options.arg, area->datacenter, add_found, &found);
