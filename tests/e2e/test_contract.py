@@ -51,7 +51,7 @@ MESH = [
     ("GET", "/v1/health/ingress/", None, 400, "Missing service name"),
     ("GET", "/v1/health/ingress/web", None, 200, "[]"),
     ("GET", "/v1/catalog/gateway-services/", None, 400, "Missing gateway name"),
-    ("GET", "/v1/catalog/gateway-services/web", None, 200, "null"),
+    ("GET", "/v1/catalog/gateway-services/web", None, 200, "[]"),
     ("GET", "/v1/internal/ui/gateway-services-nodes/", None, 400, "Missing gateway name"),
     ("GET", "/v1/internal/ui/gateway-intentions/web", None, 200, "[]"),
     ("GET", "/v1/internal/ui/service-topology/web", None, 400, "Missing service kind"),
