@@ -251,6 +251,11 @@ static int set_tls(CURL *curl, const struct client_options *options, char *error
                 snprintf(error, error_size, "both client cert and client key must be provided");
                 return -EINVAL;
         }
+        // Authorities that are named replace the system's.
+        if (rows[0].value != NULL || rows[1].value != NULL) {
+                curl_easy_setopt(curl, CURLOPT_CAINFO, NULL);
+                curl_easy_setopt(curl, CURLOPT_CAPATH, NULL);
+        }
         for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
                 if (rows[i].value == NULL)
                         continue;

@@ -179,23 +179,17 @@ static int print_reply(const struct options *options, const char *key,
         return 0;
 }
 
-// As in Consul, a failure shows the status alone, without a reason.
+// Frees the call's path.
 static int ask(const struct client_options *options, const struct client_call *call,
                struct client_reply *reply)
 {
-        static const char what[] = "Error querying Consul agent";
-        char error[1024];
         int ret;
 
         if (call->path == NULL)
                 return 1;
-        ret = client_send(options, call, reply, error, sizeof(error));
+        ret = client_ask(options, call, "Error querying Consul agent", true, reply);
         free((char *)(uintptr_t)call->path);
-        if (ret < 0 || reply->status == 200 || reply->status == 404)
-                return client_judge(ret, error, what, true, reply);
-        fprintf(stderr, "%s: Unexpected response code: %ld\n", what, reply->status);
-        free(reply->body);
-        return 1;
+        return ret;
 }
 
 int command_kv_get(int argc, char *const argv[])

@@ -340,7 +340,7 @@ class Answers(TestCase):
 
     CASES = [
         (["kv", "get", ""], 1, "", "Error! Missing KEY argument\n"),
-        (["kv", "get", "-datacenter=none", "a"], 1, "", "Error querying Consul agent: Unexpected response code: 500\n"),
+        (["kv", "get", "-datacenter=none", "a"], 1, "", "Error querying Consul agent: Unexpected response code: 500 ("),
         (["kv", "put", "-acquire", "-release", "a"], 1, "", "Error! Missing -session (required with -acquire and -release)\n"),
         (["kv", "put", "-cas", "-acquire", "-session=x", "cas", "v"], 0, "Success! Data written to: cas\n", ""),
         (["kv", "import", ""], 1, "", "Error! Empty DATA argument\n"),
