@@ -88,6 +88,7 @@ static void write_debug_config(const struct api *api, struct json_writer *w)
         json_writer_put_int(w, "GRPCPort", config->ports.grpc);
         json_writer_put_int(w, "GRPCTLSPort", config->ports.grpc_tls);
         json_writer_put_int(w, "HTTPPort", config->ports.http);
+        json_writer_put_int(w, "HTTPSPort", config->ports.https);
         json_writer_put_string(w, "NodeID", api->agent->node_id);
         json_writer_put_string(w, "NodeName", config->node_name);
         json_writer_put_int(w, "SerfPortLAN", config->ports.serf_lan);

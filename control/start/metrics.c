@@ -351,6 +351,7 @@ int metrics_gather(const struct agent *agent, struct metric **out, size_t *count
                 add_registry(&list, agent);
         metrics_add_probes(&list, agent);
         metrics_add_limits(&list, agent);
+        metrics_add_tls(&list, agent);
         if (agent->dns_tcp != NULL)
                 add_dns_tcp(&list, agent);
         if (agent->dns_resolver != NULL)

@@ -42,6 +42,9 @@ void metrics_add_consul(struct metric_list *list, const struct agent *agent);
 /** Add the figures of the host, with telemetry.enable_host_metrics. */
 void metrics_add_host(struct metric_list *list, const struct agent *agent);
 
+/** The expiry of the agent's certificate. */
+void metrics_add_tls(struct metric_list *list, const struct agent *agent);
+
 /** Requests over limits.request_limits. */
 void metrics_add_limits(struct metric_list *list, const struct agent *agent);
 

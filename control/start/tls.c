@@ -1,6 +1,8 @@
 #include <errno.h>
 #include <stdio.h>
+#include <time.h>
 
+#include "control/start/metrics_internal.h"
 #include "control/start/start_internal.h"
 #include "control/wire/tls/context.h"
 
@@ -13,4 +15,16 @@ int agent_start_tls(struct agent *agent, char *error, size_t error_size)
         agent->tls_files = NULL;
         snprintf(error, error_size, "cannot set up TLS: out of memory or descriptors");
         return agent->tls != NULL ? 0 : -ENOMEM;
+}
+
+void metrics_add_tls(struct metric_list *list, const struct agent *agent)
+{
+        struct tls_terms terms;
+        struct metric *metric;
+
+        if (!tls_context_terms(agent->tls, TLS_RPC, &terms))
+                return;
+        metric = metric_add(list, METRIC_GAUGE, "consul.agent.tls.cert.expiry",
+                            "Seconds until the agent's certificate expires.", 0);
+        metric->value = (double)(tls_credentials_expiry_s(terms.credentials) - time(NULL));
 }

@@ -153,6 +153,21 @@ int tls_credentials_create(const struct tls_material *material, struct tls_crede
         return ret; // NOLINT(clang-analyzer-unix.Malloc): it does not follow atomic counts
 }
 
+int64_t tls_credentials_expiry_s(const struct tls_credentials *credentials)
+{
+        gnutls_x509_crt_t leaf;
+        gnutls_datum_t bytes;
+        int64_t expiry_s = -1;
+
+        if (gnutls_certificate_get_crt_raw(credentials->certificates, 0, 0, &bytes) < 0 ||
+            gnutls_x509_crt_init(&leaf) < 0)
+                return -1;
+        if (gnutls_x509_crt_import(leaf, &bytes, GNUTLS_X509_FMT_DER) == 0)
+                expiry_s = gnutls_x509_crt_get_expiration_time(leaf);
+        gnutls_x509_crt_deinit(leaf);
+        return expiry_s;
+}
+
 struct tls_credentials *tls_credentials_hold(struct tls_credentials *credentials)
 {
         atomic_fetch_add(&credentials->holders, 1);

@@ -10,6 +10,7 @@
  */
 
 #include <stddef.h>
+#include <stdint.h>
 
 #include "control/config/tls.h"
 
@@ -30,6 +31,9 @@ struct tls_material {
 /** returns  0, or a negative errno and one line in @error. */
 int tls_credentials_create(const struct tls_material *material, struct tls_credentials **out,
                            char *error, size_t error_size);
+
+/** When its certificate expires, in seconds since 1970. returns  -1 without one. */
+int64_t tls_credentials_expiry_s(const struct tls_credentials *credentials);
 
 /** Take another reference. returns  the argument. */
 struct tls_credentials *tls_credentials_hold(struct tls_credentials *credentials);
