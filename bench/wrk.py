@@ -29,11 +29,11 @@ class Load:
     """One thread of wrk, with one request at a time on each kept-alive connection."""
 
     def __init__(self, port: int, target: str, connections: int, seconds: int, options: Sequence[str],
-                 cpu: str | None = None) -> None:
+                 cpu: str | None = None, scheme: str = "http") -> None:
         self.limit_s = seconds + 10
         self.process = subprocess.Popen(
             [*(["taskset", "-c", cpu] if cpu else []), "wrk", "-t1", f"-c{connections}", f"-d{seconds}",
-             "--latency", *options, f"http://127.0.0.1:{port}{target}"], stdout=subprocess.PIPE, text=True)
+             "--latency", *options, f"{scheme}://127.0.0.1:{port}{target}"], stdout=subprocess.PIPE, text=True)
 
     def wait(self) -> Report:
         try:

@@ -16,7 +16,7 @@ TURN_ARGUMENTS: dict[str, list[str]] = {
     "micro": [], "wire": ["--turn"], "cores": ["--turn"], "socket": ["--turn"], "xdp": ["--turn"],
     "reflect": ["--turn"], "guard": ["--turn"],
     "visibility": ["--changes", "1000"], "http": ["--turn"], "registration": ["--turn"], "churn": [],
-    "beats": ["--turn"], "edges": ["--turn"], "probes": ["--turn"],
+    "beats": ["--turn"], "edges": ["--turn"], "probes": ["--turn"], "https": ["--turn"],
     "idle": ["--seconds", "10"], "hangs": ["--seconds", "10"], "wal": ["--seconds", "1"],
     "commit": ["--rounds", "1", "--clients", "16"], "restart": ["--rounds", "1", "--records", "100000"],
     "gossip": ["sizes", "1000"]}
