@@ -33,6 +33,7 @@ foreach(module
   wire/http
   wire/relay
   wire/rpc
+  wire/tls
   wire/yamux
   dns
   dns/publisher
@@ -55,6 +56,7 @@ foreach(module
   cluster/subscribe
   cluster/upstream
   agent/health
+  agent/limits
   api
   start
   cli)

@@ -42,6 +42,9 @@ if(TARGET lictor)
     exec
     edges
     hangs
+    limits
+    tls
+    tls_cluster
     cli)
     add_test(NAME e2e_${name} COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/test_${name}.py)
     set_tests_properties(e2e_${name} PROPERTIES

@@ -332,6 +332,26 @@ Test(http_server, a_big_refused_body_is_read_so_that_the_answer_arrives)
         stop(&f);
 }
 
+Test(http_server, bodies_in_files_have_a_bound_together)
+{
+        static const struct {
+                const char *body;
+                int status;
+        } rows[] = {{"1234", 200}, {"12345", 500}, {"1234", 200}};
+        struct http_server_config config = {.body_limit = HTTP_MEMORY_BODY_MAX + 1,
+                                            .spool_limit = 4};
+        struct exchange got;
+        struct fixture f;
+
+        start(&f, &config);
+        for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+                exchange_request(&f.loop, f.port, "PUT", "/body", "", rows[i].body, &got);
+                cr_expect_eq((int)got.status, rows[i].status, "row %zu", i);
+                exchange_fini(&got);
+        }
+        stop(&f);
+}
+
 Test(http_server, a_refused_body_without_end_is_answered)
 {
         static const char head[] = "PUT /small HTTP/1.1\r\nHost: t\r\n"

@@ -407,3 +407,28 @@ Test(relay, calls_that_wait_are_told_when_the_agent_ends)
         cr_expect_eq(outcome.count, 1);
         cr_expect_eq(outcome.error, RELAY_STOPPED);
 }
+
+Test(relay, calls_for_a_server_that_does_not_read_are_bounded)
+{
+        enum { FITTING = 31, LEN = RELAY_KEPT_MAX / (FITTING + 1) };
+        struct world *world = begin(1, 0);
+        struct outcome first = {0}, cancelled = {0}, refused = {0}, last = {0};
+        struct relay_call *calls[FITTING];
+        char *bytes = calloc(1, LEN);
+
+        ask(world, RELAY_REQUEST, true, "x", 1, &first);
+        run_until(world, &first.count, 1);
+        // The server is on this loop, so it reads nothing before the loop runs again.
+        for (unsigned i = 0; i < FITTING; i++)
+                calls[i] = ask(world, RELAY_REQUEST, true, bytes, LEN, &cancelled);
+        ask(world, RELAY_REQUEST, true, bytes, LEN, &refused);
+        for (unsigned i = 0; i < FITTING; i++)
+                relay_cancel(calls[i]);
+        ask(world, RELAY_REQUEST, true, bytes, LEN, &last);
+        run_until(world, &last.count, 1);
+        cr_expect_eq(refused.error, RELAY_LIMITED);
+        cr_expect_eq(last.error, RELAY_OK);
+        cr_expect_eq(total_seen(world), 3, "of the cancelled ones, only the one begun is sent");
+        free(bytes);
+        end(world);
+}

@@ -1,0 +1,223 @@
+#!/usr/bin/env python3
+"""TLS at one agent: HTTPS, the server port, bad certificates, half handshakes, reloads, its own requests."""
+import contextlib
+import http.server
+import json
+import os
+import re
+import resource
+import socket
+import ssl
+import subprocess
+import threading
+
+from certificates import CA, CLIENT, PATIENT, SERVER, Certificate, SecureAgent, context
+from consul_rpc import call, msgpack
+from lictor_e2e import BINARY, PATIENCE_S, TestCase, eventually, main
+
+V1_2, V1_3 = ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3
+LEADER = b"GET /v1/status/leader HTTP/1.1\r\nHost: x\r\n\r\n"
+PING = b"\0" + call("Status.Ping", 1, {})
+OTHER_CA = Certificate("another authority")
+
+
+def connect(port, first=b""):
+    connection = socket.create_connection(("127.0.0.1", port), PATIENCE_S)
+    connection.sendall(first)
+    return connection
+
+
+def secure(port, tls, first=b"", session=None):
+    return tls.wrap_socket(connect(port, first), server_hostname="localhost", session=session)
+
+
+def answer(open_connection, request):
+    """The first bytes of it; none if the agent refuses."""
+    with contextlib.suppress(ssl.SSLError, ConnectionError), open_connection() as connection:
+        connection.sendall(request)
+        return connection.recv(65536)
+    return b""
+
+
+def client_hello():
+    out = ssl.MemoryBIO()
+    with contextlib.suppress(ssl.SSLWantReadError):
+        context().wrap_bio(ssl.MemoryBIO(), out, server_hostname="localhost").do_handshake()
+    return out.read()
+
+
+class Strict(TestCase):
+    LIMITS = {"http_max_conns_per_client": 0, **PATIENT}
+
+    @classmethod
+    def setUpClass(cls):
+        cls.agent = cls.enterClassContext(SecureAgent(
+            {"tls": SERVER.strict(), "enable_agent_tls_for_checks": True, "server_name": "web.example"}))
+        cls.https, cls.rpc = cls.agent.ports["https"], cls.agent.ports["server"]
+
+    def setUp(self):
+        self.agent.reload(tls=SERVER.strict(), limits=self.LIMITS)
+
+    def served(self, tls):
+        """By HTTPS, and by the server port."""
+        return (b"200 OK" in answer(lambda: secure(self.https, tls), LEADER),
+                b"Status.Ping" in answer(lambda: secure(self.rpc, tls, b"\3"), PING))
+
+    def test_only_a_good_certificate_gets_in(self):
+        bad = {"none": None, "self-signed": OTHER_CA, "foreign": Certificate("c", OTHER_CA),
+               "expired": Certificate("c", CA, days=-1), "weak": Certificate("c", CA, key=("rsa:1024",)),
+               "for servers only": Certificate("c", CA, usage="serverAuth"),
+               "of an authority with the same name": Certificate("c", Certificate("authority"))}
+        for version in (V1_2, V1_3):
+            self.assertEqual(self.served(context(CLIENT, version)), (True, True))
+            for name, certificate in bad.items():
+                self.assertEqual(self.served(context(certificate, version)), (False, False), name)
+
+    def test_the_expiry_of_the_certificate_is_a_metric(self):
+        gauges = self.agent.get("/v1/agent/metrics")[1]["Gauges"]
+        self.assertEqual([round(row["Value"] / 86400) for row in gauges if row["Name"].endswith("tls.cert.expiry")], [2])
+
+    def test_plain_text_and_nested_tls_are_refused(self):
+        self.assertIn(b"HTTP request to an HTTPS server", answer(lambda: connect(self.https), LEADER))
+        for first in b"\0\4\5\10LFR":
+            self.assertEqual(answer(lambda: connect(self.rpc), bytes([first])), b"")
+        self.assertEqual(answer(lambda: secure(self.rpc, context(), b"\3"), b"\3" + client_hello()), b"")
+
+    def test_raft_and_forwarding_need_the_name_of_a_server(self):
+        def accepted():
+            text = self.agent.get("/v1/agent/metrics")[1]
+            return [row for row in text["Counters"] if row["Name"] == "lictor.server_port.accepted"][0]["Sum"]
+        before = accepted()
+        for certificate in (CLIENT, Certificate("server.dc2.consul", CA),
+                            Certificate("server.dc1.consul", CA, names="URI:only:common-name")):
+            for first in (b"L", b"F"):
+                self.assertEqual(answer(lambda: secure(self.rpc, context(certificate), b"\3"), first), b"")
+        self.assertEqual(accepted(), before)
+        with secure(self.rpc, context(SERVER), b"\3") as connection:
+            connection.sendall(b"F")
+            self.assertTrue(eventually(lambda: accepted() > before))
+
+    def test_only_the_chosen_versions_and_suites_are_used(self):
+        self.assertEqual(self.served(context(version=ssl.TLSVersion.TLSv1_1)), (False, False))
+        self.agent.reload(tls={"defaults": SERVER.settings(tls_min_version="TLSv1_1")})
+        self.assertEqual(self.served(context(version=ssl.TLSVersion.TLSv1_1)), (True, True))
+        self.agent.reload(tls={"defaults": SERVER.settings(
+            tls_cipher_suites="TLS_ECDHE_ECDSA_WITH_AES_128_CBC_SHA,TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384")})
+        with secure(self.https, context(version=V1_2)) as connection:
+            self.assertEqual(connection.cipher()[0], "ECDHE-ECDSA-AES128-SHA")
+        self.assertEqual(self.served(context(version=V1_2, ciphers="AESGCM")), (False, False))
+        self.assertEqual(self.served(context(version=V1_3)), (True, True))
+
+    def test_a_reload_ends_resumption_but_no_connection(self):
+        for version in (V1_2, V1_3):
+            self.setUp()
+            tls = context(version=version)
+            with secure(self.https, tls) as first:
+                first.sendall(LEADER)
+                first.recv(65536)
+                with secure(self.https, tls, session=first.session) as second:
+                    self.assertTrue(second.session_reused)
+                    second.sendall(LEADER)
+                    self.assertIn(b"200 OK", second.recv(65536))
+                    self.agent.reload(tls={"defaults": SERVER.settings(ca_file=OTHER_CA.cert, verify_incoming=True)})
+                    self.assertEqual(answer(lambda: secure(self.https, tls, session=second.session), LEADER), b"")
+                self.assertIn(b"200 OK", answer(lambda: first, LEADER))
+
+    def test_a_session_without_a_certificate_is_not_resumed_where_one_is_needed(self):
+        tls = context(None, V1_2)
+        with secure(self.rpc, tls, b"\7") as anonymous:
+            self.assertEqual(answer(lambda: secure(self.rpc, tls, b"\3", anonymous.session), PING), b"")
+
+    def test_turning_verification_on_ends_plain_connections(self):
+        self.agent.reload(tls={"defaults": SERVER.settings()})
+        with connect(self.rpc, PING) as connection:
+            self.assertIn(b"Status.Ping", connection.recv(65536))
+            self.setUp()
+            self.assertEqual(connection.recv(1), b"")
+
+    def test_large_and_pipelined_messages_arrive_whole(self):
+        value = os.urandom(500_000)
+        with contextlib.closing(self.agent.https()) as connection:
+            connection.request("PUT", "/v1/kv/large", value, {"Expect": "100-continue"})
+            self.assertEqual(connection.getresponse().read(), b"true")
+        with secure(self.https, context()) as connection:
+            connection.sendall((b"GET /v1/kv/large?raw HTTP/1.1\r\nHost: x\r\n\r\n" + LEADER * 10) * 20 +
+                               b"GET / HTTP/1.0\r\n\r\n")
+            self.assertEqual(connection.makefile("rb").read().count(value), 20)
+        with secure(self.rpc, context(), b"\3") as connection:
+            connection.sendall(b"\5" + msgpack.packb({"Op": 0}))
+            self.assertGreater(len(connection.makefile("rb").read()), len(value))
+
+    def test_half_handshakes_hold_nobody_up(self):
+        most = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
+        resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
+        hello = client_hello()
+        with contextlib.ExitStack() as stack:
+            for i in range(min(2500, most // 4)):
+                stack.enter_context(connect(self.https, hello if i % 100 == 0 else hello[:i % len(hello)]))
+            for _ in range(150):
+                stack.enter_context(connect(self.rpc, b"\3" + hello[:40]))
+            self.assertTrue(eventually(lambda: self.served(context()) == (True, True)))
+        self.agent.reload(limits={"https_handshake_timeout": "50ms", "rpc_handshake_timeout": "50ms"})
+        self.assertEqual(answer(lambda: connect(self.https), hello[:40]), b"")
+        self.assertEqual(answer(lambda: connect(self.rpc), b"\3" + hello[:40]), b"")
+
+    def test_checks_show_the_agents_certificate(self):
+        class Fine(http.server.BaseHTTPRequestHandler):
+            def do_GET(self):
+                self.wfile.write(b"HTTP/1.0 200 OK\r\nContent-Length: 0\r\n\r\n")
+        web = Certificate("web.example", CA, names="DNS:web.example")
+        tls = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH, cafile=CA.cert)
+        tls.load_cert_chain(web.cert, web.key)
+        tls.verify_mode, tls.maximum_version = ssl.CERT_REQUIRED, V1_2
+        server = self.enterContext(http.server.ThreadingHTTPServer(("127.0.0.1", 0), Fine))
+        server.socket = tls.wrap_socket(server.socket, server_side=True)
+        threading.Thread(target=server.serve_forever, args=(0.05,), daemon=True).start()
+        self.addCleanup(server.shutdown)
+        address = f"127.0.0.1:{server.server_port}"
+        checks = [{"HTTP": f"https://{address}/"}, {"TCP": address, "TCPUseTLS": True},
+                  {"TCP": address, "TCPUseTLS": True, "TLSSkipVerify": True, "TLSServerName": "wrong"}]
+        self.agent.register("web", Checks=[{"Interval": "1s", **check} for check in checks])
+        self.addCleanup(self.agent.put, "/v1/agent/service/deregister/web")
+        self.assertTrue(eventually(lambda: self.agent.get("/v1/agent/health/service/id/web")[0] == 200),
+                        self.agent.get("/v1/agent/checks"))
+
+
+class WithoutHTTP(SecureAgent):
+    def request(self, method, path, body=None, host=None):
+        with contextlib.closing(self.https()) as connection:
+            connection.request(method, path, body)
+            response = connection.getresponse()
+            return response.status, json.loads(response.read()), response.headers
+
+
+class Ports(TestCase):
+    def test_watches_and_exec_work_with_https_alone(self):
+        agent = WithoutHTTP({"tls": SERVER.strict(), "disable_remote_exec": False,
+                             "watches": [{"type": "key", "key": "k", "args": ["sh", "-c", "grep eA== && touch seen"]}]})
+        agent.ports["http"] = -1
+        command = [BINARY, "exec", f"-http-addr=https://localhost:{agent.ports['https']}", f"-ca-file={CA.cert}",
+                   f"-client-cert={CLIENT.cert}", f"-client-key={CLIENT.key}", "-wait=1s", "echo ran"]
+        with agent:
+            agent.put("/v1/kv/k", "x")
+            self.assertTrue(eventually(lambda: os.path.exists(f"{agent.folder}/seen")))
+            self.assertTrue(eventually(lambda: b"node1: ran" in subprocess.run(command, capture_output=True).stdout))
+            listeners = subprocess.check_output(["ss", "-Hxlp"], text=True)
+            inner = re.findall(rf"@(\w+) .*pid={agent.process.pid},", listeners)
+            for name in inner:
+                stranger = socket.socket(socket.AF_UNIX)
+                stranger.connect(f"\0{name}")
+                self.assertEqual(answer(lambda: stranger, LEADER), b"", "the inner socket is the agent's alone")
+
+    def test_a_port_without_a_certificate_serves_nothing_until_a_reload_brings_one(self):
+        with SecureAgent({}) as agent:
+            port = agent.ports["https"]
+            self.assertLogged("ports.https is set without a certificate", agent)
+            self.assertEqual(answer(lambda: connect(port), LEADER), b"")
+            agent.reload(**SERVER.settings(verify_incoming_https=True))
+            self.assertTrue(eventually(lambda: b"200 OK" in answer(lambda: secure(port, context()), LEADER)))
+            self.assertEqual(answer(lambda: secure(port, context(None)), LEADER), b"")
+
+
+if __name__ == "__main__":
+    main()
