@@ -69,6 +69,7 @@ int command_kv_delete(int argc, char *const argv[])
         struct client_call call = {.method = "DELETE"};
         struct client_reply reply;
         const char *key, *problem;
+        char what[512];
         int rest = 0, status;
         enum flags_outcome outcome = flags_parse(&kv_delete_flag_set, argc, argv, &options, &rest);
 
@@ -86,7 +87,10 @@ int command_kv_delete(int argc, char *const argv[])
                 call.path = kv_path(key, "cas=%llu", (unsigned long long)options.modify_index);
         else
                 call.path = kv_path(key, "%s", options.recurse ? "recurse=" : "");
-        status = kv_ask(&options.client, &call, "Error! Failed to delete", &reply);
+        snprintf(what, sizeof(what), "%s %s %s",
+                 options.recurse || options.cas ? "Error! Did not delete" : "Error deleting",
+                 options.recurse ? "prefix" : "key", key);
+        status = kv_ask(&options.client, &call, what, &reply);
         if (status != 0)
                 return status;
         status = print_result(&options, key, strncmp(reply.body, "true", 4) == 0);

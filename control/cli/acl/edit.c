@@ -109,35 +109,34 @@ static bool parse_items(struct acl_run *run, const char *prefix, const char *con
 }
 
 static const struct list {
-        const char *member, *flags[3], *merge, *conflict;
+        const char *member, *flags[3], *merge, *noun;
         bool is_cleared; // by a token's update that does not name it, as in Consul
 } lists[] = {
     {"ServiceIdentities",
      {"service-identity"},
      "merge-service-identities",
-     "service-identity flag with append-service-identity",
+     "service identities",
      true},
-    {"NodeIdentities",
-     {"node-identity"},
-     "merge-node-identities",
-     "node-identity flag with append-node-identity",
-     true},
-    {"Policies",
-     {"policy-name", "policy-id"},
-     "merge-policies",
-     "policy-id/policy-name flags with append- variants",
-     false},
-    {"Roles",
-     {"role-name", "role-id"},
-     "merge-roles",
-     "role-id/role-name flags with append- variants",
-     false},
-    {"TemplatedPolicies",
-     {"templated-policy"},
-     "",
-     "templated-policy flag with append-templated-policy",
-     false},
+    {"NodeIdentities", {"node-identity"}, "merge-node-identities", "node identities", true},
+    {"Policies", {"policy-name", "policy-id"}, "merge-policies", "policies", false},
+    {"Roles", {"role-name", "role-id"}, "merge-roles", "roles", false},
+    {"TemplatedPolicies", {"templated-policy"}, "", "templated policies", false},
 };
+
+static bool refuse_both(const struct list *list)
+{
+        const char *name = list->flags[0], *id = list->flags[1];
+
+        if (id == NULL)
+                return run_fail(
+                    "Cannot combine the use of %1$s flag with append-%1$s. To set or overwrite "
+                    "existing %2$s, use -%1$s. To append to existing %2$s, use -append-%1$s.",
+                    name, list->noun);
+        return run_fail("Cannot combine the use of %1$s/%2$s flags with append- variants. To set "
+                        "or overwrite existing %3$s, use -%1$s or -%2$s. To append to existing "
+                        "%3$s, use -append-%1$s or -append-%2$s.",
+                        id, name, list->noun);
+}
 
 static bool edit_list(struct acl_run *run, json_t *object, const struct list *list)
 {
@@ -149,9 +148,7 @@ static bool edit_list(struct acl_run *run, json_t *object, const struct list *li
             !parse_items(run, "append-", list->flags, added))
                 return false;
         if (json_array_size(given) > 0 && json_array_size(added) > 0)
-                return run_fail("Cannot combine the use of %s. The former replaces the list, the "
-                                "latter adds to it.",
-                                list->conflict);
+                return refuse_both(list);
         if (run_has(run, list->merge) && !list->is_cleared)
                 fprintf(stderr,
                         "%s is deprecated and will be removed in a future Consul version. Use "
