@@ -9,6 +9,7 @@
 #include "control/agent/front/front.h"
 #include "control/agent/rights/own_rights.h"
 #include "control/agent/rights/rights.h"
+#include "control/agent/tokens/local_tokens.h"
 #include "control/cluster/follow/follower.h"
 #include "control/cluster/loads/loads.h"
 #include "control/cluster/server/discovery.h"
@@ -163,7 +164,15 @@ static struct relay *divert(void *arg, const struct relay_question *question)
 struct upstream_call *remote_call(const struct agent *agent, const char *datacenter,
                                   const struct upstream_question *question)
 {
-        return upstream_start_by(agent->relay, agent->config->server ? datacenter : "", question);
+        struct byte_buffer copy = BYTE_BUFFER_INIT;
+        struct upstream_question asked = *question;
+        struct upstream_call *call;
+
+        if (!is_own_datacenter(agent, datacenter) && strcmp(datacenter, RELAY_LEADER) != 0)
+                asked.args = tokens_remote_args(agent->tokens, asked.args, &copy);
+        call = upstream_start_by(agent->relay, agent->config->server ? datacenter : "", &asked);
+        byte_buffer_fini(&copy);
+        return call;
 }
 
 struct upstream_call *remote_read(const struct agent *agent, const struct consul_query *query,

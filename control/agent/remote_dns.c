@@ -6,6 +6,7 @@
 #include "control/agent/datacenters.h"
 #include "control/agent/remote.h"
 #include "control/agent/rights/own_rights.h"
+#include "control/agent/tokens/local_tokens.h"
 #include "control/dns/question.h"
 #include "control/dns/resolver.h"
 #include "control/wire/relay/relay.h"
@@ -98,7 +99,10 @@ static struct asking *start_asking(struct agent *agent, const char *secret, cons
         asking = calloc(1, sizeof(*asking));
         if (asking == NULL)
                 return NULL;
-        *asking = (struct asking){.agent = agent, .secret = secret, .done = done, .arg = done_arg};
+        *asking = (struct asking){.agent = agent,
+                                  .secret = tokens_remote_secret(agent->tokens, secret),
+                                  .done = done,
+                                  .arg = done_arg};
         snprintf(asking->datacenter, sizeof(asking->datacenter), "%s", datacenter);
         if (agent_asks_consul(agent, datacenter))
                 ask_consul(asking, options, message);

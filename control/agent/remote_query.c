@@ -8,6 +8,7 @@
 #include "control/agent/agent.h"
 #include "control/agent/remote.h"
 #include "control/agent/rights/rights.h"
+#include "control/agent/tokens/local_tokens.h"
 #include "control/base/text/json_schema.h"
 #include "control/base/text/uri.h"
 #include "control/dns/resolver.h"
@@ -212,7 +213,7 @@ static struct remote_query *make(struct agent *agent, const char *secret, remote
 
 static void encode_request(struct remote_query *query, struct relay_request *message)
 {
-        relay_request_add_token(message, query->secret);
+        relay_request_add_token(message, tokens_remote_secret(query->agent->tokens, query->secret));
         relay_request_encode(message, &query->message);
 }
 

@@ -66,6 +66,14 @@ static void write_debug_config(const struct api *api, struct json_writer *w)
         const struct config *config = api->agent->config;
 
         json_writer_begin_object(w);
+        json_writer_put_bool(w, "ACLsEnabled", config->acl.enabled);
+        json_writer_key(w, "ACLResolverSettings");
+        json_writer_begin_object(w);
+        json_writer_put_string(w, "ACLDefaultPolicy",
+                               config->acl.default_allows ? "allow" : "deny");
+        json_writer_put_string(w, "ACLDownPolicy",
+                               config_down_policy_name(config->acl.down_policy));
+        json_writer_end_object(w);
         json_writer_put_string(w, "AdvertiseAddrLAN", config->advertise_address);
         json_writer_put_string(w, "AdvertiseAddrWAN", config->advertise_address_wan);
         json_writer_put_string(w, "BindAddr", config->bind_address);

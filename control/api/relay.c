@@ -4,6 +4,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "control/agent/tokens/local_tokens.h"
 #include "control/api/context.h"
 #include "control/api/limits.h"
 #include "control/api/read.h"
@@ -28,10 +29,26 @@ static enum relay_pieces pieces_for(const struct http_request *request, bool tra
         return http_request_takes_split(request) ? RELAY_LONG_ONES : RELAY_STREAMS;
 }
 
+static struct relay_text without_token(const char *target, struct byte_buffer *copy)
+{
+        size_t length = strcspn(target, "?");
+
+        do {
+                length += target[length] != '\0';
+                if (strncmp(target, "token=", strlen("token=")) != 0)
+                        byte_buffer_append(copy, target, length);
+                target += length;
+                length = strcspn(target, "&");
+        } while (*target != '\0');
+        return (struct relay_text){(const char *)copy->bytes, copy->len};
+}
+
 static void encode_request(const struct api *api, const struct http_request *request,
                            enum relay_pieces pieces, struct byte_buffer *out)
 {
         const char *origin = http_request_origin(request);
+        const char *secret = api_secret(api, request);
+        struct byte_buffer target = BYTE_BUFFER_INIT;
         struct relay_request message = {
             .method = http_request_method(request),
             .hops = http_request_hops(request) + 1,
@@ -48,8 +65,12 @@ static void encode_request(const struct api *api, const struct http_request *req
                         message.headers[message.header_count++] =
                             (struct relay_header){text_of(passed_on[i]), text_of(value)};
         }
-        relay_request_add_token(&message, api_secret(api, request));
+        if (tokens_remote_secret(api->agent->tokens, secret) == secret)
+                relay_request_add_token(&message, secret);
+        else
+                message.target = without_token(message.target.text, &target);
         relay_request_encode(&message, out);
+        byte_buffer_fini(&target);
 }
 
 struct relaying {

@@ -123,15 +123,16 @@ static int check_limits(struct build *build, json_t *block)
 static int check_role(struct build *build, json_t *block)
 {
         static const char *const keys[] = {
-            "server",   "start_join", "retry_join", "start_join_wan", "retry_join_wan",
-            "services", "checks",     "watches",    "acl.enabled",    "auto_encrypt.tls"};
+            "server", "start_join", "retry_join",  "start_join_wan", "retry_join_wan",  "services",
+            "checks", "watches",    "acl.enabled", "acl_datacenter", "auto_encrypt.tls"};
         const char *found = build->config->dev_mode ? "-dev" : NULL;
 
         (void)block;
         for (size_t i = 0; found == NULL && i < ARRAY_LEN(keys); i++) {
                 const json_t *value = setting_get(build->merged, keys[i]);
 
-                if (json_is_true(value) || json_array_size(value) > 0)
+                if (json_is_true(value) || json_array_size(value) > 0 ||
+                    json_string_length(value) > 0)
                         found = keys[i];
         }
         if (found == NULL)

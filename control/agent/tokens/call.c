@@ -7,9 +7,10 @@
 #include "control/wire/consul/acl_json.h"
 
 // Client, server, other datacenter, primary, leader. More means that primaries point at each other.
-#define HOPS_MAX       5
-#define COLLISIONS_MAX 100
-#define RESOLVE_MS     15000u
+#define HOPS_MAX            5
+#define COLLISIONS_MAX      100
+#define RESOLVE_MS          15000u
+#define UNTIL_REPLICATED_NS 750000000
 
 static void free_call(uv_handle_t *timer)
 {
@@ -177,6 +178,17 @@ static bool belongs_to_primary(const struct acl_call *call)
         }
 }
 
+static void pass_to_primary(struct acl_call *call)
+{
+        // The primary's local tokens are not valid here.
+        json_object_del(call->args, "IncludeLocal");
+        json_object_set_new(call->args, "IncludeGlobal", json_true());
+        // Soon the tokens will be here, and the primary knows nothing of changes to local ones.
+        if (call->method->place == ACL_WITH_SECRET && call->tokens->config->replicates_tokens)
+                json_object_set_new(call->args, "MaxQueryTime", json_integer(UNTIL_REPLICATED_NS));
+        acl_call_forward(call, call->tokens->agent->config->primary_datacenter);
+}
+
 static void route(uv_timer_t *timer)
 {
         struct acl_call *call = timer->data;
@@ -188,10 +200,7 @@ static void route(uv_timer_t *timer)
         } else if (agent->server == NULL || (*wanted != '\0' && !text_equal_fold(wanted, own))) {
                 acl_call_forward(call, *wanted != '\0' ? wanted : own);
         } else if (belongs_to_primary(call)) {
-                // The primary's local tokens are not valid here.
-                json_object_del(call->args, "IncludeLocal");
-                json_object_set_new(call->args, "IncludeGlobal", json_true());
-                acl_call_forward(call, agent->config->primary_datacenter);
+                pass_to_primary(call);
         } else if (call->method->place == ACL_WITH_LOGINS && !tokens_may_be_local(call->tokens)) {
                 acl_call_finish(call, NULL,
                                 "Token replication is required for auth methods to function");

@@ -1,4 +1,5 @@
 #include "control/wire/relay/relay.h"
+#include "control/agent/tokens/local_tokens.h"
 #include "control/api/consul/consul_internal.h"
 #include "control/wire/consul/relayed.h"
 #include "control/wire/relay/relay_server.h"
@@ -38,20 +39,21 @@ static bool only_reads(const struct consul_call *call)
 void consul_call_relay(struct consul_call *take_call, const char *datacenter)
 {
         const struct agent *agent = take_call->service->agent;
-        const struct consul_relayed_call message = {
-            .method = pack_slice_of(take_call->method->rpc.name),
-            .args = take_call->args,
-            .origin = pack_slice_of(agent->config->datacenter)};
+        struct consul_relayed_call message = {.method = pack_slice_of(take_call->method->rpc.name),
+
+                                              .origin = pack_slice_of(agent->config->datacenter)};
         struct relay_question question = {
             .kind = RELAY_CALL, .datacenter = datacenter, .repeatable = only_reads(take_call)};
-        struct byte_buffer bytes = BYTE_BUFFER_INIT;
+        struct byte_buffer bytes = BYTE_BUFFER_INIT, copy = BYTE_BUFFER_INIT;
         struct relay_call *asked;
 
         if (take_call->incoming != NULL || !agent_knows_datacenter(agent, datacenter)) {
                 consul_call_refuse(take_call, RELAY_NO_PATH_TEXT);
                 return;
         }
+        message.args = tokens_remote_args(agent->tokens, take_call->args, &copy);
         consul_relayed_call_put(&bytes, &message);
+        byte_buffer_fini(&copy);
         question.bytes = bytes.bytes;
         question.len = bytes.len;
         asked = relay_start(agent->relay, &question,
