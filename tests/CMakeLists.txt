@@ -28,6 +28,7 @@ foreach(module
   state/mesh
   state/query
   state/store
+  state/tokens
   wire/consul
   wire/grpc
   wire/http
