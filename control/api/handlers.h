@@ -51,7 +51,7 @@ api_handler api_keyring_remote; // for a server of another datacenter
 api_handler api_gateway_list, api_catalog_gateway_services, api_health_ingress,
     api_service_topology, api_metrics_proxy;
 api_handler api_federation_states, api_federation_gateways, api_federation_state;
-api_handler api_ui_nodes, api_ui_node, api_ui_services;
+api_handler api_ui_nodes, api_ui_topology, api_ui_node, api_ui_services;
 
 // Whether a transaction changes nothing: api_route.only_reads.
 bool api_txn_only_reads(const struct api *api, const struct http_request *request);

@@ -101,14 +101,17 @@ void api_service_topology(struct http_request *request, void *app)
 {
         const char *name = http_request_rest(request);
         const char *kind = http_request_param(request, "kind");
+        const struct api *api = app;
+        const json_t *connect = json_object_get(api->agent->config->merged, "connect");
 
-        (void)app;
         if (!require_name(request, "Missing service name"))
                 return;
         if (kind == NULL)
                 http_reply_text(request, 400, "Missing service kind");
         else if (*kind != '\0' && strcmp(kind, "ingress-gateway") != 0)
                 http_reply_text(request, 400, "Unsupported service kind \"%.60s\"", kind);
+        else if (!json_is_false(json_object_get(connect, "enabled")))
+                api_ui_topology(request, app);
         else if (api_require(request, ACL_SERVICE, ACL_READ, name))
                 http_reply_text(request, 500,
                                 "failed to get sources for discovery chain target \"%.128s\": "

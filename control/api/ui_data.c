@@ -6,6 +6,8 @@
 #include "control/base/bytes/ascii.h"
 #include "control/base/bytes/memory.h"
 #include "control/base/text/json_schema.h"
+#include "control/state/acl/visible.h"
+#include "control/state/mesh/topology.h"
 #include "control/state/query/query.h"
 
 // The endpoints of Consul's web interface: nodes with their services and checks, and summaries of
@@ -129,6 +131,7 @@ struct summary {
         const char *kind, *datacenter;
         size_t instance_count, proxy_count, transparent_count;
         bool native;
+        const json_t *edge; // in a topology: how the service is connected
         struct list tags, nodes, sources, checks;
 };
 
@@ -237,6 +240,14 @@ static void write_checks(struct json_writer *w, const struct list *checks)
         }
 }
 
+static void put_member(struct json_writer *w, const json_t *object, const char *key)
+{
+        char *text = json_dumps(json_object_get(object, key), JSON_COMPACT | JSON_ENCODE_ANY);
+
+        api_put_json(w, key, text != NULL ? text : "", "null");
+        free(text);
+}
+
 static void write_summary(struct json_writer *w, const char *name, struct summary *sum)
 {
         sort(&sum->tags, text_order, true);
@@ -261,9 +272,14 @@ static void write_summary(struct json_writer *w, const char *name, struct summar
         json_writer_put_bool(w, "TransparentProxy",
                              sum->proxy_count > 0 && sum->transparent_count == sum->proxy_count);
         json_writer_put_bool(w, "ConnectNative", sum->native);
-        json_writer_put_bool(w, "ConnectedWithProxy", sum->proxy_count > 0);
-        // Configuration entries would link services to gateways; there are none.
-        json_writer_put_bool(w, "ConnectedWithGateway", false);
+        if (sum->edge != NULL) {
+                put_member(w, sum->edge, "Source");
+                put_member(w, sum->edge, "Intention");
+        } else {
+                json_writer_put_bool(w, "ConnectedWithProxy", sum->proxy_count > 0);
+                // Configuration entries would link services to gateways; there are none.
+                json_writer_put_bool(w, "ConnectedWithGateway", false);
+        }
         json_writer_end_object(w);
 }
 
@@ -301,7 +317,8 @@ static void sum_up(const struct api_read *read, struct json_writer *w, const cha
         write_summary(w, name, sum);
 }
 
-static void write_services(const struct api_read *read, struct json_writer *w)
+// @edges  one side of a topology, whose services alone are listed; NULL: all are.
+static void write_summaries(const struct api_read *read, struct json_writer *w, const json_t *edges)
 {
         const struct store *store = read->api->agent->store;
         const struct service_record *record;
@@ -312,15 +329,20 @@ static void write_services(const struct api_read *read, struct json_writer *w)
 
         store_services(store, &it);
         while ((record = store_next_service(&it)) != NULL) {
-                if (strcmp(record->service.kind, "connect-proxy") == 0 && keeps(read, record))
+                if (strcmp(record->service.kind, "connect-proxy") == 0 &&
+                    (edges == NULL ? keeps(read, record)
+                                   : acl_sees(api_identity(read->request), &record->head)))
                         add(&proxies, record);
         }
         json_writer_begin_array(w);
         store_service_names(store, &it);
         // Nor is a service.
         while (*api_param(read->request, "peer") == '\0' &&
-               (name = store_next_service_name(&it)) != NULL)
-                sum_up(read, w, name, &proxies, &sum);
+               (name = store_next_service_name(&it)) != NULL) {
+                sum.edge = json_object_get(edges, name);
+                if (edges == NULL || sum.edge != NULL)
+                        sum_up(read, w, name, &proxies, &sum);
+        }
         json_writer_end_array(w);
         w->failed = w->failed || proxies.failed;
         free(proxies.items);
@@ -330,6 +352,11 @@ static void write_services(const struct api_read *read, struct json_writer *w)
         free(sum.checks.items);
 }
 
+static void write_services(const struct api_read *read, struct json_writer *w)
+{
+        write_summaries(read, w, NULL);
+}
+
 void api_ui_services(struct http_request *request, void *app)
 {
         static const struct api_query query = {api_index_health, write_services,
@@ -337,4 +364,42 @@ void api_ui_services(struct http_request *request, void *app)
                                                .shows_consistency = true};
 
         api_read(app, request, &query, "");
+}
+
+// --- The neighbours of a service in the mesh.
+
+static void write_topology(const struct api_read *read, struct json_writer *w)
+{
+        const struct agent *agent = read->api->agent;
+        const struct topology_request wanted = {read->name, agent->config->datacenter,
+                                                acl_allows_by_default(api_identity(read->request))};
+        json_t *topology = topology_of(agent->store, &wanted);
+
+        w->failed = w->failed || topology == NULL;
+        json_writer_begin_object(w);
+        put_member(w, topology, "Protocol");
+        put_member(w, topology, "TransparentProxy");
+        json_writer_key(w, "Upstreams");
+        write_summaries(read, w, json_object_get(topology, "Upstreams"));
+        json_writer_key(w, "Downstreams");
+        write_summaries(read, w, json_object_get(topology, "Downstreams"));
+        json_writer_put_bool(w, "FilteredByACLs", api_is_marked_filtered(read->request));
+        json_writer_end_object(w);
+        json_decref(topology);
+}
+
+static uint64_t topology_index(const struct store *store, const char *name)
+{
+        uint64_t catalog = api_index_health(store, name), entries = mesh_index(store);
+
+        return catalog > entries ? catalog : entries;
+}
+
+void api_ui_topology(struct http_request *request, void *app)
+{
+        static const struct api_query query = {topology_index, write_topology,
+                                               .shows_consistency = true,
+                                               .permits = api_permits_service};
+
+        api_read(app, request, &query, http_request_rest(request));
 }

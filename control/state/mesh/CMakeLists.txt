@@ -26,6 +26,7 @@ lictor_core(ct_mesh
     shape/encode.c
     shape/scalar.c
     shape/text.c
+    topology.c
     value.c
     view.c
   DEPENDS PkgConfig::JANSSON PkgConfig::GNUTLS)

@@ -137,8 +137,7 @@ json_t *intention_of_id(struct mesh_view *view, const char *id)
         return found;
 }
 
-bool intention_decide(struct mesh_view *view, const char *source, const char *destination,
-                      bool by_default)
+json_t *intention_between(struct mesh_view *view, const char *source, const char *destination)
 {
         const char *const by_precedence[][2] = {
             {source, destination}, {"*", destination}, {source, "*"}, {"*", "*"}};
@@ -146,12 +145,19 @@ bool intention_decide(struct mesh_view *view, const char *source, const char *de
         for (size_t i = 0; i < sizeof(by_precedence) / sizeof(by_precedence[0]); i++) {
                 json_t *found =
                     intention_of_names(view, "", by_precedence[i][0], by_precedence[i][1]);
-                bool allowed = mesh_is(found, "Action", "allow");
 
-                if (found == NULL)
-                        continue;
-                json_decref(found);
-                return allowed;
+                if (found != NULL)
+                        return found;
         }
-        return by_default;
+        return NULL;
+}
+
+bool intention_decide(struct mesh_view *view, const char *source, const char *destination,
+                      bool by_default)
+{
+        json_t *found = intention_between(view, source, destination);
+        bool allowed = found != NULL ? mesh_is(found, "Action", "allow") : by_default;
+
+        json_decref(found);
+        return allowed;
 }

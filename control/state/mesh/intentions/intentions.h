@@ -20,6 +20,9 @@ json_t *intention_of_names(struct mesh_view *view, const char *peer, const char 
                            const char *destination);
 json_t *intention_of_id(struct mesh_view *view, const char *id);
 
+/** The one that applies to a connection; NULL without one. */
+json_t *intention_between(struct mesh_view *view, const char *source, const char *destination);
+
 /** Whether a connection is allowed. An intention with permissions for requests does not allow it.
  */
 bool intention_decide(struct mesh_view *view, const char *source, const char *destination,
