@@ -9,6 +9,7 @@
 #include <stdint.h>
 
 #include "control/config/config.h"
+#include "control/config/go_text.h"
 #include "control/config/settings.h"
 
 enum schema_kind {
@@ -83,13 +84,6 @@ json_t *schema_apply(const struct schema_field *root, const json_t *settings, bo
  * decoder makes of them. In a list of objects they are left out.
  */
 void schema_replace_nulls(json_t *value, enum schema_kind kind);
-
-/**
- * Print a value as Go's fmt prints what it has decoded.
- * @hcl     from HCL, which decodes an object as a list of one.
- * returns  a string owned by the caller, or NULL without memory.
- */
-char *go_text(const json_t *value, bool hcl);
 
 /** Check all durations in merged settings; adds lines "KEY: invalid duration: ...". */
 int schema_check_durations(const struct schema_field *root, const json_t *merged,

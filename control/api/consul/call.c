@@ -175,7 +175,8 @@ bool consul_call_resume(struct consul_call *call)
 size_t consul_kept_size(const struct consul_call *call)
 {
         // Only reads may wait for minutes, and only they are refused for want of room.
-        bool is_read = call->method->serve == consul_read_serve;
+        bool is_read =
+            call->method->serve == consul_read_serve || call->method->serve == consul_mesh_serve;
 
         return is_read && call->args.length > ARGS_SHORT ? call->args.length : 0;
 }

@@ -4,6 +4,8 @@
 
 // Arguments are decoded, and kept while the call waits.
 #define READ_ARGS_MAX (64u << 10)
+// Lower than for other reads, as decoded arguments take several times their length.
+#define KEPT_MAX ((size_t)16 << 20)
 
 static void on_done(void *arg, const char *error, json_t *reply)
 {
@@ -29,7 +31,13 @@ void consul_mesh_serve(struct consul_call *call)
                 consul_call_refuse(call, "the arguments are longer than %u bytes", limit);
                 return;
         }
+        if (consul_kept_size(call) > 0 && call->service->kept > KEPT_MAX) {
+                consul_call_refuse(call, "too many calls with long arguments are waiting");
+                return;
+        }
         args = mesh_wire_get(call->args, &method->args);
+        // So that long arguments of waiting calls count against the limit of reads.
+        consul_call_keep_args(call);
         if (args == NULL)
                 consul_call_refuse(call, CONSUL_UNREADABLE_TEXT);
         else

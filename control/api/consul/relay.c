@@ -1,6 +1,7 @@
 #include "control/wire/relay/relay.h"
 #include "control/agent/tokens/local_tokens.h"
 #include "control/api/consul/consul_internal.h"
+#include "control/state/mesh/methods/methods.h"
 #include "control/wire/consul/relayed.h"
 #include "control/wire/relay/relay_server.h"
 
@@ -33,6 +34,8 @@ static void on_done(void *arg, enum relay_error error, const uint8_t *bytes, siz
 // A call that may have changed something is not repeated when the connection breaks.
 static bool only_reads(const struct consul_call *call)
 {
+        if (call->method->serve == consul_mesh_serve)
+                return !(((const struct mesh_method *)call->method->what)->flags & MESH_WRITES);
         return call->method->serve == consul_read_serve || call->method->serve == consul_txn_read;
 }
 

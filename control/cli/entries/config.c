@@ -141,16 +141,21 @@ static int read_entry(struct invocation *in)
 {
         const char *title = title_of(in, NULL),
                    *what = invocation_text(in, "Error reading config entry %s", title);
+        struct mesh_error error;
         struct json_writer w;
         json_t *entry;
 
         if (!has_flag(in, "kind") || !has_flag(in, "name"))
                 return 1;
+        if (entry_kind_find(json_text(in->flags, "kind"), &error) == NULL)
+                return invocation_fail("%s: %s", what, error.text);
         entry = invocation_fetch(
             in, (struct fetch){.path = "/v1/config/", .name = title, .what = what});
         if (entry == NULL)
                 return 1;
         json_object_del(entry, "Hash");
+        if (*json_text(entry, "Protocol") == '\0')
+                json_object_del(entry, "Protocol");
         json_writer_init(&w, true);
         shape_write(&w, entry);
         printf("%.*s\n", (int)w.len, w.data);

@@ -333,6 +333,23 @@ void wire_parse_durations(json_t *definition)
         }
 }
 
+// Gives the items of a proxy's lists the members that Consul shows.
+static void trim_lists(const json_t *proxy)
+{
+        json_t *paths = json_object_get(json_object_get(proxy, "Expose"), "Paths"),
+               *upstreams = json_object_get(proxy, "Upstreams"), *item;
+
+        for (size_t i = 0; (item = json_array_get(paths, i)) != NULL; i++)
+                drop_zeroes(item);
+        for (size_t i = 0; (item = json_array_get(upstreams, i)) != NULL; i++) {
+                drop_zeroes(json_object_get(item, "MeshGateway"));
+                drop_zeroes(item);
+                json_object_update_missing_new(item,
+                                               json_pack("{s:s, s:s, s:{}}", "DestinationType", "",
+                                                         "Datacenter", "", "MeshGateway"));
+        }
+}
+
 int wire_get_settings(struct msgpack_reader *r, bool proxy, struct arena *arena, const char **out)
 {
         const char *key;
@@ -342,6 +359,7 @@ int wire_get_settings(struct msgpack_reader *r, bool proxy, struct arena *arena,
 
         if (ret < 0)
                 return ret;
+        trim_lists(value);
         // A structure whose members are all empty counts as empty, too.
         json_object_foreach_safe(value, next, key, member)
         {

@@ -9,7 +9,7 @@
 #include "control/state/mesh/shape/shape.h"
 #include "control/state/mesh/view.h"
 
-/* Splitters behind each other, and splits of a chain once they are multiplied out. */
+/* Splitters or redirects behind each other, and splits of a chain once they are multiplied out. */
 #define CHAIN_DEPTH_MAX  32
 #define CHAIN_SPLITS_MAX 4096
 

@@ -8,6 +8,8 @@
 #define CHAIN_KINDS ENTRY_ROUTER " " ENTRY_SPLITTER " " ENTRY_RESOLVER
 // No answer shows it but errors, where Consul has this name.
 #define TRIAL_DATACENTER "dc1"
+// Each affected service costs a search through all entries; for more, checking all is cheaper.
+#define AFFECTED_MAX 64
 
 static json_t *compile(struct mesh_view *view, const char *service, struct mesh_error *error)
 {
@@ -241,6 +243,10 @@ static bool check_affected(struct mesh_view *view, const char *service, struct m
         {
                 ok = ok && check_service(view, service, error) &&
                      add_referrers(view, service, affected, error);
+                if (json_object_size(affected) > AFFECTED_MAX) {
+                        ok = ok && check_all(view, error);
+                        break;
+                }
         }
         json_decref(affected);
         return ok;

@@ -92,7 +92,7 @@ static bool follow(struct compiler *c, struct target *t)
         json_t *path = json_object();
         bool ok = true;
 
-        while (ok) {
+        for (size_t redirects = 0; ok;) {
                 const json_t *resolver = mesh_view_get(c->view, ENTRY_RESOLVER, t->service);
                 const struct target next = moved(*t, json_object_get(resolver, "Redirect"));
                 json_t *id = id_of(t);
@@ -101,13 +101,20 @@ static bool follow(struct compiler *c, struct target *t)
                      (mesh_set_add(path, json_string_value(id)) ||
                       fail_circle(c, path, json_string_value(id)));
                 json_decref(id);
-                if (mesh_has(resolver, "Redirect") && !is_same(t, &next))
+                if (mesh_has(resolver, "Redirect") && !is_same(t, &next)) {
                         *t = next;
-                else if (*t->subset == '\0' && *t->peer == '\0' &&
-                         mesh_has(resolver, "DefaultSubset"))
+                        ok =
+                            ok &&
+                            (++redirects <= CHAIN_DEPTH_MAX ||
+                             mesh_fail(c->error,
+                                       "discovery chain \"%s\" has more than %d redirects in a row",
+                                       c->request->service, CHAIN_DEPTH_MAX));
+                } else if (*t->subset == '\0' && *t->peer == '\0' &&
+                           mesh_has(resolver, "DefaultSubset")) {
                         t->subset = json_text(resolver, "DefaultSubset");
-                else
+                } else {
                         break;
+                }
         }
         json_decref(path);
         return ok;

@@ -34,8 +34,8 @@ static bool check_mesh(json_t *entry, struct mesh_error *error)
 
 static const char *consumer_fault(const json_t *consumer)
 {
-        if (mesh_has(consumer, "Partition") && !mesh_is(consumer, "Partition", "default"))
-                return "partitions are an enterprise-only feature";
+        if (mesh_is(consumer, "Partition", "*"))
+                return "exporting to all partitions (wildcard) is not supported";
         if (mesh_has(consumer, "SamenessGroup"))
                 return "sameness-groups are an enterprise-only feature";
         if (json_object_size(consumer) > 1)

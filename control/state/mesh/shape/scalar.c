@@ -9,6 +9,7 @@
 #include "control/base/text/duration.h"
 #include "control/base/text/strconv.h"
 #include "control/base/text/timestamp.h"
+#include "control/config/go_text.h"
 #include "control/state/mesh/shape/shape_internal.h"
 #include "lictor/bytes.h"
 
@@ -166,7 +167,8 @@ json_t *shape_binary_time(const json_t *in)
         return json_stringn_nocheck((const char *)bytes, sizeof(bytes));
 }
 
-// Whether a free-form value can be stored and written.
+// Whether a free-form value can be stored and written. Consul's agents cannot decode null in a
+// list.
 static bool is_writable(const json_t *value)
 {
         char *text = json_dumps(value, JSON_COMPACT | JSON_ENCODE_ANY);
@@ -182,6 +184,8 @@ static bool is_writable(const json_t *value)
                         fits = ++depth <= SHAPE_ANY_DEPTH_MAX;
                 else if (!in_string && (*at == '}' || *at == ']'))
                         depth--;
+                else if (!in_string && *at == 'n' && at > text)
+                        fits = at[-1] == ':';
         }
         free(text);
         return fits;
@@ -197,13 +201,18 @@ json_t *shape_convert(const struct shape_field *field, const json_t *in, const c
         if (field->type == SHAPE_ANY) {
                 if (is_writable(in))
                         return json_deep_copy(in);
-                mesh_fail(error, "'%s' is nested deeper than %d levels, or is no text", path,
-                          SHAPE_ANY_DEPTH_MAX);
+                mesh_fail(error,
+                          "'%s' is nested deeper than %d levels, or has a NUL or null in a list",
+                          path, SHAPE_ANY_DEPTH_MAX);
                 return NULL;
         }
         if (json_is_object(in) || json_is_array(in)) {
-                mesh_fail(error, "'%s' expected type '%s', got unconvertible type '%s'", path,
-                          go_types[field->type], shape_go_type(in));
+                char *shown = go_text(in, false);
+
+                mesh_fail(error,
+                          "'%s' expected type '%s', got unconvertible type '%s', value: '%s'", path,
+                          go_types[field->type], shape_go_type(in), shown != NULL ? shown : "");
+                free(shown);
                 return NULL;
         }
         switch (field->type) {

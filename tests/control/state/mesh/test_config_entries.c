@@ -125,13 +125,15 @@ Test(entries, changes_planned_side_by_side_conflict_only_if_one_read_the_other)
         }
 }
 
-Test(entries, splitters_in_a_row_are_limited)
+Test(entries, splitters_and_redirects_in_a_row_are_limited)
 {
         cr_assert(set(HTTP_FOR_ALL));
         for (int i = 1; i <= CHAIN_DEPTH_MAX + 1; i++) {
                 char text[200];
 
                 snprintf(text, sizeof(text), SPLIT("s%d", "s%d"), i, i + 1);
+                cr_assert_eq(set(text), i <= CHAIN_DEPTH_MAX, "%d: %s", i, error.text);
+                snprintf(text, sizeof(text), REDIRECT("r%d", "r%d"), i, i + 1);
                 cr_assert_eq(set(text), i <= CHAIN_DEPTH_MAX, "%d: %s", i, error.text);
         }
 }
@@ -164,6 +166,12 @@ Test(entries, the_depth_of_free_form_values_is_limited)
                 value = json_pack("[o]", value);
         }
         json_decref(value);
+}
+
+Test(entries, null_is_taken_in_a_map_but_not_in_a_list)
+{
+        cr_assert(set("{'Kind':'proxy-defaults','Config':{'a':null,'b':{'c':null}}}"));
+        cr_assert_not(set("{'Kind':'proxy-defaults','Config':{'a':[1,null]}}"));
 }
 
 Test(entries, an_archive_gives_an_entry_back_and_a_cut_one_is_refused)
