@@ -10,7 +10,7 @@
 
 static bool answers(const struct query_record *query)
 {
-        return query && *query->query.template_type == 0;
+        return query && !publisher_query_is_slow(&query->query);
 }
 
 // A name or ID may lead to another query by now: then its entry stays.
@@ -68,7 +68,10 @@ void publisher_publish_dirty(struct publisher *p)
 // 1 for a query that may have an answer outside the table.
 static size_t is_open(const struct query_record *query)
 {
-        return query && (*query->query.template_type || publisher_query_fails_over(query)) ? 1 : 0;
+        return query &&
+                       (publisher_query_is_slow(&query->query) || publisher_query_fails_over(query))
+                   ? 1
+                   : 0;
 }
 
 // Unknown queries go to the slow path only while there are templates or queries that fail over.

@@ -132,6 +132,9 @@ void publisher_publish_nameservers(struct publisher *p);
 void publisher_publish_query(struct publisher *p, const struct query_record *query);
 /** Whether a query asks other datacenters when it selects nothing. */
 bool publisher_query_fails_over(const struct query_record *query);
+// Whether the slow path compiles a query: a template depends on the name asked for, and a query for
+// the mesh on other services than its own.
+bool publisher_query_is_slow(const struct catalog_query *query);
 void publisher_remove_query(struct publisher *p, const char *name);
 
 /**

@@ -234,7 +234,7 @@ static void update_query(struct publisher *p, const struct query_record *query,
         struct selection now = {.service = service};
         struct lictor_service set;
 
-        if (*query->query.template_type)
+        if (publisher_query_is_slow(&query->query))
                 return;
         if (service && acl_sees(publisher_reader(p, &query->query), &service->head) &&
             query_selects(p->store, &query->query, service, false, &now.health))

@@ -200,10 +200,20 @@ void publisher_query_head(const struct publisher *p, const struct catalog_query 
         };
 }
 
+static bool asks_for_mesh(const struct catalog_query *query)
+{
+        return strstr(query->raw_json, "\"Connect\":true") != NULL;
+}
+
+bool publisher_query_is_slow(const struct catalog_query *query)
+{
+        return *query->template_type != '\0' || asks_for_mesh(query);
+}
+
 static void fill_query_set(struct publisher *p, const struct catalog_query *query, bool wan,
                            struct lictor_service *set)
 {
-        gather(p, query->service, query, wan, false);
+        gather(p, query->service, query, wan, asks_for_mesh(query));
         publisher_query_head(p, query, set);
         set->instances = p->instances.items;
         set->instance_count = p->instances.count;
@@ -215,8 +225,7 @@ void publisher_publish_query(struct publisher *p, const struct query_record *rec
         const char *const names[] = {query->name, query->id};
         struct lictor_service set;
 
-        // A template's answer depends on the name asked for: the slow path compiles it.
-        if (*query->template_type)
+        if (publisher_query_is_slow(query))
                 return;
         if (large_has(p, query->service)) {
                 large_add_query(p, record);
