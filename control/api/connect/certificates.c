@@ -1,4 +1,7 @@
+#include <stdlib.h>
+
 #include "control/agent/connect/leaves.h"
+#include "control/agent/rights/rights.h"
 #include "control/api/connect/connect_internal.h"
 #include "control/api/connect/shapes.h"
 #include "control/base/text/strconv.h"
@@ -80,7 +83,41 @@ static void on_leaf(struct task *task)
         task_finish(task, connect_shape_leaf(task->result, connect_time_text));
 }
 
-// Leaves are kept by token, so a query that waits gets only what the servers sign for its token.
+static void on_resolved(void *arg, const struct acl_identity *identity, const char *error)
+{
+        struct task *task = arg;
+        struct acl_error refusal;
+
+        if (error == NULL &&
+            !acl_require(identity, ACL_SERVICE, ACL_WRITE, task_text(task, "Service"), &refusal))
+                error = refusal.text;
+        task_resume(task, error, error == NULL ? json_incref(task->result) : NULL);
+}
+
+static void stop_resolving(struct task *task)
+{
+        rights_cancel(task->awaited);
+}
+
+static void free_lookup(struct task *task)
+{
+        free(task->awaited);
+}
+
+// The token may have lost its right while the query waited.
+static void check_again(struct task *task)
+{
+        task->awaited = calloc(1, sizeof(struct rights_lookup));
+        task->cleanup = free_lookup;
+        task_suspend(task, stop_resolving, on_leaf);
+        if (task->awaited != NULL)
+                rights_resolve(task->awaited, task->agent, task_text(task, "Token"), on_resolved,
+                               task);
+        else
+                task_resume(task, NULL, NULL);
+}
+
+// Leaves are kept by token, because they are renewed with it.
 static void read_leaf(struct task *task)
 {
         const struct mirror_query query = {
@@ -91,7 +128,7 @@ static void read_leaf(struct task *task)
             .min_index = number_of(task->vars, "MinQueryIndex"),
             .wait_ms = number_of(task->vars, "MaxQueryTime") / NS_PER_MS};
 
-        mirror_read(task, &query, on_leaf);
+        mirror_read(task, &query, check_again);
 }
 
 void api_agent_ca_leaf(struct http_request *request, void *app)

@@ -5,6 +5,9 @@
 #include "control/base/text/duration.h"
 #include "control/cluster/authority/ca_state.h"
 
+// Tokens are part of the keys of mirrors, which outlive the request.
+#define TOKEN_MAX 1024
+
 static void reply_error(struct http_request *request, const char *error)
 {
         if (strstr(error, CA_READ_ONLY_TEXT) != NULL)
@@ -58,9 +61,12 @@ void connect_answer_by(struct api *api, struct http_request *request, task_step_
                          "MaxQueryTime", (json_int_t)wait_ms * 1000000 + 1, "AllowStale",
                          api_allows_stale(request), "MaxStaleDuration", (json_int_t)max_stale_ns,
                          "RequireConsistent", http_request_param(request, "consistent") != NULL);
-        if (json_object_update_new(vars, take_vars) < 0) {
+        if (json_object_update_new(vars, take_vars) < 0 ||
+            strlen(api_secret(api, request)) > TOKEN_MAX) {
                 json_decref(vars);
-                http_reply_text(request, 400, "Names and tokens must be UTF-8");
+                http_reply_text(request, 400,
+                                "Names and tokens must be UTF-8, tokens at most %d bytes",
+                                TOKEN_MAX);
                 return;
         }
         task = task_start(api->agent, first, vars, on_done, request);

@@ -50,6 +50,17 @@ static void inherit(json_t *sidecar, const json_t *parent)
         fill(proxy, "LocalServicePort", json_incref(json_object_get(parent, "Port")));
 }
 
+// Consul shows these blocks even when they are empty.
+static void add_empty_blocks(json_t *proxy)
+{
+        const json_t *upstreams = json_object_get(proxy, "Upstreams");
+
+        fill(proxy, "MeshGateway", json_object());
+        fill(proxy, "Expose", json_object());
+        for (size_t i = 0; i < json_array_size(upstreams); i++)
+                fill(json_array_get(upstreams, i), "MeshGateway", json_object());
+}
+
 static void mark_taken(uint8_t taken[], json_int_t port)
 {
         if (port > 0 && port <= UINT16_MAX)
@@ -143,6 +154,7 @@ static int complete(json_t *sidecar, const json_t *parent, const struct sidecar_
         if (json_object_get(json_object_get(sidecar, "Connect"), "SidecarService") != NULL)
                 return REFUSE(refusal, invalid, "have a nested SidecarService");
         inherit(sidecar, parent);
+        add_empty_blocks(json_object_get(sidecar, "Proxy"));
         if (assign_port(sidecar, parent, context, refusal) < 0)
                 return -EINVAL;
         if (definition_check_count(sidecar) == 0)
@@ -179,4 +191,21 @@ int sidecar_split(json_t *parent, const struct sidecar_context *context, json_t 
                 json_object_del(parent, "Connect");
         *out = sidecar;
         return 0;
+}
+
+int sidecar_check(const json_t *sidecar, const struct definition_rules *rules,
+                  struct local_result *refusal)
+{
+        static const char check[] = "Invalid check: ", meta[] = "Invalid Service Meta: ";
+        struct local_result plain = {0};
+
+        if (definition_check_service(sidecar, rules, &plain) == 0)
+                return 0;
+        *refusal = plain;
+        if (strncmp(plain.text, check, strlen(check)) == 0)
+                return REFUSE(refusal, "Invalid check in sidecar_service: %s",
+                              plain.text + strlen(check));
+        if (strncmp(plain.text, meta, strlen(meta)) == 0)
+                return REFUSE(refusal, "Invalid SidecarService: %s", plain.text + strlen(meta));
+        return -EINVAL;
 }
