@@ -12,6 +12,7 @@ if(TARGET lictor)
     checks_run
     alias
     contract
+    connect
     checks_rpc
     lifecycle
     privileges
