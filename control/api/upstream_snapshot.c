@@ -143,7 +143,10 @@ static void on_written(uv_write_t *write, int status)
 {
         struct transfer *transfer = write->data;
 
-        if (transfer->request != NULL && status == 0)
+        // Only an archive needs an end. A server that closes with TLS's notice of it unread resets
+        // the connection, and loses the rest of its answer.
+        if (transfer->request != NULL && status == 0 &&
+            http_request_method(transfer->request) == HTTP_PUT)
                 (void)tls_stream_shutdown(&transfer->shutdown, (uv_stream_t *)transfer->tcp,
                                           on_shut_down);
 }
