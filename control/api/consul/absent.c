@@ -44,3 +44,18 @@ void consul_service_topology(struct consul_call *call)
                                    "config setup",
                                    query.service_name, query.service_name);
 }
+
+// Consul's secondary datacenters report their mesh gateways to the primary, and retry until it
+// agrees. A report of none leaves nothing to keep.
+void consul_federation_apply(struct consul_call *call)
+{
+        struct msgpack_reader r =
+            wire_reader_of(wire_member(wire_member(call->args, "State"), "MeshGateways"));
+        uint32_t count;
+
+        if (pack_get_array(&r, &count) == 0 && count == 0)
+                consul_call_answer_json(call, json_true());
+        else
+                consul_call_refuse(
+                    call, "federation states with mesh gateways cannot be kept by this server");
+}

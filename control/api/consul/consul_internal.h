@@ -284,6 +284,7 @@ void consul_query_explain(struct consul_call *call);
 extern const struct consul_read_kind consul_gateway_services, consul_gateway_dump,
     consul_gateway_intentions, consul_federation_states, consul_federation_state,
     consul_mesh_gateways;
+void consul_federation_apply(struct consul_call *call);
 void consul_service_topology(struct consul_call *call);
 // Refuses with the method's text.
 void consul_refuse(struct consul_call *call);

@@ -16,7 +16,6 @@
 // Consul's error texts for features that are off.
 static const char no_acl[] = "ACL support disabled";
 static const char no_connect[] = "Connect must be enabled in order to use this endpoint";
-static const char no_federation[] = "federation states cannot be kept by this server";
 
 const struct consul_method consul_methods[] = {
     CALL("Status.Ping", consul_ping, true, ANYONE),
@@ -143,7 +142,7 @@ const struct consul_method consul_methods[] = {
     MESH("Intention.Match", mesh_intention_match),
     MESH("Intention.Test", mesh_intention_check),
 
-    REFUSE("FederationState.Apply", no_federation),
+    CALL("FederationState.Apply", consul_federation_apply, false, OPERATOR_WRITE),
     READ("FederationState.Get", consul_federation_state, OPERATOR_READ),
     READ("FederationState.List", consul_federation_states, OPERATOR_READ),
     READ("FederationState.ListMeshGateways", consul_mesh_gateways, SERVICE_READ),
