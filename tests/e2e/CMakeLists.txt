@@ -26,6 +26,10 @@ if(TARGET lictor)
     idle
     client_agent
     cluster
+    consul_archives
+    federation
+    grpc
+    with_consul
     consul_cluster
     consul_methods
     consul_rpc
