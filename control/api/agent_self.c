@@ -61,19 +61,35 @@ static void write_dns_addresses(const struct config_listen *listen, struct json_
         json_writer_end_array(w);
 }
 
+static void put_endpoint(struct json_writer *w, const char *key, const char *address, int port)
+{
+        char text[CONFIG_ADDRESS_TEXT_MAX + 8] = "";
+
+        if (port > 0)
+                snprintf(text, sizeof(text),
+                         strchr(address, ':') != NULL ? "tcp://[%s]:%d" : "tcp://%s:%d", address,
+                         port);
+        json_writer_put_string(w, key, text);
+}
+
+static void put_acl_settings(const struct config_acl *acl, struct json_writer *w)
+{
+        json_writer_put_bool(w, "ACLsEnabled", acl->enabled);
+        json_writer_put_string(w, "ACLInitialManagementToken", "hidden");
+        json_writer_key(w, "ACLResolverSettings");
+        json_writer_begin_object(w);
+        json_writer_put_bool(w, "ACLsEnabled", acl->enabled);
+        json_writer_put_string(w, "ACLDefaultPolicy", acl->default_allows ? "allow" : "deny");
+        json_writer_put_string(w, "ACLDownPolicy", config_down_policy_name(acl->down_policy));
+        json_writer_end_object(w);
+}
+
 static void write_debug_config(const struct api *api, struct json_writer *w)
 {
         const struct config *config = api->agent->config;
 
         json_writer_begin_object(w);
-        json_writer_put_bool(w, "ACLsEnabled", config->acl.enabled);
-        json_writer_key(w, "ACLResolverSettings");
-        json_writer_begin_object(w);
-        json_writer_put_string(w, "ACLDefaultPolicy",
-                               config->acl.default_allows ? "allow" : "deny");
-        json_writer_put_string(w, "ACLDownPolicy",
-                               config_down_policy_name(config->acl.down_policy));
-        json_writer_end_object(w);
+        put_acl_settings(&config->acl, w);
         json_writer_put_string(w, "AdvertiseAddrLAN", config->advertise_address);
         json_writer_put_string(w, "AdvertiseAddrWAN", config->advertise_address_wan);
         json_writer_put_string(w, "BindAddr", config->bind_address);
@@ -99,6 +115,10 @@ static void write_debug_config(const struct api *api, struct json_writer *w)
         json_writer_put_int(w, "HTTPSPort", config->ports.https);
         json_writer_put_string(w, "NodeID", api->agent->node_id);
         json_writer_put_string(w, "NodeName", config->node_name);
+        put_endpoint(w, "RPCAdvertiseAddr", config->advertise_address, config->ports.server);
+        put_endpoint(w, "SerfAdvertiseAddrLAN", config->advertise_address, config->ports.serf_lan);
+        put_endpoint(w, "SerfAdvertiseAddrWAN", config->advertise_address_wan,
+                     config->ports.serf_wan);
         json_writer_put_int(w, "SerfPortLAN", config->ports.serf_lan);
         json_writer_put_int(w, "SerfPortWAN", config->ports.serf_wan);
         json_writer_put_bool(w, "ServerMode", config->server);

@@ -12,7 +12,8 @@ from test_members import Agent as Member, GossipCase, client
 
 
 def cli(agent, *args):
-    done = run(*args, env={"CONSUL_HTTP_ADDR": f"127.0.0.1:{agent.http_port}"})
+    host = agent.config.get("client_addr", "127.0.0.1")
+    done = run(*args, env={"CONSUL_HTTP_ADDR": f"{host}:{agent.http_port}"})
     return done.returncode, done.stdout + done.stderr
 
 
