@@ -99,6 +99,10 @@ static void on_beat(void *arg, const char *error, const struct mirror_answer *an
                 if (!mirror->is_reachable &&
                     mirror_now_ms(mirror) - mirror->reached_ms > BEAT_TIMEOUT_MS)
                         mirror_reload(mirror);
+                // A proxy may change over to another cluster without any call failing.
+                if (answer->index < mirror->beat_index)
+                        sweep_want(mirror, SWEEP_ALL);
+                mirror->beat_index = answer->index;
                 mirror->reached_ms = mirror_now_ms(mirror);
                 mirror->is_reachable = true;
                 mirror->beat_failures = 0;

@@ -87,6 +87,7 @@ struct mirror {
         void *beat;
         uint64_t beat_ms;    // when the next one is due
         uint64_t reached_ms; // when the last one was answered
+        uint64_t beat_index; // of that answer
         unsigned beat_failures;
         uint64_t heard_ms;   // when the copy was last known to be current; 0: never
         uint64_t contact_ms; // how far the server was behind its leader

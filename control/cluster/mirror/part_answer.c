@@ -123,6 +123,8 @@ static void apply(struct part *part, const struct mirror_answer *answer)
                 mirror->index = 0;
                 if (part->kind != MIRROR_SERVICE)
                         sweep_want(mirror, SWEEP_DEEP);
+        } else if (part->kind != MIRROR_SERVICE && part->failures > 0) {
+                sweep_want(mirror, SWEEP_ALL);
         }
         write_rows(part, answer);
         // The index of a list says that some service may have changed, but not which.
