@@ -8,6 +8,7 @@ net_root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
 net_lictor=${LICTOR_BINARY:-$net_root/build/lictor}
 net_lcore=${LICTOR_LCORE:-0}
 net_pids=()
+net_role=-dev
 # What runs in the background ends even when the script is killed.
 net_dies_along=(setpriv --pdeathsig KILL)
 
@@ -149,7 +150,7 @@ JSON
         cat "$net_folder/agent.json"
         # Not through in_agent: a function in the background is a shell of its own, and it would be
         # that shell which $! names and the end kills.
-        "${net_dies_along[@]}" ip netns exec "$net_agent" "$net_lictor" agent -dev -config-file "$net_folder/agent.json" \
+        "${net_dies_along[@]}" ip netns exec "$net_agent" "$net_lictor" agent "$net_role" -config-file "$net_folder/agent.json" \
                 "${@:2}" >"$net_folder/agent.log" 2>&1 &
         net_agent_pid=$!
         net_pids+=("$net_agent_pid")
@@ -158,7 +159,7 @@ JSON
 
 net_agent_is_up() {
         kill -0 "$net_agent_pid" 2>/dev/null || fail "the agent did not start"
-        in_agent curl -sf --max-time 5 http://127.0.0.1:8500/v1/status/leader
+        in_agent curl -sf --max-time 5 http://127.0.0.1:8500/v1/agent/version
 }
 
 # Gives the client's end of the wire its addresses.
