@@ -36,6 +36,8 @@ if(TARGET lictor)
     subscriptions
     snapshot_rpc
     upstream
+    follow
+    follow_consul
     local_state
     long_answers
     members
