@@ -3,6 +3,7 @@
 #include "control/api/handlers.h"
 #include "control/api/read.h"
 #include "control/api/write.h"
+#include "control/config/connect.h"
 
 // Endpoints about gateways and Envoy, neither of which runs here.
 
@@ -102,7 +103,6 @@ void api_service_topology(struct http_request *request, void *app)
         const char *name = http_request_rest(request);
         const char *kind = http_request_param(request, "kind");
         const struct api *api = app;
-        const json_t *connect = json_object_get(api->agent->config->merged, "connect");
 
         if (!require_name(request, "Missing service name"))
                 return;
@@ -110,7 +110,7 @@ void api_service_topology(struct http_request *request, void *app)
                 http_reply_text(request, 400, "Missing service kind");
         else if (*kind != '\0' && strcmp(kind, "ingress-gateway") != 0)
                 http_reply_text(request, 400, "Unsupported service kind \"%.60s\"", kind);
-        else if (!json_is_false(json_object_get(connect, "enabled")))
+        else if (config_connect_enabled(api->agent->config))
                 api_ui_topology(request, app);
         else if (api_require(request, ACL_SERVICE, ACL_READ, name))
                 http_reply_text(request, 500,

@@ -22,7 +22,7 @@ struct own_rights {
         struct agent *agent;
         struct checked_log log;
         char *secrets[OWN_TOKEN_COUNT]; // as last applied
-        struct rights_hold dns;
+        struct rights_hold dns, node;   // the DNS token and the agent token
         struct query_token *query_tokens;
         size_t query_token_count;
         bool is_publishing; // the publisher is asking for a query's identity
@@ -94,7 +94,7 @@ static const struct acl_identity *identity_of_query(void *arg, const char *secre
         return token->hold.identity;
 }
 
-// --- The DNS token.
+// --- The agent's tokens.
 
 const struct acl_identity *own_rights_of_dns(const struct agent *agent)
 {
@@ -120,6 +120,15 @@ static void on_dns_rights(void *arg, const char *error)
         health_answers_set_identity(agent->health_answers, own_rights_of_dns(agent));
 }
 
+// The agent token may come into being, or get its rights, after the node was refused.
+static void on_node_rights(void *arg, const char *error)
+{
+        const struct own_rights *own = arg;
+
+        if (error == NULL && own->agent->local != NULL)
+                local_sync(own->agent->local);
+}
+
 // returns  whether the secret is another than at the last call.
 static bool take_secret(struct own_rights *own, enum own_token which)
 {
@@ -136,12 +145,16 @@ static void apply_secrets(void *arg)
 {
         struct own_rights *own = arg;
         struct agent *agent = own->agent;
-        bool should_sync = take_secret(own, OWN_TOKEN_AGENT);
+        bool should_sync = take_secret(own, OWN_TOKEN_DEFAULT);
 
-        should_sync |= take_secret(own, OWN_TOKEN_DEFAULT);
         should_sync |= take_secret(own, OWN_TOKEN_REGISTRATION);
         if (should_sync && agent->local != NULL)
                 local_sync(agent->local);
+        if (take_secret(own, OWN_TOKEN_AGENT)) {
+                rights_hold_end(&own->node);
+                rights_hold_begin(&own->node, agent, own->secrets[OWN_TOKEN_AGENT], on_node_rights,
+                                  own);
+        }
         if (!take_secret(own, OWN_TOKEN_DNS))
                 return;
         rights_hold_end(&own->dns);
@@ -221,6 +234,7 @@ void own_rights_stop(struct own_rights *own)
                 return;
         own->is_stopped = true;
         tokens_unlisten(&own->listener);
+        rights_hold_end(&own->node);
         rights_hold_end(&own->dns);
         drop_unused_tokens(own);
         uv_close((uv_handle_t *)&own->timer, NULL);
