@@ -10,6 +10,7 @@ if(TARGET lictor)
     clients
     checks
     checks_run
+    acl_enforcement
     alias
     contract
     connect

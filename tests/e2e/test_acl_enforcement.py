@@ -1,0 +1,416 @@
+#!/usr/bin/env python3
+"""ACLs at every way in, on two servers and a client. A token without rights walks the tables of
+routes, methods and relay kinds: it must learn nothing and change nothing."""
+import base64
+import contextlib
+import glob
+import http.client
+import json
+import os
+import pathlib
+import re
+import struct
+import subprocess
+import uuid
+
+import grpc_client
+from consul_rpc import Connection, Plain, call, msgpack
+from lictor_e2e import BINARY, PATIENCE_S, Agent, TestCase, eventually, free_port, main
+
+CONTROL = pathlib.Path(__file__).resolve().parents[2] / "control"
+ROOT, UNKNOWN = str(uuid.uuid4()), str(uuid.uuid4())
+CANARY = "classified42"  # in every object named "hidden"; its base64 has no padding
+FILTERED = "X-Consul-Results-Filtered-By-ACLs"
+KINDS = {name: int(number) for name, number in re.findall(
+    r"RELAY_(\w+) = (\d+),", (CONTROL / "wire/relay/relay_codec.h").read_text())}
+
+# What may be declared ANYONE: public facts, and endpoints that authenticate by themselves.
+OPEN = re.compile(r"/(ui/)?$|/v1/(status/|acl/|internal/acl/|agent/(version|token/)|\w+/datacenters)"
+                  r"|.*/ca/roots|Status\.|ACL\.|Auto\w+\.|\w+\.ListDatacenters|ConnectCA\.Roots")
+CHECKED_BEFORE = re.compile("(AGENT|OPERATOR|KEYRING|MESH|PEERING|ACLS)_")
+
+
+def rule(keyword, name, policy):
+    return f'{keyword} "{name}" {{ policy = "{policy}" }}\n'
+
+
+def send(agent, token, method, path, body=None):
+    connection = http.client.HTTPConnection("127.0.0.1", agent.http_port, timeout=PATIENCE_S)
+    connection.request(method, path, None if body is None else json.dumps(body),
+                       {"X-Consul-Token": token} if token else {})
+    return contextlib.closing(connection)
+
+
+def ask(*request):
+    with send(*request) as connection:
+        response = connection.getresponse()
+        return response.status, response.read().decode(errors="replace"), response.headers
+
+
+def pack(value):
+    return msgpack.packb(value, use_bin_type=True)
+
+
+class Enforcement(TestCase):
+    @classmethod
+    def start(cls, name, tokens, **config):
+        acl = {"enabled": True, "default_policy": "deny", "tokens": tokens}
+        agent = Agent({"node_name": name, "acl": acl, "leave_on_terminate": False, "primary_datacenter": "dc1",
+                       "connect": {"enabled": True}, **config})
+        agent.config["ports"].update(health=free_port(), beat=free_port())
+        cls.enterClassContext(agent)
+        return agent
+
+    @classmethod
+    def setUpClass(cls):
+        # The leader's default token must never serve those who come in by the server port.
+        cls.leader = cls.start("leader", {"initial_management": ROOT, "default": ROOT},
+                               autopilot={"server_stabilization_time": "1h"})  # no second voter, no election
+        cls.port = cls.leader.config["ports"]["server"]
+        cls.gossip = f"127.0.0.1:{cls.leader.config['ports']['serf_lan']}"
+        assert eventually(lambda: ask(cls.leader, ROOT, "GET", "/v1/acl/token/self")[0] == 200)
+        assert eventually(lambda: "lan_ipv4" in str(cls.root("GET", "/v1/catalog/node/leader")))
+        cls.nobody = cls.token("")
+        cls.dns = cls.token(rule("node_prefix", "", "read"))
+        joining = {"bootstrap": False, "retry_join": [cls.gossip], "retry_interval": "200ms"}
+        cls.follower = cls.start("follower", {"dns": cls.dns}, **joining)
+        cls.client = cls.start("client", {"dns": cls.dns, "agent": cls.token(rule("node", "client", "write"))},
+                               server=False, **joining)
+        cls.agents = (cls.follower, cls.client)
+        for agent in cls.agents:
+            assert eventually(lambda: ask(agent, ROOT, "GET", "/v1/agent/self")[0] == 200)
+        cls.hide()
+
+    @classmethod
+    def root(cls, method, path, body=None, agent=None):
+        status, text, _ = ask(agent or cls.leader, ROOT, method, path, body)
+        assert status == 200, (path, status, text)
+        return json.loads(text or "null")
+
+    @classmethod
+    def token(cls, rules):
+        """A secret, which is also the name of its policy."""
+        secret = str(uuid.uuid4())
+        cls.root("PUT", "/v1/acl/policy", {"Name": secret, "Rules": rules})
+        cls.root("PUT", "/v1/acl/token", {"SecretID": secret, "Policies": [{"Name": secret}]})
+        return secret
+
+    def set_rules(self, secret, rules):
+        policy = self.root("GET", f"/v1/acl/policy/name/{secret}")["ID"]
+        self.root("PUT", f"/v1/acl/policy/{policy}", {"Name": secret, "Rules": rules})
+
+    def register(self, node, service, address):
+        self.root("PUT", "/v1/catalog/register",
+                  {"Node": node, "Address": address, "Service": {"Service": service}})
+
+    @classmethod
+    def hide(cls):
+        meta = {"note": CANARY}
+        cls.root("PUT", "/v1/catalog/register", {
+            "Node": "hidden", "Address": "10.9.9.9", "NodeMeta": meta,
+            "Service": {"Service": "hidden", "Tags": [CANARY], "Connect": {"Native": True}},
+            "Check": {"Name": "hidden", "ServiceID": "hidden", "Notes": CANARY, "Status": "passing"}})
+        cls.root("PUT", "/v1/kv/hidden", "xx" + CANARY)
+        cls.root("PUT", f"/v1/kv/hidden/{CANARY}")
+        cls.root("PUT", "/v1/event/fire/hidden", "xx" + CANARY)
+        cls.root("PUT", "/v1/config", {"Kind": "service-defaults", "Name": "hidden", "Meta": meta})
+        cls.root("PUT", "/v1/connect/intentions/exact?source=hidden&destination=hidden",
+                 {"Action": "deny", "Description": CANARY})
+        cls.root("PUT", "/v1/acl/policy", {"Name": "hidden", "Description": CANARY})
+        cls.session = cls.root("PUT", "/v1/session/create", {"Name": CANARY, "Node": "hidden", "Checks": []})["ID"]
+        cls.query = cls.root("POST", "/v1/query",
+                             {"Name": "hidden", "Service": {"Service": "hidden", "Tags": [CANARY]}})["ID"]
+        for agent in cls.agents:
+            cls.root("PUT", "/v1/agent/service/register", {
+                "Name": "hidden", "Meta": meta, "Check": {"CheckID": "hidden", "TTL": "1h", "Notes": CANARY}}, agent)
+
+    def assertSilent(self, answer):
+        for secret in (CANARY, base64.b64encode(CANARY.encode()).decode(), ROOT):
+            self.assertNotIn(secret, str(answer))
+
+    @contextlib.contextmanager
+    def nothing_changes(self):
+        def state():
+            return [self.root("GET", "/v1/" + path) for path in (
+                "catalog/node/hidden", "health/node/hidden", "kv/hidden?recurse", "session/list", "query",
+                "config/service-defaults", "connect/intentions", "acl/policies")]
+        before = state()
+        yield
+        self.assertEqual(state(), before)
+
+    def paths_of(self, pattern):
+        names = {"/v1/agent/join/": [self.gossip], "/v1/health/state/": ["any"], "/v1/agent/token/": ["default"],
+                 "/v1/config/": ["service-defaults", "service-defaults/hidden"],
+                 "/v1/query/": [self.query, "hidden/execute", "hidden/explain"],
+                 "/v1/kv/": ["hidden", "hidden?recurse", "hidden?keys"]}.get(pattern, ["hidden"])
+        if re.match("/v1/session/(info|renew|destroy)", pattern):
+            names = [self.session]
+        for name in names if pattern.endswith("/") else [""]:
+            yield pattern + name + ("" if "?" in name else
+                                    "?enable=true&by=source&name=hidden&source=hidden&destination=hidden&kind=")
+
+    @staticmethod
+    def body_of(pattern):
+        bodies = {"catalog/": {"Node": "hidden", "Address": "10.0.0.1"},
+                  "check/register": {"Name": "x", "TTL": "1h"}, "check/update": {"Status": "passing"},
+                  "beat/host": {"Checks": ["hidden"]}, "txn": [{"KV": {"Verb": "delete", "Key": "hidden"}}],
+                  "coordinate": {"Node": "hidden", "Coord": {"Vec": [0] * 8}},
+                  "v1/config": {"Kind": "service-defaults", "Name": "hidden"}, "authorize": {"Target": "hidden"},
+                  "intentions/exact": {"Action": "allow"},
+                  "intentions": {"SourceName": "x", "DestinationName": "hidden", "Action": "allow"},
+                  "query": {"Name": "x", "Service": {"Service": "x"}}}
+        return next((body for part, body in bodies.items() if part in pattern), {"Name": "x"})
+
+    def test_no_route_serves_a_token_without_rights(self):
+        table = (CONTROL / "api/routes.c").read_text()
+        routes = re.findall(r'\{(HTTP_[\w |]+),\s*"?([^",]+)"?,\s*\w+,\s*(\w+)', table)
+        self.assertEqual(len(routes), table.count("{HTTP_"))
+        with self.nothing_changes():
+            for methods, pattern, permission in routes:
+                pattern = {"REMOTE_QUERY_PATH": "/v1/internal/query",
+                           "API_KEYRING_REMOTE_PATH": "/v1/internal/keyring"}.get(pattern, pattern)
+                for method in re.findall(r"HTTP_(\w+)", methods.replace("ANY", "GET")):
+                    for path in self.paths_of(pattern):
+                        with self.subTest(method=method, path=path):
+                            self.assertTrue(permission != "ANYONE" or OPEN.match(pattern))
+                            self.check_route(method, path, permission)
+
+    def check_route(self, method, path, permission):
+        body = None if method == "GET" else self.body_of(path)
+        for agent in self.agents:
+            status, text, _ = ask(agent, self.nobody, method, path, body)
+            self.assertSilent(text)
+            if CHECKED_BEFORE.match(permission):
+                self.assertEqual(status, 403, text)
+            if method != "GET":
+                self.assertGreaterEqual(status, 400, text)
+            if permission != "ANYONE":
+                self.assertEqual(ask(agent, UNKNOWN, method, path, body)[:2], (403, "ACL not found"))
+
+    def test_no_method_serves_a_token_without_rights(self):
+        methods = re.findall(r'\b(?!REFUSE)[A-Z_]+\("(\w+\.\w+)",[^()]*?(\w+)\)',
+                             (CONTROL / "api/consul/methods.c").read_text())
+        self.assertGreater(len(methods), 60)
+        names = dict.fromkeys(("Node", "ServiceName", "Key", "Prefix", "Name", "QueryIDOrName"), "hidden")
+        common = {**names, "Datacenter": "dc1", "State": "any", "SessionID": self.session, "QueryID": self.query,
+                  "Address": "10.0.0.1", "Op": "delete", "DirEnt": {"Key": "hidden"}, "Operation": "list",
+                  "Kind": "service-defaults", "Query": {"ID": self.query, "Service": {"Service": "hidden"}}}
+        special = {"Internal.ExportedServicesForPeer": {"PeerName": "hidden"},
+                   "Session.Apply": {"Op": "destroy", "Session": {"ID": self.session}},
+                   "Txn.Read": {"Ops": [{"KV": {"Verb": "get", "DirEnt": {"Key": "hidden"}}}]},
+                   "Txn.Apply": {"Ops": [{"KV": {"Verb": "get-tree", "DirEnt": {"Key": "hidden"}}}]}}
+        node_reader = self.token(rule("node", "hidden", "read"))
+        with self.nothing_changes(), Plain(self.port) as rpc:
+            rpc.unpacker = msgpack.Unpacker(unicode_errors="replace")  # times are raw bytes
+            for method, permission in methods:
+                with self.subTest(method=method):
+                    args = {**common, **special.get(method, {})}
+                    for token in (self.nobody, ""):
+                        head, body = rpc.ask(method, {**args, "Token": token})
+                        self.assertSilent((head, body))
+                        if CHECKED_BEFORE.match(permission):
+                            self.assertIn("Permission denied", head["Error"])
+                        self.assertTrue(head["Error"] or not permission.endswith("_WRITE"))
+                    if not OPEN.match(method):
+                        self.assertEqual(rpc.ask(method, {**args, "Token": UNKNOWN})[0]["Error"], "ACL not found")
+            self.assertIn(CANARY, str(rpc.ask("Internal.NodeDump", {**common, "Token": ROOT})))
+            answer = rpc.ask("Internal.NodeInfo", {**common, "Token": node_reader})[1]
+            self.assertTrue(answer["ResultsFilteredByACLs"])
+            self.assertFalse(answer["Dump"][0]["Services"] or answer["Dump"][0]["Checks"])
+
+    def relay(self, kind, token, message):
+        """The first message that comes back, beats of the feed aside."""
+        if token:
+            kind, message = "ENVELOPE", bytes([KINDS[kind]]) + token.encode() + b"\0" + message
+        with Connection(self.port, b"R") as connection:
+            connection.send(struct.pack(">IBBBxQ", len(message), 1, KINDS[kind], 1, 1) + message)
+            while True:
+                answer = connection.receive(struct.unpack_from(">I", connection.receive(16))[0])
+                if not (len(answer) == 18 and answer[0] == 3):
+                    return answer
+
+    def test_no_relay_kind_serves_a_token_without_rights(self):
+        def reads(token):
+            question = b"\0\1\0\0\0\1" + bytes(6) + b"\6hidden\4node\6consul\0\0\x10\0\1"
+            return {"REQUEST": pack([1, 0, 0, b"/v1/kv/hidden?raw", b"", [b"X-Consul-Token", token.encode()]]),
+                    "FOLLOW": bytes(16), "DNS": b"\0\2\0" + question,
+                    "CALL": pack({"method": "KVS.Get", "args": pack({"Key": "hidden", "Token": token}),
+                                  "origin": "dc2"}),
+                    "SUBSCRIBE": grpc_client.request("hidden") + grpc_client.texts((3, token.encode()))}
+        self.assertEqual(set(KINDS) - set(reads("")),
+                         {"PROPOSE", "LOADS", "ENVELOPE", "INDEX", "CANCEL", "PING", "MORE"})
+        for kind, message in reads(ROOT).items():
+            self.assertIn(CANARY.encode(), self.relay(kind, ROOT, message), kind)
+        self.assertIn(b"hidden", self.relay("LOADS", ROOT, b"".join(map(pack, (0, 0, "hidden", "hidden", 1, 7)))))
+        with self.nothing_changes():
+            for token in ("", self.nobody, UNKNOWN):
+                for kind, message in reads(token).items():
+                    self.assertSilent((kind, self.relay(kind, token, message)))
+                for command in (b"\1\2" + pack({"Node": "hidden", "Service": "", "Check": ""}),
+                                b"\2\x0d" + pack({"Ops": [[0, 0, ["kind", "name", "{}"]]]})):
+                    self.assertRegex(self.relay("PROPOSE", token, command), b"Permission denied|ACL not found")
+                load = b"".join(map(pack, (0, 0, "leader", "consul", 1, 7)))
+                self.assertNotIn(b"hidden", self.relay("LOADS", token, load))
+        self.assertNotIn(b"leader", self.relay("LOADS", ROOT, b"\0\0"))
+        for malformed in (b"", b"\4", b"\4no end", b"\x0c\0\4\0"):
+            self.assertEqual(self.relay("ENVELOPE", "", malformed), b"")
+
+    def test_a_snapshot_on_the_server_port_needs_acl_write(self):
+        for token in ("", self.nobody, ROOT):
+            with Connection(self.port, b"\5") as connection:
+                connection.send(pack({"Datacenter": "dc1", "Token": token, "Op": 0}))
+                answer = b"".join(iter(lambda: connection.socket.recv(65536), b""))
+            self.assertEqual(b"lacks permission 'acl:write'" in answer, token != ROOT)
+
+    def assertResolves(self, name, addresses):
+        for agent in self.agents:
+            self.assertEqual(agent.dig_until(addresses, name).data, addresses, agent.config["node_name"])
+
+    def assertHealth(self, service, status):
+        def probe():
+            with Connection(agent.config["ports"]["health"], b"GET /health/%s HTTP/1.0\r\n\r\n" % service) as link:
+                return int(link.receive(12)[9:])
+        for agent in self.agents:
+            self.assertTrue(eventually(lambda: probe() == status), agent.config["node_name"])
+
+    def test_another_datacenter_judges_by_the_token_of_the_first_agent(self):
+        token = self.token(rule("node", "near", "read") + rule("service", "afar", "read"))
+        for node, address in (("near", "10.4.0.1"), ("private", "10.4.0.2")):
+            self.register(node, "afar", address)
+        other = self.start("other", {"dns": token, "replication": ROOT}, datacenter="dc2", retry_interval_wan="200ms",
+                           retry_join_wan=[f"127.0.0.1:{self.leader.config['ports']['serf_wan']}"])
+        self.assertEqual(other.dig_until(["10.4.0.1"], "afar.service.dc1.consul").data, ["10.4.0.1"])
+        self.assertEqual(other.dig("private.node.dc1.consul").data, [])
+        self.assertEqual(ask(other, "", "GET", "/v1/kv/hidden?dc=dc1")[0], 403)
+        query = {"Name": "away", "Token": token, "Service": {"Service": "afar", "Failover": {"Datacenters": ["dc1"]}}}
+        self.assertTrue(eventually(lambda: ask(other, ROOT, "POST", "/v1/query", query)[0] == 200))
+        self.assertEqual(other.dig_until(["10.4.0.1"], "away.query.consul").data, ["10.4.0.1"])
+        self.assertEqual([n["Node"]["Node"] for n in other.get("/v1/query/away/execute")[1]["Nodes"]], ["near"])
+
+    def test_dns_follows_the_rights_of_its_token(self):
+        nodes, shop = rule("node_prefix", "", "read"), rule("service", "shop", "read")
+        self.register("s1", "shop", "10.1.0.1")
+        self.assertResolves("s1.node.consul", ["10.1.0.1"])
+        self.assertResolves("shop.service.consul", [])
+        own = self.token(nodes + shop)
+        self.root("POST", "/v1/query", {"Name": "lent", "Token": own, "Service": {"Service": "shop"}})
+        self.root("POST", "/v1/query", {"Name": "plain", "Service": {"Service": "shop"}})
+        self.assertResolves("lent.query.consul", ["10.1.0.1"])
+        self.assertResolves("plain.query.consul", [])
+        self.assertNotIn(own.encode(), self.relay("FOLLOW", self.token(rule("query_prefix", "", "read")), bytes(16)))
+        self.set_rules(own, "")
+        self.set_rules(self.dns, nodes + shop + rule("node_prefix", "many", "deny"))
+        # Enough instances for the service to be published as a large one.
+        self.root("PUT", "/v1/txn", [{"Node": {"Verb": "set", "Node": {"Node": "many", "Address": "10.1.0.9"}}}] + [
+            {"Service": {"Verb": "set", "Node": "many", "Service": {"ID": f"i{i}", "Service": "shop"}}}
+            for i in range(70)])
+        self.register("s2", "shop", "10.1.0.2")
+        self.assertResolves("shop.service.consul", ["10.1.0.1", "10.1.0.2"])
+        self.assertResolves("plain.query.consul", ["10.1.0.1", "10.1.0.2"])
+        self.assertResolves("lent.query.consul", [])
+        self.assertHealth(b"shop", 200)
+        for token, status in ((UNKNOWN, "SERVFAIL"), (ROOT, "NOERROR"), (self.dns, "NXDOMAIN")):
+            for agent in self.agents:
+                self.root("PUT", "/v1/agent/token/dns", {"Token": token}, agent)
+                self.assertTrue(eventually(lambda: agent.dig("many.node.consul").status == status), status)
+        self.set_rules(self.dns, nodes)
+        self.assertResolves("shop.service.consul", [])
+        self.assertHealth(b"shop", 503)
+
+    def test_a_registration_is_synced_with_its_own_token(self):
+        token = self.token(rule("service", "own", "write"))
+        for agent in self.agents:
+            def put(path, body=None):
+                return ask(agent, token, "PUT", "/v1/agent/" + path, body)[0]
+
+            def checks():
+                return {c["CheckID"]: c["Status"] for c in self.root("GET", "/v1/health/checks/own")
+                        if c["Node"] == agent.config["node_name"]}
+            self.assertTrue(eventually(lambda: put("service/register", {"Name": "own", "Check": {"TTL": "1h"}}) == 200))
+            self.assertEqual(put("service/register", {"Name": "own", "ID": "hidden"}), 403)
+            self.assertEqual(put("service/register", {"Name": "own", "Check": {"CheckID": "hidden", "TTL": "1h"}}), 403)
+            self.assertEqual(put("service/register", {
+                "Name": "own", "Port": 80, "Connect": {"SidecarService": {"Name": "hidden"}}}), 403)
+            self.assertEqual(put("check/pass/service:own"), 200)
+            self.assertEqual(put("service/maintenance/own?enable=true"), 200)
+            self.assertEqual(put("check/beat/service:own"), 200)
+            self.assertEqual(ask(agent, token, "DELETE", "/v1/agent/check/beat/service:own")[0], 200)
+            self.assertTrue(eventually(
+                lambda: checks() == {"service:own": "passing", "_service_maintenance:own": "critical"}), agent.log())
+            self.assertEqual(put("check/register", {
+                "Name": "alias", "ServiceID": "own", "AliasNode": "hidden", "AliasService": "hidden"}), 200)
+            self.assertTrue(eventually(
+                lambda: "could not be found" in self.root("GET", "/v1/agent/checks", agent=agent)["alias"]["Output"]))
+            saved = glob.glob(agent.config["data_dir"] + "/services/*")
+            self.assertEqual({os.stat(path).st_mode & 0o777 for path in saved}, {0o600})
+            self.assertNotIn(token, agent.log())
+
+    def test_waiting_requests_and_streams_lose_their_rights(self):
+        token = self.token(rule("key", "w", "read") + rule("agent_prefix", "", "read") +
+                           rule("service", "live", "read") + rule("node", "shown", "read"))
+        self.root("PUT", "/v1/kv/w")
+        index = ask(self.client, token, "GET", "/v1/kv/w")[2]["X-Consul-Index"]
+        blocked = self.enterContext(send(self.client, token, "GET", f"/v1/kv/w?index={index}"))
+        monitor = self.enterContext(send(self.client, token, "GET", "/v1/agent/monitor")).getresponse()
+        self.assertEqual(monitor.status, 200)
+        rpc = self.enterContext(Plain(self.port))
+        rpc.send(call("KVS.Get", 1, {"Key": "w", "Token": token, "MinQueryIndex": int(index)}))
+        grpc = self.enterContext(contextlib.closing(grpc_client.Client(self.port)))
+        self.register("unshown", "live", "10.2.0.1")
+        stream = grpc_client.Stream(grpc.call(grpc_client.request("live") + grpc_client.texts((3, token.encode()))))
+        stream.snapshot()
+        self.register("unshown", "live", "10.2.0.2")
+        self.register("shown", "live", "10.2.0.3")
+        stream.next()
+        self.assertEqual(list(stream.view), [("shown", "live")])
+        self.assertEqual(ask(self.client, token, "GET", "/v1/health/service/live")[2][FILTERED], "true")
+        self.assertIsNone(ask(self.client, "", "GET", "/v1/health/service/live")[2][FILTERED])
+        self.set_rules(token, "")
+        self.root("PUT", "/v1/kv/w", 1)
+        self.assertEqual(blocked.getresponse().status, 403)
+        self.assertIn("Permission denied", rpc.answer()[0]["Error"])
+        self.assertRaisesRegex(grpc_client.grpc.RpcError, "ABORTED", stream.next)
+        monitor.read()
+
+    def test_a_kept_answer_is_not_given_under_other_rights(self):
+        for token, status in ((ROOT, 200), (self.nobody, 403), (ROOT, 200)):
+            self.root("PUT", "/v1/agent/token/default", {"Token": token})
+            self.assertEqual([self.leader.get("/v1/kv/hidden")[0] for _ in range(4)], [status] * 4)
+
+    def test_a_topology_shows_the_neighbours_that_may_be_read(self):
+        for service in ({"Service": "front"}, {"Service": "back"}, {"Service": "job", "Connect": {"Native": True}},
+                        {"Service": "front-proxy", "Kind": "connect-proxy", "Port": 1, "Proxy": {
+                            "DestinationServiceName": "front",
+                            "Upstreams": [{"DestinationName": "back", "LocalBindPort": 2}]}}):
+            self.root("PUT", "/v1/catalog/register", {"Node": "mesh", "Address": "10.3.0.1", "Service": service})
+        self.root("PUT", "/v1/connect/intentions/exact?source=job&destination=front", {"Action": "allow"})
+        back, job = ("back", "proxy-registration", False), ("job", "specific-intention", True)
+        limited = self.token(rule("node", "mesh", "read") + rule("service_prefix", "", "read") +
+                             rule("service", "job", "deny"))
+        for token, sides in ((ROOT, [[back], [job]]), (limited, [[back], []])):
+            body = json.loads(ask(self.client, token, "GET", "/v1/internal/ui/service-topology/front?kind=")[1])
+            self.assertEqual([[(s["Name"], s["Source"], s["Intention"]["Allowed"]) for s in body[side]]
+                              for side in ("Upstreams", "Downstreams")], sides)
+            self.assertEqual((body["Protocol"], body["FilteredByACLs"]), ("tcp", token != ROOT))
+
+    def test_why_names_the_rule_and_the_remedy(self):
+        token = self.token(rule("key_prefix", "a/", "read") + rule("key", "a/x", "deny"))
+        accessor = json.loads(ask(self.leader, token, "GET", "/v1/acl/token/self")[1])["AccessorID"]
+        for caller, words, status, text in (
+                (token, "self key:read a/b", 0, 'key_prefix "a/" { policy = "read" }'),
+                (token, "self key:write a/b", 2, 'add key "a/b" { policy = "write" }'),
+                (token, "self key:read a/x", 2, "replace every such deny rule"),
+                (ROOT, f"{accessor} key:read a/x", 2, f'policy "{token}"'),
+                (ROOT, "anonymous operator:read", 2, "the default policy is deny"),
+                (token, "anonymous operator:read", 1, "lacks permission 'acl:read'"),
+                (ROOT, f"{UNKNOWN} operator:read", 1, "no valid token"),
+                (ROOT, "self node:list a", 1, "Expected a token and an operation")):
+            result = subprocess.run(
+                [BINARY, "acl", "why", f"-http-addr=127.0.0.1:{self.client.http_port}", f"-token={caller}",
+                 *words.split()], capture_output=True, text=True, timeout=PATIENCE_S, check=False)
+            self.assertIn(text, result.stdout + result.stderr)
+            self.assertEqual(result.returncode, status, words)
+
+
+if __name__ == "__main__":
+    main()
