@@ -84,9 +84,17 @@ static void reply_one(const struct acl_exchange *exchange, json_t *answer)
 static void reply_list(const struct acl_exchange *exchange, json_t *answer)
 {
         enum acl_kind kind = exchange->method->kind;
-        json_t *list =
-            shape_all(kind, json_object_get(answer, acl_kinds[kind].many), acl_shape_stub);
+        const char *text = json_text(answer, "Text");
+        struct json_writer w;
+        json_t *list;
 
+        if (*text != '\0') {
+                json_writer_init(&w, false);
+                json_writer_raw(&w, text, strlen(text));
+                http_reply_json(exchange->request, 200, &w);
+                return;
+        }
+        list = shape_all(kind, json_object_get(answer, acl_kinds[kind].many), acl_shape_stub);
         api_reply_value(exchange->request, list != NULL ? list : json_array());
 }
 
@@ -107,7 +115,8 @@ void api_acl_list(struct http_request *request, void *app)
 
         if (!acl_http_enabled(app, request))
                 return;
-        args = json_pack("{sbsb}", "IncludeLocal", true, "IncludeGlobal", true);
+        args = json_pack("{sbsbsb}", "IncludeLocal", true, "IncludeGlobal", true, "Text",
+                         !http_request_pretty(request));
         for (size_t i = 0; i < sizeof(filters) / sizeof(filters[0]); i++) {
                 if (filters[i].kind == kind_of(request))
                         json_object_set_new(
@@ -152,6 +161,14 @@ static json_t *read_body(struct http_request *request, enum acl_kind kind)
 
         snprintf(context, sizeof(context), "%s decoding failed", acl_kinds[kind].one);
         value = acl_http_body(request, &acl_schemas[kind], context);
+        if (json_object_get(value, "Config") != NULL &&
+            !json_is_object(json_object_get(value, "Config"))) {
+                http_reply_text(request, 400,
+                                "%s: json: cannot unmarshal into field Config of type object",
+                                context);
+                json_decref(value);
+                return NULL;
+        }
         for (const char *const *name = times; *name != NULL; name++) {
                 const char *text = json_string_value(json_object_get(value, *name));
 

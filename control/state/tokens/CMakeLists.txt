@@ -3,6 +3,7 @@ lictor_core(ct_token_model
     binding.c
     grant.c
     links.c
+    list.c
     model.c
     policy.c
     read.c

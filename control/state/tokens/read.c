@@ -13,7 +13,7 @@ uint64_t acl_request_index(const struct acl_request *r)
         return index > 0 ? index : 1;
 }
 
-static bool hides_secrets(const struct acl_request *r)
+bool acl_hides_secrets(const struct acl_request *r)
 {
         return r->method->kind == ACL_TOKENS && !acl_allows(r->identity, ACL_ACL, ACL_WRITE, NULL);
 }
@@ -22,7 +22,7 @@ static json_t *show(struct acl_request *r, const struct acl_entry *entry)
 {
         json_t *value = acl_show(r->model, entry);
 
-        if (hides_secrets(r))
+        if (acl_hides_secrets(r))
                 acl_set_text(value, "SecretID", ACL_HIDDEN_SECRET);
         return value;
 }
@@ -34,7 +34,8 @@ enum acl_outcome acl_check_lookup(struct acl_request *r, const char *id)
         const char *fault = kind != ACL_AUTH_METHODS ? uuid_lookup_fault(id, text) : NULL;
 
         return fault == NULL ? ACL_DONE
-                             : acl_fail(r, "failed acl %s lookup: %s", acl_kinds[kind].noun, fault);
+                             : acl_fail(r, "failed acl %s lookup: index error: %s",
+                                        acl_kinds[kind].noun, fault);
 }
 
 static void expand(struct acl_request *r, const struct acl_entry *token)
@@ -77,7 +78,7 @@ enum acl_outcome acl_read_token(struct acl_request *r)
         else
                 r->answer = json_pack("{sosb}", "Token",
                                       by_secret ? acl_show(r->model, token) : show(r, token),
-                                      "Redacted", !by_secret && hides_secrets(r));
+                                      "Redacted", !by_secret && acl_hides_secrets(r));
         acl_set_text(r->answer, "SourceDatacenter", r->datacenter);
         if (json_schema_bool(r->args, "Expanded"))
                 expand(r, token);
@@ -126,7 +127,8 @@ enum acl_outcome acl_read_batch(struct acl_request *r)
                 json_array_append_new(values, show(r, entry));
         }
         json_decref(seen);
-        return acl_answer(r, json_pack("{sosb}", info->many, values, "Redacted", hides_secrets(r)));
+        return acl_answer(
+            r, json_pack("{sosb}", info->many, values, "Redacted", acl_hides_secrets(r)));
 }
 
 // A token may read the roles and policies that it links to.
@@ -152,79 +154,6 @@ enum acl_outcome acl_read_linked(struct acl_request *r)
         }
         json_decref(grant);
         return all_linked ? acl_read_batch(r) : acl_fail(r, ACL_DENIED_TEXT);
-}
-
-static bool has_item(const struct acl_request *r, const char *argument, const json_t *value,
-                     const char *list, const char *member)
-{
-        const char *wanted = json_text(r->args, argument);
-        const json_t *item;
-        size_t i;
-
-        json_array_foreach(json_object_get(value, list), i, item)
-        {
-                if (text_equal_fold(json_text(item, member), wanted))
-                        return true;
-        }
-        return *wanted == '\0';
-}
-
-static bool is_listed(const struct acl_request *r, const struct acl_entry *entry)
-{
-        const char *method = json_text(r->args, "AuthMethod");
-        bool local = json_schema_bool(r->args, "IncludeLocal"),
-             global = json_schema_bool(r->args, "IncludeGlobal");
-
-        return (*method == '\0' || text_equal_fold(method, entry->method)) &&
-               (local == global || local == entry->is_local) &&
-               !acl_has_expired(entry, acl_now_ms(r));
-}
-
-static void list_entry(struct acl_request *r, const struct acl_entry *entry, json_t *list)
-{
-        json_t *value;
-
-        // "Brief" is Lictor's own argument: replication needs no more, and no document is parsed.
-        if (json_schema_bool(r->args, "Brief")) {
-                json_array_append_new(list, json_pack("{sssI}", acl_kinds[entry->kind].id,
-                                                      entry->row->document.name, "ModifyIndex",
-                                                      (json_int_t)entry->row->head.modify_index));
-                return;
-        }
-        value = show(r, entry);
-        json_object_del(value, "Rules");
-        json_object_del(value, "Config");
-        if (has_item(r, "Policy", value, "Policies", "ID") &&
-            has_item(r, "Role", value, "Roles", "ID") &&
-            has_item(r, "ServiceName", value, "ServiceIdentities", "ServiceName"))
-                json_array_append(list, value);
-        json_decref(value);
-}
-
-enum acl_outcome acl_read_list(struct acl_request *r)
-{
-        const char *policy = json_text(r->args, "Policy"), *role = json_text(r->args, "Role");
-        enum acl_kind kind = r->method->kind;
-        const struct acl_entry *entry;
-        struct store_iter it;
-        json_t *list;
-
-        if ((*policy != '\0') + (*role != '\0') + (*json_text(r->args, "AuthMethod") != '\0') +
-                (*json_text(r->args, "ServiceName") != '\0') >
-            1)
-                return acl_fail(
-                    r,
-                    "can only filter by one of policy, role, serviceName, or methodName at a time");
-        if ((*policy != '\0' || *role != '\0') &&
-            acl_check_lookup(r, *policy != '\0' ? policy : role) != ACL_DONE)
-                return ACL_FAILED;
-        list = json_array();
-        store_documents(r->store, acl_kinds[kind].document, &it);
-        while ((entry = acl_next(r, kind, &it)) != NULL) {
-                if (is_listed(r, entry))
-                        list_entry(r, entry, list);
-        }
-        return acl_answer(r, json_pack("{so}", acl_kinds[kind].many, list));
 }
 
 enum acl_outcome acl_read_changes(struct acl_request *r)
