@@ -4,9 +4,11 @@
 #include <strings.h>
 
 #include "control/agent/limits/request_limits.h"
+#include "control/agent/tokens/local_tokens.h"
 #include "control/api/consul/bridge.h"
 #include "control/api/consul/consul_internal.h"
 #include "control/cluster/server/server.h"
+#include "control/wire/grpc/protobuf.h"
 #include "control/wire/relay/relay.h"
 #include "control/wire/relay/relay_server.h"
 
@@ -194,14 +196,28 @@ static void on_relayed(void *arg, enum relay_error error, const uint8_t *bytes, 
         finish(following, (enum grpc_code)code, copy);
 }
 
+static void copy_without_token(const uint8_t *bytes, size_t len, struct byte_buffer *out)
+{
+        enum { TOKEN_FIELD = 3 };
+        struct pb_reader reader = {bytes, bytes + len};
+        struct pb_field field;
+
+        for (; pb_next(&reader, &field) > 0; bytes = reader.at) {
+                if (field.number != TOKEN_FIELD)
+                        byte_buffer_append(out, bytes, (size_t)(reader.at - bytes));
+        }
+}
+
 static void follow_elsewhere(struct following *following, const uint8_t *bytes, size_t len)
 {
         const struct agent *agent = following->service->agent;
-        const struct relay_question question = {.kind = RELAY_SUBSCRIBE,
-                                                .datacenter = following->request.datacenter,
-                                                .unlimited = true,
-                                                .bytes = bytes,
-                                                .len = len};
+        const char *secret = following->request.token;
+        struct byte_buffer copy = BYTE_BUFFER_INIT;
+        struct relay_question question = {.kind = RELAY_SUBSCRIBE,
+                                          .datacenter = following->request.datacenter,
+                                          .unlimited = true,
+                                          .bytes = bytes,
+                                          .len = len};
         const struct relay_events events = {.arg = following, .done = on_relayed, .item = on_item};
 
         if (following->incoming != NULL ||
@@ -209,7 +225,13 @@ static void follow_elsewhere(struct following *following, const uint8_t *bytes, 
                 finish(following, GRPC_UNAVAILABLE, RELAY_NO_PATH_TEXT);
                 return;
         }
+        if (tokens_remote_secret(agent->tokens, secret) != secret) {
+                copy_without_token(bytes, len, &copy);
+                question.bytes = copy.bytes;
+                question.len = copy.len;
+        }
         following->asked = relay_start(agent->relay, &question, &events);
+        byte_buffer_fini(&copy);
         if (following->asked == NULL)
                 finish(following, GRPC_RESOURCE_EXHAUSTED, CONSUL_MEMORY_TEXT);
 }

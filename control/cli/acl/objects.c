@@ -57,23 +57,29 @@ const char *run_complete_id(struct acl_run *run, enum acl_kind kind, const char 
         return found;
 }
 
-static void ask_for_id(const struct acl_run *run, bool updates)
+// The wording differs from verb to verb as that of Consul does.
+enum verb { READ, DELETE, UPDATE, CLONE };
+
+static void ask_for_id(const struct acl_run *run, enum verb verb)
 {
+        bool updates = verb >= UPDATE;
         const char *flag = run->kind == ACL_TOKENS         ? "accessor-id"
                            : run->kind == ACL_AUTH_METHODS ? "name"
                                                            : "id";
 
         if (run->kind == ACL_POLICIES || (run->kind == ACL_ROLES && !updates))
-                run_fail("Must specify either the -id or -name parameters");
+                run_fail("Must specify %sthe -id or -name parameters",
+                         run->kind == ACL_ROLES && verb == DELETE ? "" : "either ");
         else if (updates)
                 run_fail("Cannot update %s %s without specifying the -%s parameter",
                          run->kind == ACL_AUTH_METHODS ? "an" : "a", noun(run), flag);
         else
-                run_fail("Must specify the -%s parameter", flag);
+                run_fail("Must specify the -%s parameter%s", flag,
+                         run->kind == ACL_BINDING_RULES && verb == READ ? "." : "");
 }
 
 // The ID of the object that the flags name.
-static const char *find_id(struct acl_run *run, bool updates)
+static const char *find_id(struct acl_run *run, enum verb verb)
 {
         const char *id = run_flag(run, "id"), *name = run_flag(run, "name");
         const char *what = run_format(run, "Error determining %s ID", noun(run));
@@ -82,11 +88,16 @@ static const char *find_id(struct acl_run *run, bool updates)
         if (*run_flag(run, "accessor-id") != '\0')
                 id = run_flag(run, "accessor-id");
         else if (run->kind == ACL_TOKENS && *id != '\0')
-                fputs("Use the -accessor-id parameter to specify token by Accessor ID\n", stderr);
+                run_fail(
+                    "%s%s",
+                    verb == CLONE
+                        ? "The -id parameter is deprecated. Use the -accessor-id parameter instead."
+                        : "Use the -accessor-id parameter to specify token by Accessor ID",
+                    verb == DELETE ? "." : "");
         if (*id != '\0')
                 return run_complete_id(run, run->kind, id, what);
-        if (*name == '\0' || (run->kind == ACL_ROLES && updates)) {
-                ask_for_id(run, updates);
+        if (*name == '\0' || (run->kind == ACL_ROLES && verb == UPDATE)) {
+                ask_for_id(run, verb);
                 return NULL;
         }
         if (run->kind == ACL_AUTH_METHODS)
@@ -130,7 +141,7 @@ bool acl_run_read(struct acl_run *run)
                                 "-accessor-id=<accessor id>.");
         if (run_has(run, "self"))
                 return run_print(run, fetch(run, false, "self", "Error reading token"));
-        id = by_name ? name : find_id(run, false);
+        id = by_name ? name : find_id(run, READ);
         if (run->kind == ACL_POLICIES)
                 label = by_name ? "name:" : "id:";
         return id != NULL && run_print(run, fetch(run, by_name, id,
@@ -182,13 +193,16 @@ bool acl_run_create(struct acl_run *run)
 
 bool acl_run_update(struct acl_run *run)
 {
-        const char *id = find_id(run, true), *what;
+        const char *id = find_id(run, UPDATE), *what;
         bool merges = !run_has(run, "no-merge");
-        json_t *object = id != NULL
-                             ? fetch(run, false, id,
-                                     run_format(run, "Error when retrieving current %s", noun(run)))
-                             : NULL;
+        json_t *object;
 
+        if (id == NULL)
+                return false;
+        what = run->kind == ACL_POLICIES
+                   ? run_format(run, "Error reading policy \"%s\"", id)
+                   : run_format(run, "Error when retrieving current %s", noun(run));
+        object = fetch(run, false, id, what);
         if (object == NULL)
                 return false;
         if (!merges)
@@ -203,7 +217,7 @@ bool acl_run_clone(struct acl_run *run)
 {
         const json_t *body =
             run_keep(run, json_pack("{ss}", "Description", run_flag(run, "description")));
-        const char *id = find_id(run, true);
+        const char *id = find_id(run, CLONE);
 
         return id != NULL && run_print(run, run_ask(run, "PUT", path_of(run, "", id, "/clone"),
                                                     body, "Error cloning token"));
@@ -211,7 +225,7 @@ bool acl_run_clone(struct acl_run *run)
 
 bool acl_run_delete(struct acl_run *run)
 {
-        const char *id = find_id(run, false);
+        const char *id = find_id(run, DELETE);
 
         if (id == NULL ||
             run_ask(run, "DELETE", path_of(run, "", id, ""), NULL,

@@ -142,8 +142,8 @@ const char *run_load(struct acl_run *run, const char *source, const char *what)
         if (value == NULL) {
                 const char *reason = error != 0 ? strerror(error) : "it is not UTF-8";
 
-                run_fail("%sFailed to read file: open %s: %c%s", what, source + (*source == '@'),
-                         text_lower_byte((uint8_t)*reason), reason + 1);
+                run_fail("%s%sopen %s: %c%s", what, *what != '\0' ? "Failed to read file: " : "",
+                         source + (*source == '@'), text_lower_byte((uint8_t)*reason), reason + 1);
         }
         free(text.owned);
         free(bytes);

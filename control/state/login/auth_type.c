@@ -199,7 +199,6 @@ const char *auth_interpolate(const char *text, const json_t *fields, bool lower_
         struct byte_buffer out = BYTE_BUFFER_INIT;
         const char *mark, *result = NULL;
 
-        auth_invalid(error, "the result is too long");
         while ((mark = strstr(text, "${")) != NULL && out.len < AUTH_BEARER_MAX) {
                 const char *end = strchr(mark, '}');
                 const char *value = end != NULL ? find_variable(fields, mark + 2, end) : NULL;
@@ -220,6 +219,8 @@ const char *auth_interpolate(const char *text, const json_t *fields, bool lower_
                 }
                 text = end + 1;
         }
+        if (out.len >= AUTH_BEARER_MAX)
+                auth_invalid(error, "the result is too long");
         byte_buffer_append(&out, text, strlen(text) + 1);
         if (mark == NULL)
                 result = arena_text(arena, out.bytes, out.len);

@@ -8,7 +8,8 @@
 #include "control/state/tokens/templates.h"
 #include "lictor/bytes.h"
 
-#define ALLOWED "Only lowercase alphanumeric characters, '-' and '_' are allowed"
+#define LOOKUP_FAILED "failed acl %s lookup: index error: %s"
+#define ALLOWED       "Only lowercase alphanumeric characters, '-' and '_' are allowed"
 
 // Checks and completes an item of a list. @key  set to a text that is equal for duplicates.
 typedef enum acl_outcome item_fn(struct acl_request *r, enum acl_kind holder, json_t *item,
@@ -20,14 +21,22 @@ static enum acl_outcome check_link(struct acl_request *r, enum acl_kind holder, 
         const char *id = json_text(link, "ID"), *name = json_text(link, "Name");
         const struct acl_entry *target =
             *id != '\0' ? acl_model_get(r->model, kind, id) : acl_model_find(r->model, kind, name);
+        char text[80];
+        const char *fault = uuid_lookup_fault(id, text), *noun = acl_kinds[kind].noun;
 
         if (target == NULL && *id == '\0')
-                return acl_fail(r, "No such ACL %s with name \"%s\"", acl_kinds[kind].noun, name);
+                return acl_fail(r, "No such ACL %s with name \"%s\"", noun, name);
+        if (target == NULL && fault != NULL)
+                return holder == ACL_ROLES
+                           ? acl_fail(r, "Failed to apply role upsert request: " LOOKUP_FAILED,
+                                      noun, fault)
+                           : acl_fail(r, "Error looking up %s for ID: \"%s\": " LOOKUP_FAILED, noun,
+                                      id, noun, fault);
         if (target == NULL && holder == ACL_ROLES)
                 return acl_fail(
                     r, "Failed to apply role upsert request: No such policy with ID: %s", id);
         if (target == NULL)
-                return acl_fail(r, "No such ACL %s with ID \"%s\"", acl_kinds[kind].noun, id);
+                return acl_fail(r, "No such ACL %s with ID \"%s\"", noun, id);
         *key = json_string(target->row->document.name);
         json_object_clear(link);
         json_object_set(link, "ID", *key);

@@ -98,6 +98,9 @@ static enum acl_outcome update_token(struct acl_request *r, json_t *token)
 
         if (!uuid_is_valid(id))
                 return acl_fail(r, "AccessorID is not a valid UUID");
+        if (strcmp(secret, "allow") == 0 || strcmp(secret, "deny") == 0 ||
+            strcmp(secret, "manage") == 0)
+                return acl_fail(r, ACL_DENIED_TEXT ": Cannot modify root ACL");
         if (old == NULL || acl_has_expired(old, acl_now_ms(r)))
                 return acl_fail(r, "Cannot find token \"%s\"", id);
         if (*secret != '\0' && !acl_secrets_equal(secret, old->key))
@@ -139,6 +142,8 @@ enum acl_outcome acl_clone_token(struct acl_request *r)
         const struct acl_entry *old =
             acl_model_get(r->model, ACL_TOKENS, json_text(given, "AccessorID"));
 
+        if (acl_check_lookup(r, json_text(given, "AccessorID")) != ACL_DONE)
+                return ACL_FAILED;
         if (old == NULL)
                 return acl_fail(r, "token does not exist: " ACL_NOT_FOUND_TEXT);
         if (acl_has_expired(old, acl_now_ms(r)))
