@@ -46,6 +46,8 @@ if(TARGET lictor)
     membership_settings
     datacenters_in_use
     translate_wan
+    tokens
+    logins
     hostile_gossip
     watches
     exec

@@ -1,0 +1,118 @@
+"""The auth methods against mock providers."""
+import os
+import subprocess
+
+import lictor_e2e as e2e
+from identity_providers import AWS_KEY, AWS_ROLE, AWS_SECRET, Key, Provider
+from test_tokens import TokenCase, ask, put
+
+SUBJECT = {"ClaimMappings": {"sub": "name"}}
+
+
+class Logins(TokenCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.agent = cls.start("server")
+        cls.key, cls.other = Key(cls.agent.folder, "one"), Key(cls.agent.folder, "other")
+        cls.https, cls.http = Provider(cls.key), Provider()
+
+    def method(self, kind, config, name="${value.name}", **rule):
+        ask(self.agent, "DELETE", "acl/auth-method/m")
+        put(self.agent, "acl/auth-method", {"Name": "m", "Type": kind, "Config": config})
+        put(self.agent, "acl/binding-rule", {"AuthMethod": "m", "BindType": "service", "BindName": name, **rule})
+
+    def login(self, bearer):
+        """The service that the new token stands for, or the refusal."""
+        status, value = ask(self.agent, "POST", "acl/login", {"AuthMethod": "m", "BearerToken": bearer})
+        return value["ServiceIdentities"][0]["ServiceName"] if status == 200 else f"{status} {value}"
+
+    def test_only_public_key_signatures_count(self):
+        rsa, edwards = Key(self.agent.folder, "rsa", "RSA"), Key(self.agent.folder, "ed", "ED25519")
+        self.http.keys = [rsa, edwards, self.key]
+        good = [rsa.jwt("RS256"), rsa.jwt("RS512"), rsa.jwt("PS384"), edwards.jwt("EdDSA"), self.key.jwt()]
+        forged = self.key.jwt(sub="root").rsplit(".", 1)[0] + "." + good[-1].rsplit(".", 1)[1]
+        bad = [rsa.jwt("none"), rsa.jwt("HS256"), self.key.jwt("RS256"), self.other.jwt(), forged]
+        for source in ({"JWTValidationPubKeys": [rsa.pem, edwards.pem, self.https.ca]},
+                       {"JWKSURL": self.http.url + "/keys"}):
+            self.method("jwt", {**SUBJECT, **source})
+            self.assertEqual([self.login(bearer) for bearer in good], ["web"] * len(good))
+            for bearer in bad:
+                self.assertRegex(self.login(bearer), "^500 .*signature")
+        self.assertIn("exceeds", self.login("a" * 200000))
+
+    def test_discovered_keys_are_cached_until_they_change(self):
+        url, self.https.keys = self.https.url, [self.key]
+        self.method("jwt", {**SUBJECT, "OIDCDiscoveryURL": url, "OIDCDiscoveryCACert": self.https.ca})
+        self.assertEqual(self.login(self.key.jwt(iss=url)), "web")
+        self.https.paths.clear()
+        self.assertIn("different provider", self.login(self.key.jwt(iss="another")))
+        self.assertIn("expired", self.login(self.key.jwt(iss=url, exp=5)))
+        self.assertEqual(self.https.paths, [])
+        self.https.keys = [self.other]
+        self.assertEqual(self.login(self.other.jwt(iss=url)), "web")
+        self.assertIn("signature", self.login(self.key.jwt(iss=url)))
+
+    def test_a_source_of_keys_must_work(self):
+        for config, text in (({"JWKSURL": self.https.url + "/keys", "JWKSCACert": self.other.certificate()}, "certif"),
+                             ({"JWKSURL": self.http.url + "/none"}, "404"),
+                             ({"OIDCDiscoveryURL": self.http.url + "/"}, "issuer did not match")):
+            self.assertIn(text, ask(self.agent, "PUT", "acl/auth-method", {"Name": "x", "Type": "jwt",
+                                                                           "Config": config})[1])
+
+    def test_a_rule_may_bind_a_templated_policy(self):
+        self.method("jwt", {**SUBJECT, "JWTValidationPubKeys": [self.key.pem]}, "builtin/service",
+                    BindType="templated-policy", BindVars={"Name": "${value.name}"})
+        secret = ask(self.agent, "POST", "acl/login", {"AuthMethod": "m", "BearerToken": self.key.jwt()})[1]["SecretID"]
+        for name, status in (("web", 200), ("db", 403)):
+            self.assertEqual(ask(self.agent, "PUT", "agent/service/register", {"Name": name}, secret)[0], status)
+
+    def test_kubernetes_reviews_the_token(self):
+        self.https.reviewer = self.key.jwt(sub="reviewer")
+        self.method("kubernetes", {"Host": self.https.url, "CACert": self.https.ca,
+                                   "ServiceAccountJWT": self.https.reviewer},
+                    "${serviceaccount.name}", Selector="serviceaccount.namespace == shop")
+        bearer = self.key.jwt()
+        for user, wanted in (("system:serviceaccount:shop:web", "^web$"), ("system:serviceaccount:shop:renamed", "^cart$"),
+                             ("system:serviceaccount:lab:web", "^403"), ("admin", "not a service account"),
+                             (None, "jwt not valid")):
+            self.https.accounts = {bearer: user}
+            self.assertRegex(self.login(bearer), wanted)
+
+    def aws_login(self, *flags, **environment):
+        sink = os.path.join(self.agent.folder, "sink/token")
+        inherited = {k: v for k, v in os.environ.items() if not k.startswith("AWS_")}
+        result = subprocess.run(
+            [e2e.BINARY, "login", f"-http-addr=127.0.0.1:{self.agent.http_port}", "-method=m", "-token-sink-file", sink,
+             "-aws-auto-bearer-token", "-aws-region=eu-west-1", "-aws-sts-endpoint", self.http.url, *flags],
+            env={**inherited, "HOME": self.agent.folder, **environment}, capture_output=True, text=True, check=False)
+        if result.returncode != 0:
+            return result.stderr
+        self.assertEqual(os.stat(sink).st_mode & 0o777, 0o600)
+        with open(sink, encoding="ascii") as file:
+            return ask(self.agent, "GET", "acl/token/self", token=file.read())[1]["ServiceIdentities"][0]["ServiceName"]
+
+    def test_aws_tells_who_has_signed(self):
+        config = {"STSEndpoint": self.http.url, "IAMEndpoint": self.http.url}
+        keys = {"AWS_ACCESS_KEY_ID": AWS_KEY, "AWS_SECRET_ACCESS_KEY": AWS_SECRET}
+        self.agent.write(".aws/credentials", f"[p]\naws_access_key_id={AWS_KEY}\naws_secret_access_key = {AWS_SECRET}\n")
+        self.method("aws-iam", {**config, "BoundIAMPrincipalARNs": [AWS_ROLE + "/web"]}, "${entity_name}")
+        for source in (keys, {"AWS_PROFILE": "p"}, {"AWS_EC2_METADATA_SERVICE_ENDPOINT": self.http.url},
+                       {"AWS_CONTAINER_CREDENTIALS_FULL_URI": self.http.url + "/task"}):
+            self.assertEqual(self.aws_login(**source), "web")
+        self.assertIn("SignatureDoesNotMatch", self.aws_login("-aws-access-key-id=A", "-aws-secret-access-key=b"))
+        self.method("aws-iam", {**config, "BoundIAMPrincipalARNs": [AWS_ROLE + "/we"]}, "any")
+        self.assertIn("is not trusted", self.aws_login(**keys))
+
+        self.method("aws-iam", {**config, "BoundIAMPrincipalARNs": [AWS_ROLE + "/shop/*"], "ServerIDHeaderValue": "dc1",
+                                "EnableIAMEntityDetails": True, "IAMEntityTags": ["service"]},
+                    "${entity_tags.service}", Selector='entity_path == "/shop/"')
+        flags = ["-aws-include-entity", "-aws-server-id-header-value=dc1"]
+        self.assertEqual(self.aws_login(*flags, **keys), "cart")
+        for flag in flags:
+            self.assertIn("missing header", self.aws_login(flag, **keys))
+        self.http.role_id = "AROA2"
+        self.assertIn("unique id mismatch", self.aws_login(*flags, **keys))
+
+
+if __name__ == "__main__":
+    e2e.main()

@@ -1,0 +1,168 @@
+"""ACL tokens on followers, client agents and secondary datacenters, also among Consul's agents."""
+import concurrent.futures
+import os
+import uuid
+
+import lictor_e2e as e2e
+from consul_peer import Consul, needs_consul
+
+ROOT = "5f0c1a52-77d3-4e0b-9a41-c2b8e6f3d910"
+
+
+def settings(name, join=None, wan=None, acl=None, **more):
+    """The TTLs are too long for a test to pass by waiting for them."""
+    return {"node_name": name, "primary_datacenter": "dc1", "bootstrap": join is None, "log_level": "trace",
+            "leave_on_terminate": False, "performance": {"raft_multiplier": 5 if join else 1},
+            "retry_join": [f"127.0.0.1:{join.config['ports']['serf_lan']}"] if join else [],
+            "retry_join_wan": [f"127.0.0.1:{wan.config['ports']['serf_wan']}"] if wan else [],
+            "acl": {"enabled": True, "default_policy": "deny", "token_ttl": "1h", "policy_ttl": "1h", "role_ttl": "1h",
+                    "tokens": {"initial_management": ROOT, "agent": ROOT, "replication": ROOT}, **(acl or {})}, **more}
+
+
+def ask(agent, method, path, body=None, token=ROOT):
+    return agent.request(method, f"/v1/{path}{'&' if '?' in path else '?'}token={token}", body)[:2]
+
+
+def put(agent, path, body=None):
+    status, value = ask(agent, "PUT", path, body)
+    assert status == 200, f"PUT {path}: {status} {value}"
+    return value
+
+
+def reader(agent, **more):
+    """A policy, a role with it, and a token with that, which may read agents."""
+    name = uuid.uuid4().hex
+    policy = put(agent, "acl/policy", {"Name": name, "Rules": 'agent_prefix "" { policy = "read" }', **more})
+    role = put(agent, "acl/role", {"Name": name, "Policies": [{"Name": name}]})
+    return policy, role, put(agent, "acl/token", {"Roles": [{"ID": role["ID"]}], "ExpirationTTL": "1h"})
+
+
+class TokenCase(e2e.TestCase):
+    @classmethod
+    def start(cls, *args, kind=e2e.Agent, **more):
+        agent = cls.enterClassContext(kind(settings(*args, **more)))
+        assert e2e.eventually(lambda: ask(agent, "GET", "acl/policies?dc=dc1")[0] == 200), agent.log()
+        return agent
+
+    def comes_to(self, status, agents, token):
+        for agent in agents:
+            self.assertTrue(e2e.eventually(
+                lambda a=agent: ask(a, "GET", "agent/self", token=token["SecretID"])[0] == status), agent.log())
+
+    def check_changes(self, writer, agents):
+        policy, role, token = reader(writer)
+        self.comes_to(200, agents, token)
+        for path, whole, member in ((f"acl/policy/{policy['ID']}", policy, "Rules"),
+                                    (f"acl/role/{role['ID']}", role, "Policies")):
+            put(writer, path, {**whole, member: None})
+            self.comes_to(403, agents, token)
+            put(writer, path, whole)
+            self.comes_to(200, agents, token)
+        self.assertEqual(ask(writer, "DELETE", f"acl/token/{token['AccessorID']}"), (200, True))
+        self.comes_to(403, agents, token)
+
+
+class Cluster(TokenCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.leader = cls.start("leader", autopilot={"server_stabilization_time": "1h"})  # it stays the only voter
+        cls.follower = cls.start("follower", cls.leader, performance={"raft_multiplier": 10})
+        cls.client = cls.start("client", cls.leader, server=False, acl={"enable_token_persistence": True})
+        cls.copying = cls.start("copying", wan=cls.leader, datacenter="dc2", acl={"enable_token_replication": True})
+        cls.asking = cls.start("asking", wan=cls.leader, datacenter="dc3")
+        cls.far_client = cls.start("far", cls.asking, server=False, datacenter="dc3")
+        for agent in (cls.leader, cls.follower):
+            assert e2e.eventually(lambda a=agent: all(ask(a, "GET", f"acl/roles?dc={dc}")[0] == 200
+                                                      for dc in ("dc2", "dc3"))), agent.log()
+        cls.all = [cls.leader, cls.follower, cls.client, cls.copying, cls.asking, cls.far_client]
+
+    def test_changes_reach_every_agent_before_its_cache_expires(self):
+        self.check_changes(self.far_client, self.all)
+
+    def test_a_new_token_works_at_once(self):
+        for agent in (self.follower, self.client, self.far_client):
+            self.assertEqual(ask(agent, "GET", "agent/self", token=reader(self.leader)[2]["SecretID"])[0], 200)
+
+    def test_policies_and_local_tokens_keep_to_their_datacenters(self):
+        token = reader(self.client, Datacenters=["dc3"])[2]
+        self.comes_to(200, [self.asking, self.far_client], token)
+        self.comes_to(403, [self.leader, self.client], token)
+        body = {"Local": True, "Policies": [{"Name": "global-management"}]}
+        token = put(self.client, "acl/token", body)
+        self.comes_to(200, [self.client], token)
+        self.comes_to(403, [self.copying, self.asking, self.far_client], token)
+        for path in ("kv/a?dc=dc2", "acl/roles?dc=dc3"):
+            self.assertIn("anonymous token", ask(self.client, "GET", path, token=token["SecretID"])[1])
+        self.assertEqual(ask(self.asking, "PUT", "acl/token", body), (500, "Local tokens are disabled"))
+
+    def test_of_concurrent_writers_one_gets_each_name(self):
+        with concurrent.futures.ThreadPoolExecutor(24) as pool:
+            answers = list(pool.map(lambda i: ask(self.all[i % 3], "PUT", "acl/policy", {"Name": f"p{i // 3}"}),
+                                    range(24)))
+        self.assertEqual(sorted(value["Name"] for status, value in answers if status == 200),
+                         [f"p{i}" for i in range(8)])
+
+    def test_the_reset_file_is_the_leaders_whoever_is_asked(self):
+        status, text = ask(self.follower, "PUT", "acl/bootstrap")
+        self.assertEqual(status, 403)
+        path = self.leader.write("data/acl-bootstrap-reset", text.split()[-1].rstrip(")"))
+        self.comes_to(200, [self.client], put(self.follower, "acl/bootstrap"))
+        self.assertFalse(os.path.exists(path))
+
+    def test_a_blocking_read_ends_with_its_token(self):
+        token = put(self.leader, "acl/token", {"Policies": [{"Name": "builtin/global-read-only"}]})
+        with concurrent.futures.ThreadPoolExecutor(1) as pool:
+            waiting = pool.submit(ask, self.client, "GET", "acl/roles?index=999999", token=token["SecretID"])
+            self.assertEqual({t["SecretID"] for t in ask(self.client, "GET", "acl/tokens", token=token["SecretID"])[1]},
+                             {"<hidden>"})
+            ask(self.leader, "DELETE", f"acl/token/{token['AccessorID']}")
+            self.assertEqual(waiting.result(), (403, "rpc error making call: ACL not found"))
+
+    def test_the_spliced_list_equals_the_parsed_one(self):
+        policy, role, _token = reader(self.leader)
+        put(self.leader, "acl/token", {"Description": f'{{"ID":"{role["ID"]}"}},"Roles":[', "Roles": [{"ID": role["ID"]}],
+                                       "Policies": [{"ID": policy["ID"]}, {"Name": "global-management"}]})
+        for _with_a_dead_link in (False, True):
+            self.assertEqual(ask(self.client, "GET", "acl/tokens"), ask(self.leader, "GET", "acl/tokens?pretty"))
+            ask(self.leader, "DELETE", f"acl/policy/{policy['ID']}")
+
+    def test_odd_secrets_are_unknown(self):
+        for agent in self.all:
+            for secret in (ROOT.upper(), ROOT[:-1], "%ff%fe", "x" * 100000, "%3Chidden%3E", "manage"):
+                self.assertEqual(ask(agent, "GET", "agent/self", token=secret)[0], 403, secret[:40])
+
+    def test_secrets_stay_out_of_logs_and_reports(self):
+        put(self.client, "agent/token/dns", {"Token": ROOT})
+        self.assertEqual(os.stat(os.path.join(self.client.folder, "data/acl-tokens.json")).st_mode & 0o777, 0o600)
+        for agent in self.all:
+            self.assertNotIn(ROOT, str(ask(agent, "GET", "agent/self")) + agent.log())
+
+
+@needs_consul
+class Mixed(TokenCase):
+    def check(self, primary_kind, other_kind):
+        acl = {"token_ttl": "200ms", "policy_ttl": "200ms", "role_ttl": "200ms"}
+        primary = self.start("primary", kind=primary_kind)
+        client = self.start("client", primary, server=False, kind=other_kind, acl=acl)
+        secondary = self.start("secondary", wan=primary, datacenter="dc2", kind=other_kind,
+                               acl={**acl, "enable_token_replication": True})
+        self.check_changes(client, [client, secondary])
+        token = reader(secondary)[2]
+        put(client, "acl/auth-method", {"Name": "aws", "Type": "aws-iam", "MaxTokenTTL": "5m", "Config": {
+            "BoundIAMPrincipalARNs": ["arn:aws:iam::1:role/a"], "MaxRetries": 2}})
+        put(client, "acl/binding-rule", {"AuthMethod": "aws", "BindType": "role", "BindName": "a"})
+        for path in ("tokens", "policies", "roles", "auth-methods", "auth-method/aws", "binding-rules", "replication",
+                     "token/self", f"token/{token['AccessorID']}?expanded", "policy/name/none"):
+            self.assertEqual(ask(client, "GET", "acl/" + path), ask(primary, "GET", "acl/" + path))
+        self.assertTrue(e2e.eventually(lambda: ask(secondary, "GET", "acl/replication")[1]["ReplicatedTokenIndex"]
+                                       >= token["ModifyIndex"]), secondary.log())
+
+    def test_consul_is_the_primary(self):
+        self.check(Consul, e2e.Agent)
+
+    def test_lictor_is_the_primary(self):
+        self.check(e2e.Agent, Consul)
+
+
+if __name__ == "__main__":
+    e2e.main()
