@@ -156,6 +156,7 @@ int build_addresses(struct build *build);
 int build_acl(struct build *build);
 int build_tls(struct build *build);
 int build_tls_ports(struct build *build); /* part of build_addresses, after build_tls */
+int build_tls_warnings(struct build *build);
 int build_cluster(struct build *build);
 int build_gossip(struct build *build); /* after build_addresses */
 int build_dataplane(struct build *build);

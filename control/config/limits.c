@@ -210,8 +210,9 @@ static int set_panic_share(struct build *build)
 int build_limits(struct build *build)
 {
         static int (*const steps[])(struct build *) = {
-            check_cidrs,  check_counts,    check_cache, check_ui,         check_features,
-            check_ranges, set_panic_share, warn_risks,  build_deprecated, warn_enterprise};
+            check_cidrs,        check_counts,     check_cache,     check_ui,
+            check_features,     check_ranges,     set_panic_share, warn_risks,
+            build_tls_warnings, build_deprecated, warn_enterprise};
 
         for (size_t i = 0; i < ARRAY_LEN(steps); i++) {
                 int ret = steps[i](build);

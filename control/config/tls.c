@@ -198,21 +198,31 @@ static int warn_without_certificate(struct build *build, const char *port)
                          port);
 }
 
+static bool has_grpc_certificate(const struct config_tls *tls)
+{
+        return tls->listeners[TLS_GRPC].cert_file != NULL ||
+               (tls->is_automatic && tls->grpc_uses_auto_cert);
+}
+
+int build_tls_warnings(struct build *build)
+{
+        const struct config *config = build->config;
+        int ret = 0;
+
+        if (config->ports.https > 0 && config->tls.listeners[TLS_HTTPS].cert_file == NULL &&
+            !config->tls.is_automatic)
+                ret = warn_without_certificate(build, "https");
+        if (ret == 0 && config->ports.grpc_tls > 0 && !has_grpc_certificate(&config->tls))
+                ret = warn_without_certificate(build, "grpc_tls");
+        return ret;
+}
+
 int build_tls_ports(struct build *build)
 {
         struct config *config = build->config;
-        const struct config_tls *tls = &config->tls;
-        int ret = 0;
 
-        if (config->ports.https > 0 && tls->listeners[TLS_HTTPS].cert_file == NULL &&
-            !tls->is_automatic)
-                ret = warn_without_certificate(build, "https");
-        if (ret < 0)
-                return ret;
-        if (tls->listeners[TLS_GRPC].cert_file == NULL &&
-            !(tls->is_automatic && tls->grpc_uses_auto_cert))
-                return config->ports.grpc_tls > 0 ? warn_without_certificate(build, "grpc_tls") : 0;
-        if (setting_get(build->merged, "ports.grpc_tls") != NULL)
+        if (!has_grpc_certificate(&config->tls) ||
+            setting_get(build->merged, "ports.grpc_tls") != NULL)
                 return 0;
         if (config->ports.grpc > 0)
                 return lines_add(&build->errors,

@@ -18,6 +18,7 @@ struct ask_identity {
 /** Copy again if the agent's credentials have changed. returns  whether they have. */
 bool ask_identity_renew(struct ask_identity *identity, const struct tls_context *tls);
 
+/** Free the copies and close the file. */
 void ask_identity_fini(struct ask_identity *identity);
 
 #endif

@@ -50,6 +50,7 @@ const struct tls_files *tls_context_files(const struct tls_context *context);
 /** The server port's PEM texts, the caller's to free, or NULL. @pair  certificate and key. */
 void tls_context_export(const struct tls_context *context, char **authorities, char **pair);
 
+/** The one that all listeners share; borrowed. */
 struct tls_handshaker *tls_context_handshaker(const struct tls_context *context);
 
 /**

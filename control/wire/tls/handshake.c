@@ -16,7 +16,7 @@
 struct tls_handshaker {
         uv_loop_t *loop;
         struct tls_workers *workers;
-        TAILQ_HEAD(, tls_handshake) silent; /* incoming ones that wait, the longest first */
+        TAILQ_HEAD(handshakes, tls_handshake) silent; /* incoming ones, the longest first */
         unsigned pending_count, pending_max;
         bool is_closing;
 };

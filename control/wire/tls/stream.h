@@ -27,6 +27,7 @@ int tls_stream_secure(uv_stream_t *stream, struct tls_handshaker *handshaker,
 /** For the peer's certificate. returns  NULL for a plain stream. */
 const struct tls_session *tls_stream_session(const uv_stream_t *stream);
 
+/** As libuv's. A read that reports an end or an error may come without a buffer. */
 int tls_stream_read_start(uv_stream_t *stream, uv_alloc_cb allocate, uv_read_cb read);
 int tls_stream_read_stop(uv_stream_t *stream);
 int tls_stream_write(uv_write_t *request, uv_stream_t *stream, const uv_buf_t parts[],
