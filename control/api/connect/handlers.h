@@ -6,6 +6,7 @@
 
 struct http_request;
 
+// Handlers of routes.c; @app is the struct api.
 void api_ca_roots(struct http_request *request, void *app);
 void api_ca_configuration(struct http_request *request, void *app);
 void api_ca_configure(struct http_request *request, void *app);

@@ -9,12 +9,14 @@
 
 extern const struct consul_read_kind consul_ca_roots_kind;
 
+// For consul_method.serve.
 void consul_ca_roots(struct consul_call *call);
 void consul_ca_configuration(struct consul_call *call);
 void consul_ca_configure(struct consul_call *call);
 void consul_ca_sign(struct consul_call *call);
 void consul_ca_sign_intermediate(struct consul_call *call);
 
+// AutoEncrypt.Sign and AutoConfig.InitialConfiguration.
 void consul_auto_encrypt(struct consul_call *call);
 void consul_auto_config(struct consul_call *call);
 // Serves these two, and no others, to agents without a certificate. returns  0 or -ENOMEM.

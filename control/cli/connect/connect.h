@@ -5,6 +5,7 @@
 
 #include "control/cli/cli.h"
 
+/** returns  the exit status. */
 int command_connect_get_config(int argc, char *const argv[]);
 int command_connect_set_config(int argc, char *const argv[]);
 int command_connect_proxy(int argc, char *const argv[]);

@@ -200,20 +200,15 @@ void publisher_query_head(const struct publisher *p, const struct catalog_query 
         };
 }
 
-static bool asks_for_mesh(const struct catalog_query *query)
-{
-        return strstr(query->raw_json, "\"Connect\":true") != NULL;
-}
-
 bool publisher_query_is_slow(const struct catalog_query *query)
 {
-        return *query->template_type != '\0' || asks_for_mesh(query);
+        return *query->template_type != '\0' || strstr(query->raw_json, "\"Connect\":true") != NULL;
 }
 
 static void fill_query_set(struct publisher *p, const struct catalog_query *query, bool wan,
-                           struct lictor_service *set)
+                           bool mesh, struct lictor_service *set)
 {
-        gather(p, query->service, query, wan, asks_for_mesh(query));
+        gather(p, query->service, query, wan, mesh);
         publisher_query_head(p, query, set);
         set->instances = p->instances.items;
         set->instance_count = p->instances.count;
@@ -231,7 +226,7 @@ void publisher_publish_query(struct publisher *p, const struct query_record *rec
                 large_add_query(p, record);
                 return;
         }
-        fill_query_set(p, query, p->config.is_wan, &set);
+        fill_query_set(p, query, p->config.is_wan, false, &set);
         for (size_t i = 0; i < 2; i++) {
                 set.name = names[i];
                 if (*set.name == 0)
@@ -252,7 +247,7 @@ static struct svc_entry *compile_query(struct publisher *p, const char *name, bo
 
         if (query == NULL || query_plan_init(query, name, "", &plan, error) < 0)
                 return NULL;
-        fill_query_set(p, &plan.query, wan, &set);
+        fill_query_set(p, &plan.query, wan, plan.connect, &set);
         set.name = name;
         entry = plane_compile_service(p->dp, &set);
         query_plan_fini(&plan);
