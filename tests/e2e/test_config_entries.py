@@ -108,7 +108,7 @@ class Cluster(TestCase):
         cls.server = agents.enter_context(Agent({"config_entries": {"bootstrap": first},
                                                  "leave_on_terminate": False}))
         cls.client = agents.enter_context(Agent(joining(cls.server, "edge")))
-        assert eventually(lambda: cls.client.get("/v1/config/")[0] == 200)
+        assert eventually(lambda: cls.client.get("/v1/config/mesh")[0] == 200)
 
     def test_configured_entries_are_created_in_any_order(self):
         self.assertTrue(eventually(lambda: self.client.get("/v1/config/service-router/first")[0] == 200))
@@ -135,7 +135,7 @@ class Cluster(TestCase):
     def check_proxy(self, client, name):
         def registered():
             return (self.server.get(f"/v1/catalog/connect/{name}")[1] or [{"ServiceProxy": {}}])[0]
-        self.assertTrue(eventually(lambda: client.get("/v1/config/")[0] == 200))
+        self.assertTrue(eventually(lambda: client.get("/v1/config/mesh")[0] == 200))
         client.register(name + "-proxy", Kind="connect-proxy", Port=1,
                         Proxy={"DestinationServiceName": name, "Config": {"own": 1}})
         client.put("/v1/config", entry("defaults", name, Protocol="grpc"))

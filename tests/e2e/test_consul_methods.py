@@ -82,7 +82,7 @@ class Client(Session):
 class Methods(TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.agent = Agent().__enter__()
+        cls.agent = Agent({"connect": {"enabled": False}}).__enter__()
         cls.port = cls.agent.config["ports"]["server"]
 
     @classmethod

@@ -169,7 +169,7 @@ class Contract(TestCase):
                     self.assertEqual(got_text, "")
 
     def test_every_request_gets_what_its_form_deserves(self):
-        with Agent() as agent:
+        with Agent({"connect": {"enabled": False}}) as agent:
             self.check(agent, PATHS + MESH)
             self.check(agent, PARAMETERS)
             self.check(agent, BODIES)

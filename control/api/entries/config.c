@@ -3,10 +3,10 @@
 #include "control/api/entries/endpoints.h"
 #include "control/api/entries/exchange.h"
 #include "control/base/text/strconv.h"
+#include "control/state/fsm/virtual_ip.h"
 #include "control/state/mesh/chain/chain.h"
 #include "control/state/mesh/entries/entry.h"
 #include "control/state/mesh/shape/fields.h"
-#include "control/state/fsm/virtual_ip.h"
 
 // The Kind and Name at the path's end; the latter is there, perhaps empty, after a slash.
 static json_t *named_by(const struct http_request *request)

@@ -11,12 +11,11 @@
 
 static void append(struct mesh_error *error, const char *text)
 {
-        size_t used = strlen(error->text), len = strlen(text);
+        char *end = strchr(error->text, '\0');
 
-        if (len >= sizeof(error->text) - used)
-                len = sizeof(error->text) - used - 1;
-        memcpy(error->text + used, text, len);
-        error->text[used + len] = '\0';
+        while (*text != '\0' && end < error->text + MESH_ERROR_MAX - 1)
+                *end++ = *text++;
+        *end = '\0';
 }
 
 bool mesh_fail(struct mesh_error *error, const char *format, ...)

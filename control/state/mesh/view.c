@@ -6,8 +6,8 @@
 #include "control/base/bytes/arena.h"
 #include "control/base/bytes/ascii.h"
 #include "control/base/bytes/memory.h"
-#include "control/state/mesh/entries/entry.h"
 #include "control/state/fsm/virtual_ip.h"
+#include "control/state/mesh/entries/entry.h"
 
 // More documents of a kind are checked and watched as the whole kind.
 #define SINGLE_READS_MAX 64

@@ -111,6 +111,10 @@ void mesh_wire_put(struct byte_buffer *b, const struct mesh_message *message, co
                 json_array_set(json_object_get(map, "Matches"), i,
                                mesh_has(item, "Intentions") ? json_object_get(item, "Intentions")
                                                             : json_null());
+        // The rest of what consul_put_meta() sends with every other read.
+        if (mesh_has(map, "Index"))
+                json_object_update_new(map, json_pack("{sisssb}", "Backend", 0, "ConsistencyLevel",
+                                                      "", "NotModified", false));
         if (message->framing >= MESH_PACKED)
                 item = frame_entries(message->framing, value, map);
         else

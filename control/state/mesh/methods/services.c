@@ -1,8 +1,8 @@
+#include "control/state/fsm/virtual_ip.h"
 #include "control/state/mesh/central.h"
 #include "control/state/mesh/chain/chain.h"
 #include "control/state/mesh/entries/entry.h"
 #include "control/state/mesh/methods/methods_internal.h"
-#include "control/state/fsm/virtual_ip.h"
 #include "control/state/store/address.h"
 
 // What is derived for one service: its chain, its proxy's defaults, its virtual addresses.
