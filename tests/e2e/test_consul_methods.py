@@ -151,7 +151,8 @@ class Methods(TestCase):
                 ("Catalog.ListNodes", {"Datacenter": "dc9"}, "No path to datacenter"),
                 ("Catalog.ListNodes", {"Node": 7}, "the arguments cannot be read"),
                 ("ACL.TokenRead", {}, "ACL support disabled"),
-                ("ConnectCA.Sign", {"CSR": "x"}, "no PEM-encoded data found"),
+                ("ConnectCA.Roots", {}, "Connect must be enabled in order to use this endpoint"),
+                ("Intention.Match", {}, "Connect must be enabled in order to use this endpoint"),
                 ("Catalog.NoSuch", {}, "rpc: can't find method Catalog.NoSuch")]:
             self.assertEqual(self.ask(method, **args), error, (method, args))
 
