@@ -10,13 +10,13 @@ struct connect {
         void (*cancel)(void *take_call);
         uint64_t random;
 
-        LIST_HEAD(, task) tasks;  // not ended yet
-        unsigned reference_count; // the agent, and tasks until they are freed
-        TAILQ_HEAD(, task) queue; // waiting for a thread
+        LIST_HEAD(task_list, task) tasks;   // not ended yet
+        unsigned reference_count;           // the agent, and tasks until they are freed
+        TAILQ_HEAD(work_queue, task) queue; // waiting for a thread
         unsigned queued, working;
 
-        void *mirrors_by_key;         // tsearch()
-        TAILQ_HEAD(, mirror) mirrors; // the longest unused first
+        void *mirrors_by_key;                    // tsearch()
+        TAILQ_HEAD(mirror_list, mirror) mirrors; // the longest unused first
         unsigned mirror_count;
 
         const struct task *updating; // the one that may change the authority

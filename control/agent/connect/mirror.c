@@ -19,7 +19,7 @@ struct mirror {
         json_t *key, *value;
         struct task *keeper;
         uint64_t used_ms;
-        TAILQ_HEAD(, task) readers;
+        TAILQ_HEAD(reader_queue, task) readers;
         TAILQ_ENTRY(mirror) entry;
 };
 

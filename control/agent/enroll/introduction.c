@@ -80,7 +80,7 @@ static bool is_plain_name(const char *name)
         while (isalnum((unsigned char)name[len]) ||
                (name[len] != '\0' && strchr("-_.", name[len]) != NULL))
                 len++;
-        return name[len] == '\0' && len <= NAME_LENGTH_MAX;
+        return len <= NAME_LENGTH_MAX && name[len] == '\0';
 }
 
 static void on_claims(struct task *task)

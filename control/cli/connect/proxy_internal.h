@@ -66,9 +66,9 @@ struct proxy {
         struct proxy_request heartbeat;
         uv_timer_t heartbeat_timer;
         uv_signal_t signals[2];
-        TAILQ_HEAD(, proxy_request) requests; // those sent come first
-        LIST_HEAD(, listener) listeners;
-        LIST_HEAD(, tunnel) tunnels;
+        TAILQ_HEAD(proxy_request_list, proxy_request) requests; // those sent come first
+        LIST_HEAD(listener_list, listener) listeners;
+        LIST_HEAD(tunnel_list, tunnel) tunnels;
         uint64_t random;
         int exit_status;    // -1 while it runs
         char buffer[65536]; // for every read

@@ -122,7 +122,7 @@ static int activate(const struct rotation *r, struct store_error *error)
         if (old != NULL)
                 ret = json_object_update_new(
                     old, json_pack("{sbsI}", "Active", false, "TrustedUntil",
-                                   (json_int_t)(r->now_s + 2 * r->settings.leaf_ttl_s)));
+                                   (json_int_t)r->now_s + 2 * r->settings.leaf_ttl_s));
         ret |= json_array_append_new(
             roots,
             json_pack("{ss ss sI ss ss sO sO? sb ss si}", "ID", r->facts.fingerprint, "Name",
