@@ -1,10 +1,12 @@
 #!/usr/bin/env python3
 """Agents of ours, joined and with -follow, answer DNS as the real Consul that they follow does."""
 import re
+import subprocess
+import tempfile
 
 from consul_peer import Consul, needs_consul
 from followed import Front, exchange, put_instance, url_of
-from lictor_e2e import Agent, TestCase, eventually, main
+from lictor_e2e import BINARY, Agent, TestCase, eventually, main
 
 DNS = {"alt_domain": "corp", "dns_config": {
     "node_ttl": "7s", "service_ttl": {"*": "5s", "we*": "9s"}, "udp_answer_limit": 8, "soa": {"min_ttl": 4}}}
@@ -72,8 +74,34 @@ class Real(TestCase):
         agents = [self.enterContext(Front(url_of(consul))), self.joined(consul, DNS)]
         self.compare(consul, agents, QUESTIONS)
         self.change_and_restore(consul, agents + [self.enterContext(Front(url_of(consul), watches=0))])
-        counters = {row["Name"]: row for row in agents[1].get("/v1/agent/metrics")[1]["Counters"]}
-        self.assertGreater(counters["lictor.follower.changes"]["Sum"], 0, "nothing came by a stream")
+
+    def expect_stream(self, consul, agent):
+        def streamed():
+            rows = agent.get("/v1/agent/metrics")[1]["Counters"]
+            return sum(row["Sum"] for row in rows if row["Name"] == "lictor.follower.changes")
+        before, ports = streamed(), iter(range(1, 65536))
+
+        def change_is_streamed():
+            consul.request("PUT", "/v1/catalog/register", {
+                "Node": "n1", "Address": "10.0.0.1", "Service": {"Service": "web", "Port": next(ports)}})
+            return streamed() > before + 3
+        self.assertTrue(eventually(change_is_streamed, pause_s=0.2), agent.log())
+        self.compare(consul, [agent], [("web.service.consul", "SRV")])
+
+    def test_streams_use_tls_and_come_back_with_the_server(self):
+        folder = self.enterContext(tempfile.TemporaryDirectory())
+        for words in (["ca", "create"], ["cert", "create", "-server"]):
+            subprocess.run([BINARY, "tls", *words], cwd=folder, check=True, capture_output=True)
+        tls = {"tls": {"internal_rpc": {
+            "verify_incoming": True, "verify_outgoing": True, "ca_file": f"{folder}/consul-agent-ca.pem",
+            "cert_file": f"{folder}/dc1-server-consul-0.pem", "key_file": f"{folder}/dc1-server-consul-0-key.pem"}}}
+        consul = self.enterContext(Consul(tls))
+        agent = self.joined(consul, tls)
+        self.expect_stream(consul, agent)
+        consul.kill()
+        self.assertEqual(agent.dig("web.service.consul").data, ["10.0.0.1"])
+        consul.config["retry_join"] = [f"127.0.0.1:{agent.config['ports']['serf_lan']}"]
+        self.expect_stream(consul.start(), agent)
 
     def test_servers_without_streams(self):
         consul = self.enterContext(Consul({"rpc": {"enable_streaming": False}, "use_streaming_backend": False}))
