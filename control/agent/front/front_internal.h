@@ -22,6 +22,8 @@ struct other;
 struct question;
 struct execution;
 
+STAILQ_HEAD(question_queue, question);
+
 struct front {
         struct agent *agent;
         struct consul_http *http;
@@ -30,7 +32,7 @@ struct front {
         size_t watches, watches_left;
         struct front_copy home;
         struct other *others[CONFIG_FOLLOW_DATACENTERS_MAX];
-        STAILQ_HEAD(, question) refused; // for lack of room; they fail in the next turn
+        struct question_queue refused; // for lack of room; they fail in the next turn
 
         struct consul_get *survey;
         uint64_t survey_ms;  // when the next one is due
@@ -38,7 +40,7 @@ struct front {
         json_t *learned;     // its settings; likewise
         char error[256];     // of the last survey
 
-        TAILQ_HEAD(, execution) executions; // that wait for their turn
+        TAILQ_HEAD(execution_queue, execution) executions; // that wait for their turn
         unsigned executions_running, executions_waiting;
         uv_timer_t timer;
 };

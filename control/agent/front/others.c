@@ -29,7 +29,7 @@ struct other {
         struct dns_resolver *resolver;
         bool is_answering;
         uint64_t used_ms;
-        STAILQ_HEAD(, question) questions;
+        struct question_queue questions;
         unsigned question_count;
 };
 

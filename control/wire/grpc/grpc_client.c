@@ -27,7 +27,7 @@ struct grpc_stream {
 
 struct grpc_client {
         nghttp2_session *session;
-        LIST_HEAD(, grpc_stream) streams;
+        LIST_HEAD(grpc_streams, grpc_stream) streams;
         size_t stream_count;
 };
 
