@@ -96,6 +96,17 @@ static const char *first_of(const char *first, const char *second, const char *t
         return second[0] != '\0' ? second : third;
 }
 
+// As in Consul, a time that is not set is "" for a check within a service, and otherwise "0s".
+static const char *shown_time(const json_t *definition, const char *key,
+                              char out[DURATION_TEXT_MAX])
+{
+        json_int_t ns = json_schema_int(definition, key);
+
+        return ns == 0 && json_schema_bool(definition, DEFINITION_OF_SERVICE)
+                   ? ""
+                   : duration_format(ns, out);
+}
+
 struct check_record *definition_check_record(const json_t *definition,
                                              const struct definition_check_context *context)
 {
@@ -115,11 +126,9 @@ struct check_record *definition_check_record(const json_t *definition,
                 check.service_tags = context->service->tags;
         }
         check.type = context->untyped ? "" : definition_check_type(definition);
-        // Like Consul, which does not show these times for checks within a service's definition.
-        if (definition_upkeep(definition) != DEFINITION_NONE &&
-            !json_schema_bool(definition, DEFINITION_OF_SERVICE)) {
-                check.interval = duration_format(json_schema_int(definition, "Interval"), interval);
-                check.timeout = duration_format(json_schema_int(definition, "Timeout"), timeout);
+        if (definition_upkeep(definition) != DEFINITION_NONE) {
+                check.interval = shown_time(definition, "Interval", interval);
+                check.timeout = shown_time(definition, "Timeout", timeout);
         }
         return check_record_create(&check, 0, 0);
 }
