@@ -4,7 +4,6 @@ lictor_shell(ct_start
     check.c
     chores/auto_reload.c
     chores/chores.c
-    chores/host_metrics.c
     chores/last_seen.c
     cluster.c
     data_dir.c
@@ -21,6 +20,7 @@ lictor_shell(ct_start
     metrics_consul.c
     metrics_dump.c
     metrics_edges.c
+    metrics_host.c
     metrics_probes.c
     metrics_process.c
     notify.c

@@ -37,11 +37,6 @@ static void on_reloaded(void *arg, const char *error)
                 log_error(agent->log, "agent", "Failed to reload: error=\"%s\"", error);
 }
 
-void agent_reload_and_log(struct agent *agent)
-{
-        agent_reload(agent, on_reloaded, agent);
-}
-
 static void on_signal(uv_signal_t *handle, int number)
 {
         struct agent *agent = handle->data;
@@ -58,7 +53,7 @@ static void on_signal(uv_signal_t *handle, int number)
                  : number == SIGTERM ? "terminated"
                                      : "interrupt");
         if (number == SIGHUP) {
-                agent_reload_and_log(agent);
+                agent_reload(agent, on_reloaded, agent);
                 return;
         }
         if (leave) {

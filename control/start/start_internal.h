@@ -8,8 +8,6 @@ struct event;
 /** Functions of struct agent_control, which has their contracts. */
 int agent_leave(struct agent *agent, void (*left)(void *arg), void *arg);
 void agent_reload(struct agent *agent, void (*done)(void *arg, const char *error), void *arg);
-/** Reload for nobody who waits: a failure is logged. */
-void agent_reload_and_log(struct agent *agent);
 
 /** Begin to gossip. returns 0, or a negative errno with @error for the operator. */
 int agent_start_members(struct agent *agent, char *error, size_t error_size);

@@ -3,9 +3,9 @@
 #include <sys/stat.h>
 #include <xxhash.h>
 
+#include "control/agent/agent.h"
 #include "control/config/settings.h"
 #include "control/start/chores/chores.h"
-#include "control/start/start_internal.h"
 #include "lictor/bytes.h"
 
 // auto_reload_config. Files are polled, not watched by inotify, which misses swapped symbolic links
@@ -90,6 +90,12 @@ static void list_certificates(struct watched *watched, const json_t *merged)
         }
 }
 
+static void on_reloaded(void *log, const char *error)
+{
+        if (error != NULL)
+                log_error(log, "agent", "auto-reload config failed: error=\"%s\"", error);
+}
+
 // Files must be the same in two polls, so that a certificate and its key are loaded together.
 static void reload_if_changed(void *state, struct agent *agent)
 {
@@ -100,7 +106,7 @@ static void reload_if_changed(void *state, struct agent *agent)
                 return;
         watched->loaded = watched->now;
         log_info(agent->log, "agent", "auto-reload config triggered");
-        agent_reload_and_log(agent);
+        agent->control->reload(agent, on_reloaded, agent->log);
 }
 
 static int init(void *state, const struct agent *agent, char *error, size_t error_size)

@@ -121,8 +121,10 @@ void fixture_start(struct fixture *f, const char *settings)
                                          .proposer = f->agent.proposer,
                                          .log = &f->log,
                                          .node_id = f->agent.node_id};
-        leader =
-            (struct leader_options){&f->agent.loop, f->agent.store, f->agent.proposer, &f->log};
+        leader = (struct leader_options){.loop = &f->agent.loop,
+                                         .store = f->agent.store,
+                                         .proposer = f->agent.proposer,
+                                         .log = &f->log};
         cr_assert_eq(leader_create(&f->agent.leader, &leader), 0);
         leader_set(f->agent.leader, true);
         cr_assert_eq(local_create(&f->agent.local, &options), 0);
