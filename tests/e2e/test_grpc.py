@@ -46,7 +46,7 @@ class Services(TestCase):
 
     def stream(self, method, message=b"", token=ROOT, channel=None):
         return (channel or self.plain).unary_stream("/hashicorp.consul." + method)(
-            message, timeout=PATIENCE_S, metadata=[("x-consul-token", token)])
+            message, timeout=PATIENCE_S, wait_for_ready=True, metadata=[("x-consul-token", token)])
 
     def call(self, *arguments, **options):
         """The only message, or the name of the status."""
