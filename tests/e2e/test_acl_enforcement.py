@@ -56,7 +56,7 @@ class Enforcement(TestCase):
     def start(cls, name, tokens, **config):
         acl = {"enabled": True, "default_policy": "deny", "tokens": tokens}
         agent = Agent({"node_name": name, "acl": acl, "leave_on_terminate": False, "primary_datacenter": "dc1",
-                       "connect": {"enabled": True}, **config})
+                       "connect": {"enabled": True}, "performance": {"raft_multiplier": 10}, **config})
         agent.config["ports"].update(health=free_port(), beat=free_port())
         cls.enterClassContext(agent)
         return agent
@@ -64,8 +64,7 @@ class Enforcement(TestCase):
     @classmethod
     def setUpClass(cls):
         # The leader's default token must never serve those who come in by the server port.
-        cls.leader = cls.start("leader", {"initial_management": ROOT, "default": ROOT},
-                               autopilot={"server_stabilization_time": "1h"})  # no second voter, no election
+        cls.leader = cls.start("leader", {"initial_management": ROOT, "default": ROOT})
         cls.port = cls.leader.config["ports"]["server"]
         cls.gossip = f"127.0.0.1:{cls.leader.config['ports']['serf_lan']}"
         assert eventually(lambda: ask(cls.leader, ROOT, "GET", "/v1/acl/token/self")[0] == 200)

@@ -161,7 +161,7 @@ static void on_node_read(void *take_reading, int error, const struct local_catal
 {
         struct reading *reading = take_reading;
 
-        if (error < 0)
+        if (view == NULL)
                 reading->done(reading->arg, error, NULL);
         else
                 tell_readable(reading, view);

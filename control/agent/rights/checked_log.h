@@ -20,6 +20,7 @@ struct checked_log {
         struct local_catalog catalog; // filters by the token of read_node_as
 };
 
+/** Put the check before agent->proposer and agent->local_catalog. It needs no end. */
 void checked_log_init(struct checked_log *log, struct agent *agent);
 
 #endif

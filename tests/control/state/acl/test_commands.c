@@ -13,7 +13,7 @@
 // Operations of a transaction, with ' for ".
 #define NODE(verb, name, id)                                                                       \
         "{'Node':{'Verb':'" verb "','Node':{'Node':'" name "','ID':'" id "','Address':'10.0.0.1'}" \
-                                                                         "}}"
+        "}}"
 #define SERVICE(verb, node, id, name)                                                              \
         "{'Service':{'Verb':'" verb "','Node':'" node "','Service':{'ID':'" id                     \
         "','Service':'" name "'}}}"
