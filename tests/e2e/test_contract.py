@@ -29,8 +29,8 @@ PATHS = [
     ("PUT", "/v1/query/x/execute", "", 405, "method PUT not allowed"),
     ("GET", "/v1/query/execute", None, 404, "Query not found"),
     ("GET", "/v1/coordinate/node/", None, 404, None),
-    ("GET", "/v1/connect/ca/roots", None, 500, "Connect must be enabled"),
-    ("POST", "/v1/connect/intentions", "{}", 500, "Connect must be enabled"),
+    ("GET", "/v1/connect/ca/roots", None, 200, '{"ActiveRootID":'),
+    ("POST", "/v1/connect/intentions", "{}", 403, "Permission denied"),
 ]
 
 PROXY_ERROR = "1 error occurred:\n\t* "
@@ -40,14 +40,14 @@ MESH = [
     ("GET", "/v1/connect/intentions/match", None, 500, "required query parameter 'by' not set"),
     ("GET", "/v1/connect/intentions/check?source=a", None, 500,
      "required query parameter 'destination' not set"),
-    ("GET", "/v1/connect/intentions/exact?source=a&destination=b", None, 500, "Connect must be"),
+    ("GET", "/v1/connect/intentions/exact?source=a&destination=b", None, 404, "Intention not found"),
     ("GET", "/v1/discovery-chain/", None, 400, "Missing chain name"),
-    ("GET", "/v1/discovery-chain/web", None, 500, "Connect must be enabled"),
+    ("GET", "/v1/discovery-chain/web", None, 200, '{"Chain":'),
     ("POST", "/v1/agent/connect/authorize", '{"Target":"web"}', 400,
      "ClientCertURI not a valid Connect identifier"),
     ("POST", "/v1/agent/connect/authorize",
-     '{"Target":"web","ClientCertURI":"spiffe://x/ns/default/dc/dc1/svc/a"}', 500,
-     "Connect must be enabled"),
+     '{"Target":"web","ClientCertURI":"spiffe://x/ns/default/dc/dc1/svc/a"}', 200,
+     '{"Authorized":true'),
     ("GET", "/v1/health/ingress/", None, 400, "Missing service name"),
     ("GET", "/v1/health/ingress/web", None, 200, "[]"),
     ("GET", "/v1/catalog/gateway-services/", None, 400, "Missing gateway name"),
@@ -57,7 +57,7 @@ MESH = [
     ("GET", "/v1/internal/ui/service-topology/web", None, 400, "Missing service kind"),
     ("GET", "/v1/internal/ui/service-topology/web?kind=x", None, 400,
      'Unsupported service kind "x"'),
-    ("GET", "/v1/internal/ui/service-topology/web?kind=", None, 200, '"Upstreams":[]'),
+    ("GET", "/v1/internal/ui/service-topology/web?kind=", None, 200, '{"Protocol":"tcp"'),
     ("GET", "/v1/internal/ui/metrics-proxy/x", None, 404, "UI is not enabled"),
     ("GET", "/v1/internal/ui/node/", None, 400, "Missing node name"),
     ("GET", "/v1/internal/ui/node/none", None, 404, None),
@@ -169,7 +169,7 @@ class Contract(TestCase):
                     self.assertEqual(got_text, "")
 
     def test_every_request_gets_what_its_form_deserves(self):
-        with Agent({"connect": {"enabled": False}}) as agent:
+        with Agent() as agent:
             self.check(agent, PATHS + MESH)
             self.check(agent, PARAMETERS)
             self.check(agent, BODIES)
