@@ -94,7 +94,7 @@ static const struct {
     {"GET", "/v1/agent/members?wan=1", NULL, 200, "~\"Name\":\"node1.dc1\""},
     {"GET", "/v1/agent/self", NULL, 200, "~\"check_ttls\":\"0\""},
     {"GET", "/v1/agent/self", NULL, 200,
-     "~\"EnableDebug\":false,\"GRPCPort\":-1,\"GRPCTLSPort\":-1,"},
+     "~\"EnableDebug\":true,\"GRPCPort\":-1,\"GRPCTLSPort\":-1,"},
     {"GET", "/v1/agent/version", NULL, 200, "~\"LictorVersion\""},
     {"GET", "/v1/agent/host", NULL, 200, "~\"CollectionTime\""},
     {"GET", "/v1/agent/metrics?format=prometheus", NULL, 415,
@@ -262,8 +262,7 @@ Test(api_query, those_of_current_clients_are_taken)
              "~Request decode failed: "},
             {QUERY("b", "\"SamenessGroup\":\"all\""), 500,
              "Invalid prepared query: sameness-groups are an enterprise-only feature"},
-            {QUERY("b", "\"Peer\":\"east\""), 500,
-             "~Invalid prepared query: Peer 'east' is unknown"},
+            {QUERY("c", "\"Peer\":\"east\""), 200, "~{\"ID\":"},
         };
         struct fixture f;
 
@@ -271,7 +270,8 @@ Test(api_query, those_of_current_clients_are_taken)
         for (size_t i = 0; i < ARRAY_LEN(rows); i++)
                 fixture_expect(&f, "POST", "/v1/query", rows[i].body, rows[i].status, rows[i].want);
         fixture_expect(&f, "GET", "/v1/query", NULL, 200,
-                       "~\"Targets\":[{\"Datacenter\":\"dc8\"},{\"Peer\":\"east\"}]");
+                       "~\"Targets\":[{\"Datacenter\":\"dc8\",\"Peer\":\"\"},{\"Peer\":\"east\","
+                       "\"Datacenter\":\"\"}]");
         fixture_stop(&f);
 }
 
@@ -302,9 +302,9 @@ Test(api_log, each_request_has_a_line_and_failures_say_why)
              NULL},
             {"/v1/agent/health/service/id/x?format=text", 404, "[DEBUG]", "[ERROR]"},
             {"/favicon.ico", 404, "status=404", "[ERROR]"},
-            {"/v1/peerings", 404, "[ERROR]", NULL},
-            {"/v1/acl/info/?x", 401, "url=/v1/acl/info/<hidden>?x from", "<hidden><hidden>"},
-            {"/v1/acl/info/secret?x", 401, "url=/v1/acl/info/<hidden>?x from", "secret"},
+            {"/v1/unheard", 404, "[ERROR]", NULL},
+            {"/v1/acl/info/?x", 404, "url=/v1/acl/info/<hidden>?x from", "<hidden><hidden>"},
+            {"/v1/acl/info/secret?x", 404, "url=/v1/acl/info/<hidden>?x from", "secret"},
         };
         struct fixture f;
 

@@ -138,7 +138,8 @@ Test(api_catalog, a_registered_node_has_the_reference_shape)
             "\"ModifyIndex\":6},\"Services\":{\"web1\":{\"ID\":\"web1\",\"Service\":\"web\","
             "\"Tags\":[\"primary\",\"v1\"],\"Address\":\"\",\"Meta\":{\"v\":\"1\"},\"Port\":8000,"
             "\"Weights\":{\"Passing\":1,\"Warning\":1},\"EnableTagOverride\":false,\"Proxy\":{"
-            "\"Mode\":\"\",\"MeshGateway\":{},\"Expose\":{}},\"Connect\":{},\"CreateIndex\":6,"
+            "\"Mode\":\"\",\"MeshGateway\":{},\"Expose\":{}},\"Connect\":{},\"PeerName\":\"\","
+            "\"CreateIndex\":6,"
             "\"ModifyIndex\":6}}}");
         fixture_stop(&f);
 }

@@ -431,7 +431,7 @@ Test(config, what_consul_takes_is_taken)
             {"{\"ports\": {\"grpc_tls\": 8503}}", "ports.grpc_tls is set without a certificate"},
             {"{\"acl\": {\"tokens\": {\"initial_management\": \"a\", \"agent_recovery\": \"b\","
              "\"config_file_service_registration\": \"c\"}}}",
-             "acl: accepted"},
+             NULL},
             {"", NULL},
             {"null", NULL},
             {"{\"ports\": {\"http\": -2}, \"alt_domain\": \"connect\"}", NULL},
