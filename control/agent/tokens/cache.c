@@ -20,10 +20,12 @@ struct tokens_wait {
         TAILQ_ENTRY(tokens_wait) entry;
 };
 
+TAILQ_HEAD(tokens_waits, tokens_wait);
+
 struct cached_token {
         struct id_node node;
         TAILQ_ENTRY(cached_token) use;
-        TAILQ_HEAD(, tokens_wait) waits;
+        struct tokens_waits waits;
         struct grant_fetch fetch;
         struct acl_identity *identity; // NULL if there is none to fall back on
         json_t *digests;               // of the IDs that it depends on

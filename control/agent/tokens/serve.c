@@ -148,11 +148,11 @@ static void answer_now(struct acl_call *call, const struct acl_request *request)
         if (!json_schema_bool(call->args, "AllowStale"))
                 contact.last_contact_ms = 0;
         if (call->method->reads)
-                json_object_update_new(
-                    request->answer,
-                    json_pack("{sIsbsI}", "Index", (json_int_t)acl_request_index(request),
-                              "KnownLeader", contact.known_leader, "LastContact",
-                              (json_int_t)(contact.last_contact_ms * NS_PER_MS)));
+                json_object_update_new(request->answer,
+                                       json_pack("{sIsbsI}", "Index",
+                                                 (json_int_t)acl_request_index(request),
+                                                 "KnownLeader", contact.known_leader, "LastContact",
+                                                 (json_int_t)contact.last_contact_ms * NS_PER_MS));
         acl_call_finish(call, request->answer, NULL);
 }
 

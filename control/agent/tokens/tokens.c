@@ -49,7 +49,6 @@ static void on_notice(uv_timer_t *timer)
 
 void tokens_notify(struct tokens *tokens)
 {
-        tokens->generation++;
         if (!tokens->is_stopped && !uv_is_active((uv_handle_t *)&tokens->notice))
                 uv_timer_start(&tokens->notice, on_notice, 0, 0);
 }
@@ -57,11 +56,6 @@ void tokens_notify(struct tokens *tokens)
 static void on_model_changed(void *arg)
 {
         tokens_notify(arg);
-}
-
-uint64_t tokens_generation(struct tokens *tokens)
-{
-        return tokens->generation + (tokens->model != NULL ? acl_model_version(tokens->model) : 0);
 }
 
 // --- Resolution.
@@ -157,19 +151,6 @@ const char *tokens_secret_of(struct tokens *tokens, const char *accessor)
             uses_store(tokens) ? acl_model_get(tokens->model, ACL_TOKENS, accessor) : NULL;
 
         return token != NULL ? token->key : NULL;
-}
-
-uint64_t tokens_index(const struct tokens *tokens)
-{
-        uint64_t largest = 0;
-
-        for (enum acl_kind kind = ACL_TOKENS; kind <= ACL_ROLES; kind++) {
-                uint64_t index =
-                    store_documents_index(tokens->agent->store, acl_kinds[kind].document);
-
-                largest = index > largest ? index : largest;
-        }
-        return largest;
 }
 
 // --- Start and end.

@@ -88,12 +88,6 @@ void tokens_listen(struct tokens *tokens, struct tokens_listener *listener);
 /** Remove a listener; does nothing for a zeroed or removed one. */
 void tokens_unlisten(struct tokens_listener *listener);
 
-/** A number that differs as soon as a notice is due: the key of caches that depend on rights. */
-uint64_t tokens_generation(struct tokens *tokens);
-
-/** On a server: the Raft index of the last change to tokens, roles or policies. */
-uint64_t tokens_index(const struct tokens *tokens);
-
 /** On a server: a token's secret, borrowed until the store changes; NULL for an unknown one. */
 const char *tokens_secret_of(struct tokens *tokens, const char *accessor);
 

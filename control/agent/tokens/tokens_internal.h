@@ -47,7 +47,6 @@ struct tokens {
         bool in_primary, is_stopped;
 
         struct tokens_listeners listeners;
-        uint64_t generation;
         uv_timer_t notice;
 
         const char *own[OWN_TOKEN_COUNT]; // in `given` or the configuration

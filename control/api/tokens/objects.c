@@ -94,7 +94,7 @@ static void reply_list(const struct acl_exchange *exchange, json_t *answer)
                 http_reply_json(exchange->request, 200, &w);
                 return;
         }
-        list = shape_all(kind, json_object_get(answer, acl_kinds[kind].many), acl_shape_stub);
+        list = shape_all(kind, json_object_get(answer, acl_kinds[kind].many), acl_shape_item);
         api_reply_value(exchange->request, list != NULL ? list : json_array());
 }
 

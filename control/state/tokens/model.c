@@ -22,7 +22,7 @@ struct acl_model {
         void *arg;
         struct id_table ids, keys;
         struct deadlines expiries;
-        uint64_t restores, version, rules_version;
+        uint64_t restores, rules_version;
         struct change changes[ACL_CHANGES_KEPT]; // a ring, complete for indexes above `forgotten`
         uint64_t change_count, change_index, forgotten;
 };
@@ -151,7 +151,6 @@ static void catch_up(struct acl_model *model)
                 while ((row = store_next_document(&it)) != NULL)
                         refresh(model, kind, row->document.name);
         }
-        model->version++;
         model->rules_version++;
         model->forgotten = model->change_index = store_applied_index(model->store);
 }
@@ -181,7 +180,6 @@ static void take_change(struct acl_model *model, uint64_t index, const struct st
         has_rules = kind == ACL_POLICIES || kind == ACL_ROLES;
         catch_up(model);
         refresh(model, kind, document->name);
-        model->version++;
         model->rules_version += has_rules;
         if (has_rules || (kind == ACL_TOKENS && !is_new))
                 note_change(model, index, document->name);
@@ -246,12 +244,6 @@ struct acl_entry *acl_model_find(struct acl_model *model, enum acl_kind kind, co
         if (kind == ACL_TOKENS)
                 return acl_secrets_equal(entry->key, key) ? entry : NULL;
         return text_equal_fold(entry->key, key) ? entry : NULL;
-}
-
-uint64_t acl_model_version(struct acl_model *model)
-{
-        catch_up(model);
-        return model->version;
 }
 
 uint64_t acl_model_rules_version(struct acl_model *model)

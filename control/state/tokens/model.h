@@ -72,8 +72,7 @@ void acl_model_destroy(struct acl_model *take_model);
 struct acl_entry *acl_model_get(struct acl_model *model, enum acl_kind kind, const char *id);
 struct acl_entry *acl_model_find(struct acl_model *model, enum acl_kind kind, const char *key);
 
-/** Numbers that move with every change; with every change of a policy or role. */
-uint64_t acl_model_version(struct acl_model *model);
+/** A number that moves with every change of a policy or role. */
 uint64_t acl_model_rules_version(struct acl_model *model);
 
 /** The tokens that expire; a deadline's owner is its entry. */
@@ -101,7 +100,7 @@ json_t *acl_parse(const struct document_record *row);
 /** The members of a kind in the API's order, with those left out that the API omits when empty. */
 json_t *acl_shape(enum acl_kind kind, const json_t *value);
 /** Likewise for an item of a list, which lacks rules and configuration. */
-json_t *acl_shape_stub(enum acl_kind kind, const json_t *value);
+json_t *acl_shape_item(enum acl_kind kind, const json_t *value);
 /** An entry as the API shows it: with indexes, names in links, and no dead links. NULL for NULL. */
 json_t *acl_show(struct acl_model *model, const struct acl_entry *entry);
 /** The text to store for a value in the API's form; to be freed. NULL without memory. */

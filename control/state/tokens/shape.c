@@ -80,15 +80,15 @@ json_t *acl_shape(enum acl_kind kind, const json_t *value)
         return out;
 }
 
-json_t *acl_shape_stub(enum acl_kind kind, const json_t *value)
+json_t *acl_shape_item(enum acl_kind kind, const json_t *value)
 {
-        json_t *stub = acl_shape(kind, value);
+        json_t *item = acl_shape(kind, value);
 
-        json_object_del(stub, "Rules");
-        json_object_del(stub, "Config");
-        if (kind == ACL_POLICIES && json_object_get(stub, "Datacenters") == NULL)
-                json_object_set_new(stub, "Datacenters", json_null());
-        return stub;
+        json_object_del(item, "Rules");
+        json_object_del(item, "Config");
+        if (kind == ACL_POLICIES && json_object_get(item, "Datacenters") == NULL)
+                json_object_set_new(item, "Datacenters", json_null());
+        return item;
 }
 
 static void name_links(struct acl_model *model, json_t *value, enum acl_kind kind)
