@@ -94,7 +94,7 @@ static const struct {
     {"GET", "/v1/agent/members?wan=1", NULL, 200, "~\"Name\":\"node1.dc1\""},
     {"GET", "/v1/agent/self", NULL, 200, "~\"check_ttls\":\"0\""},
     {"GET", "/v1/agent/self", NULL, 200,
-     "~\"EnableDebug\":true,\"GRPCPort\":-1,\"GRPCTLSPort\":-1,"},
+     "~\"EnableDebug\":true,\"ConnectEnabled\":true,\"PeeringEnabled\":true,"},
     {"GET", "/v1/agent/version", NULL, 200, "~\"LictorVersion\""},
     {"GET", "/v1/agent/host", NULL, 200, "~\"CollectionTime\""},
     {"GET", "/v1/agent/metrics?format=prometheus", NULL, 415,
