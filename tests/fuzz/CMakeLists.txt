@@ -37,7 +37,7 @@ lictor_fuzz(relay SOURCES relay.c LIBS ct_relay_core ct_store ct_bytes)
 lictor_fuzz(loads SOURCES loads.c LIBS ct_loads_core ct_store ct_bytes)
 lictor_fuzz(yamux SOURCES yamux.c LIBS ct_yamux_core ct_store ct_bytes)
 lictor_fuzz(rpc_call SOURCES rpc_call.c LIBS ct_rpc_core ct_pack ct_store ct_bytes)
-lictor_fuzz(follow SOURCES follow.c LIBS ct_follow_core ct_fsm ct_store ct_text ct_bytes)
+lictor_fuzz(follow SOURCES follow.c LIBS lictor-control)
 lictor_fuzz(consul_rpc SOURCES consul_rpc.c
   LIBS ct_consul_wire ct_acl ct_fsm ct_store ct_text ct_bytes ct_pack jansson m)
 lictor_fuzz(guard SOURCES guard.c LIBS dp_guard)

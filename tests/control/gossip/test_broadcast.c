@@ -17,7 +17,7 @@ static uint64_t seed_of_run(void)
 /* The same, as a plain array: newest last. */
 struct model {
         struct {
-                char key[8], message[16];
+                char key[16], message[16];
                 unsigned sent;
         } rows[MODEL_MAX];
         unsigned count;
