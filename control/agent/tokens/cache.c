@@ -29,6 +29,7 @@ struct cached_token {
         struct grant_fetch fetch;
         struct acl_identity *identity; // NULL if there is none to fall back on
         json_t *digests;               // of the IDs that it depends on
+        json_int_t change_index;       // of the last change that its grant has
         const char *error;             // instead, for those who have waited
         uint64_t fresh_until_ms;       // loop time; 0 once listeners know that it is stale
         uint64_t expiry_ms;            // Unix time; 0: never
@@ -73,29 +74,38 @@ static bool has_expired(const struct cached_token *token)
 
 // --- Outdating entries.
 
-static bool depends_on(const struct cached_token *token, const json_t *digests)
+// returns  the index of the last change that concerns the token, or 0.
+static json_int_t last_change(const struct cached_token *token, const json_t *changes)
 {
-        for (size_t i = 0; i < json_array_size(digests); i++) {
-                for (size_t k = 0; k < json_array_size(token->digests); k++) {
-                        if (json_equal(json_array_get(digests, i),
+        json_int_t last = 0;
+
+        for (size_t i = 0; i < json_array_size(changes); i++) {
+                const json_t *change = json_array_get(changes, i);
+                json_int_t index = json_integer_value(json_array_get(change, 1));
+
+                for (size_t k = 0; index > last && k < json_array_size(token->digests); k++) {
+                        if (json_equal(json_array_get(change, 0),
                                        json_array_get(token->digests, k)))
-                                return true;
+                                last = index;
                 }
         }
-        return false;
+        return last;
 }
 
-// @digests  not an array: anything may have changed, but the old rights stay for the down policy.
-static void outdate(struct tokens *tokens, const json_t *digests)
+// The old rights stay for the down policy unless they are known to be wrong: news of a change may
+// arrive after a grant that already has it. @changes  not an array: anything may have changed.
+static void outdate(struct tokens *tokens, const json_t *changes)
 {
         struct cached_token *token;
 
         TAILQ_FOREACH(token, &tokens->cache.by_use, use)
         {
+                json_int_t index = last_change(token, changes);
+
                 token->is_overtaken = true;
-                if (depends_on(token, digests))
+                if (index > token->change_index)
                         set_identity(token, NULL);
-                else if (json_is_array(digests))
+                else if (index == 0 && json_is_array(changes))
                         continue;
                 token->fresh_until_ms = 0;
                 tokens_notify(tokens);
@@ -122,7 +132,7 @@ static void on_changes(void *arg, json_t *answer, const char *error)
                                    json_text(cache->seen, "SourceDatacenter")) != 0)
                 outdate(tokens, NULL);
         else if (index > seen)
-                outdate(tokens, json_object_get(answer, "Digests"));
+                outdate(tokens, json_object_get(answer, "Changes"));
         json_decref(cache->seen);
         cache->seen = json_incref(answer);
         uv_timer_start(&cache->pause, watch_changes, WATCH_PAUSE_MS, 0);
@@ -181,6 +191,7 @@ static void take_grant(struct tokens *tokens, struct cached_token *token, const 
 
         set_identity(token, acl_compile(&tokens->compiler, grant));
         token->expiry_ms = acl_expiry_ms(own);
+        token->change_index = json_schema_int(grant, "ChangeIndex");
         json_decref(token->digests);
         token->digests = json_pack("[I]", (json_int_t)acl_id_digest(json_text(own, "AccessorID")));
         for (enum acl_kind kind = ACL_POLICIES; kind <= ACL_ROLES; kind++) {

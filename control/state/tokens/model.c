@@ -266,15 +266,17 @@ uint64_t acl_model_change_index(struct acl_model *model)
 
 json_t *acl_model_changes(struct acl_model *model, uint64_t index)
 {
-        json_t *digests;
+        json_t *changes;
 
         catch_up(model);
         if (index < model->forgotten)
                 return json_null();
-        digests = json_array();
+        changes = json_array();
         for (size_t i = 0; i < ACL_CHANGES_KEPT; i++) {
                 if (model->changes[i].index > index)
-                        json_array_append_new(digests, json_integer(model->changes[i].digest));
+                        json_array_append_new(
+                            changes, json_pack("[II]", (json_int_t)model->changes[i].digest,
+                                               (json_int_t)model->changes[i].index));
         }
-        return digests;
+        return changes;
 }

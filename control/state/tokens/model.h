@@ -80,7 +80,7 @@ const struct deadlines *acl_model_expiries(struct acl_model *model);
 
 /** The index of the last change that outdates resolved tokens; a new token outdates none. */
 uint64_t acl_model_change_index(struct acl_model *model);
-/** The digests of the IDs so changed after @index. returns  a new array, or null if not known. */
+/** Those changes after @index, as [digest, index]. returns  a new array, or null if not known. */
 json_t *acl_model_changes(struct acl_model *model, uint64_t index);
 /** A short hash that stands for an ID towards callers who may not read it. */
 uint32_t acl_id_digest(const char *id);

@@ -73,12 +73,15 @@ enum acl_outcome acl_read_token(struct acl_request *r)
         if (acl_has_expired(token, acl_now_ms(r)))
                 return acl_fail(r, "token has expired: " ACL_NOT_FOUND_TEXT);
         // "Grant" is Lictor's own argument, which saves the calls for roles and policies.
-        if (by_secret && json_schema_bool(r->args, "Grant"))
+        if (by_secret && json_schema_bool(r->args, "Grant")) {
                 r->answer = acl_grant_of(r->model, token);
-        else
+                json_object_set_new(r->answer, "ChangeIndex",
+                                    json_integer((json_int_t)acl_model_change_index(r->model)));
+        } else {
                 r->answer = json_pack("{sosb}", "Token",
                                       by_secret ? acl_show(r->model, token) : show(r, token),
                                       "Redacted", !by_secret && acl_hides_secrets(r));
+        }
         acl_set_text(r->answer, "SourceDatacenter", r->datacenter);
         if (json_schema_bool(r->args, "Expanded"))
                 expand(r, token);
@@ -160,7 +163,7 @@ enum acl_outcome acl_read_changes(struct acl_request *r)
 {
         uint64_t since = (uint64_t)json_schema_int(r->args, "MinQueryIndex");
 
-        return acl_answer(r, json_pack("{soss}", "Digests", acl_model_changes(r->model, since),
+        return acl_answer(r, json_pack("{soss}", "Changes", acl_model_changes(r->model, since),
                                        "SourceDatacenter", r->datacenter));
 }
 
