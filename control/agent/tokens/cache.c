@@ -222,8 +222,8 @@ static void take_failure(struct tokens *tokens, struct cached_token *token, cons
         } else if (tokens_are_stored(tokens)) {
                 set_identity(token, NULL);
                 token->error = NO_LEADER_TEXT;
-        } else if (strstr(error, ACL_DISABLED_TEXT) != NULL) {
-                // ACLs are being rolled out, and the servers do not have them yet.
+        } else if (tokens->model == NULL && strstr(error, ACL_DISABLED_TEXT) != NULL) {
+                // ACLs are being rolled out, and this client's servers do not have them yet.
                 set_identity(token, acl_identity_hold(tokens->unrestricted));
         } else if (!extends && strstr(error, "rate limit") != NULL) {
                 set_identity(token, NULL);
