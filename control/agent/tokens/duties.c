@@ -30,6 +30,13 @@ bool tokens_are_ready(const struct tokens *tokens)
                 tokens->initialized_restores == store_restore_count(tokens->agent->store));
 }
 
+bool token_is_due(const struct tokens *tokens, const char *secret)
+{
+        return !tokens_are_ready(tokens) && server_leads(tokens->agent->server) &&
+               *secret != '\0' &&
+               acl_secrets_equal(secret, json_text(tokens->config->tokens, CONFIG_INITIAL_TOKEN));
+}
+
 static void lead(struct tokens *tokens, bool has_expired)
 {
         if (!tokens_are_ready(tokens)) {

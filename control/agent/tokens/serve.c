@@ -11,6 +11,7 @@
 #define NS_PER_MS       1000000
 #define WAIT_DEFAULT_MS 300000
 #define WAIT_MAX_MS     600000
+#define WAIT_DUE_MS     5000 // for the initial management token
 
 static void run(void *arg);
 
@@ -247,10 +248,17 @@ static bool block(struct acl_call *call, const struct acl_request *request)
         json_int_t wait_ns = json_schema_int(call->args, "MaxQueryTime");
         uint64_t wait_ms = wait_ns > 0 ? (uint64_t)wait_ns / NS_PER_MS : WAIT_DEFAULT_MS;
 
-        if (!call->method->reads || call->has_waited ||
-            (*source != '\0' && strcmp(source, request->datacenter) != 0) ||
-            acl_request_index(request) > (uint64_t)json_schema_int(call->args, "MinQueryIndex"))
+        if (!call->method->reads || call->has_waited)
                 return false;
+        if (acl_request_lacks_token(request)) {
+                if (!token_is_due(call->tokens, json_text(call->args, "TokenID")))
+                        return false;
+                wait_ms = WAIT_DUE_MS;
+        } else if ((*source != '\0' && strcmp(source, request->datacenter) != 0) ||
+                   acl_request_index(request) >
+                       (uint64_t)json_schema_int(call->args, "MinQueryIndex")) {
+                return false;
+        }
         if (call->listener.changed == NULL) {
                 call->listener.changed = run;
                 tokens_listen(call->tokens, &call->listener);
@@ -280,6 +288,7 @@ static void run(void *arg)
         };
         uint8_t random[2][16];
 
+        clock_gettime(CLOCK_REALTIME, &request.now);
         if (call->wait != NULL || !admit(call, &request) || block(call, &request))
                 return;
         if (getentropy(random, sizeof(random)) < 0) {
@@ -288,7 +297,6 @@ static void run(void *arg)
         }
         uuid_make(random[0], request.fresh_ids[0]);
         uuid_make(random[1], request.fresh_ids[1]);
-        clock_gettime(CLOCK_REALTIME, &request.now);
         carry_out(call, &request, call->method->run(&request));
         acl_request_fini(&request);
 }

@@ -117,7 +117,7 @@ static const struct acl_identity *resolve_unstored(struct tokens *tokens, const 
             strcmp(secret, "manage") == 0)
                 *error = TOKENS_ROOT_TEXT;
         else if (strnlen(secret, SECRET_MAX + 1) > SECRET_MAX || tokens->is_stopped ||
-                 (is_complete && !may_lag(tokens->agent->server)))
+                 (is_complete && !may_lag(tokens->agent->server) && !token_is_due(tokens, secret)))
                 *error = tokens_not_found(tokens);
         else
                 return token_cache_get(tokens, secret, error);

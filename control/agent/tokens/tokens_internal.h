@@ -140,6 +140,8 @@ void acl_call_serve(struct acl_call *call);
 
 // --- duties.c: looks what is due, after a change.
 void token_duties_wake(struct tokens *tokens);
+// Whether a secret is of the initial management token, which this server is about to create.
+bool token_is_due(const struct tokens *tokens, const char *secret);
 
 // --- replication.c
 // Stops replication, and starts it again if this server is to replicate.

@@ -59,15 +59,35 @@ static void expand(struct acl_request *r, const struct acl_entry *token)
         json_decref(grant);
 }
 
+static const struct acl_entry *wanted_token(const struct acl_request *r)
+{
+        const char *id = json_text(r->args, "TokenID");
+
+        return acl_reads_by_secret(r->method, r->args) ? acl_model_find(r->model, ACL_TOKENS, id)
+                                                       : acl_model_get(r->model, ACL_TOKENS, id);
+}
+
+bool acl_request_lacks_token(const struct acl_request *r)
+{
+        const struct acl_entry *token = wanted_token(r);
+
+        return r->method->run == acl_read_token &&
+               (token == NULL || acl_has_expired(token, acl_now_ms(r)));
+}
+
 enum acl_outcome acl_read_token(struct acl_request *r)
 {
         const char *id = json_text(r->args, "TokenID");
         bool by_secret = acl_reads_by_secret(r->method, r->args);
-        const struct acl_entry *token = by_secret ? acl_model_find(r->model, ACL_TOKENS, id)
-                                                  : acl_model_get(r->model, ACL_TOKENS, id);
+        const struct acl_entry *token = wanted_token(r);
 
         if (!by_secret && acl_check_lookup(r, id) != ACL_DONE)
                 return ACL_FAILED;
+        // A leader with ACLs off does not create the anonymous token; the default policy applies.
+        if (token == NULL && strcmp(id, ACL_ANONYMOUS_SECRET) == 0 &&
+            json_schema_bool(r->args, "Grant"))
+                return acl_answer(
+                    r, json_pack("{s{ss}}", "Token", "AccessorID", ACL_ANONYMOUS_ACCESSOR));
         if (token == NULL)
                 return acl_fail(r, "token does not exist: " ACL_NOT_FOUND_TEXT);
         if (acl_has_expired(token, acl_now_ms(r)))

@@ -86,6 +86,9 @@ extern const struct acl_method acl_replicate;
 /** Whether a call reads a token by its secret, for which it needs no right. */
 bool acl_reads_by_secret(const struct acl_method *method, const json_t *args);
 
+/** Whether a call reads a token that is missing or has expired. */
+bool acl_request_lacks_token(const struct acl_request *request);
+
 /** The index on which a read blocks; at least 1. */
 uint64_t acl_request_index(const struct acl_request *request);
 
