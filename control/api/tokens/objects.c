@@ -115,6 +115,12 @@ void api_acl_list(struct http_request *request, void *app)
 
         if (!acl_http_enabled(app, request))
                 return;
+        if (kind_of(request) == ACL_TOKENS && *api_param(request, "authmethod-ns") != '\0') {
+                http_reply_text(request, 400,
+                                "Invalid query parameter: \"authmethod-ns\" - Namespaces are a "
+                                "Consul Enterprise feature");
+                return;
+        }
         args = json_pack("{sbsbsb}", "IncludeLocal", true, "IncludeGlobal", true, "Text",
                          !http_request_pretty(request));
         for (size_t i = 0; i < sizeof(filters) / sizeof(filters[0]); i++) {

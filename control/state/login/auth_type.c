@@ -130,7 +130,15 @@ json_t *auth_config_of(const json_t *method, struct acl_error *error)
                 json_object_set_new(given, name, convert_text(&type->schema, name, value));
         }
         if (json_schema_apply(&type->schema, 0, given, &config, text) < 0) {
-                auth_invalid(error, "error decoding config: %s", text);
+                char key[128];
+
+                if (sscanf(text, "json: unknown field \"%127[^\"]", key) == 1)
+                        auth_invalid(error,
+                                     "error decoding config: 1 error(s) decoding:\n\n* '' has "
+                                     "invalid keys: %s",
+                                     key);
+                else
+                        auth_invalid(error, "error decoding config: %s", text);
                 config = NULL;
         }
         json_decref(given);
@@ -197,17 +205,19 @@ const char *auth_interpolate(const char *text, const json_t *fields, bool lower_
                              struct arena *arena, struct acl_error *error)
 {
         struct byte_buffer out = BYTE_BUFFER_INIT;
-        const char *mark, *result = NULL;
+        const char *start = text, *mark, *result = NULL;
 
         while ((mark = strstr(text, "${")) != NULL && out.len < AUTH_BEARER_MAX) {
                 const char *end = strchr(mark, '}');
                 const char *value = end != NULL ? find_variable(fields, mark + 2, end) : NULL;
 
                 if (end == NULL)
-                        auth_invalid(error, "parse error: expected \"}\" but found end of string");
+                        auth_invalid(error,
+                                     "parse error at 1:%zu: expected %s but found end of string",
+                                     strlen(start) + 1, mark[2] == '\0' ? "expression" : "\"}\"");
                 else if (value == NULL)
-                        auth_invalid(error, "unknown variable accessed: %.*s",
-                                     (int)(end - mark - 2), mark + 2);
+                        auth_invalid(error, "1:%td: unknown variable accessed: %.*s",
+                                     mark - start + 3, (int)(end - mark - 2), mark + 2);
                 if (value == NULL)
                         break;
                 byte_buffer_append(&out, text, (size_t)(mark - text));
