@@ -63,6 +63,8 @@ const char *run_complete_id(struct acl_run *run, enum acl_kind kind, const char 
 bool run_edit(struct acl_run *run, json_t *object, bool merges);
 // The variable of -var, or of another flag that takes "name:VALUE".
 json_t *run_variables(struct acl_run *run, const char *flag, size_t i);
+// Appends the templated policies of a file in HCL or JSON to @items.
+bool run_load_templated(struct acl_run *run, const char *path, json_t *items);
 
 // --- print.c: an object or a list of them, as -format and -meta ask. NULL is a failure.
 bool run_print(struct acl_run *run, json_t *value);

@@ -66,10 +66,8 @@ bool acl_run_list_templates(struct acl_run *run)
         return all != NULL;
 }
 
-static json_t *ask_template(struct acl_run *run, const json_t *variables)
+static json_t *ask_template(struct acl_run *run, const char *name, const json_t *variables)
 {
-        const char *name = run_flag(run, "name");
-
         if (*name == '\0') {
                 run_fail("Must specify the -name parameter");
                 return NULL;
@@ -82,7 +80,7 @@ static json_t *ask_template(struct acl_run *run, const json_t *variables)
 
 bool acl_run_read_template(struct acl_run *run)
 {
-        const json_t *found = ask_template(run, NULL);
+        const json_t *found = ask_template(run, run_flag(run, "name"), NULL);
         const char *name = json_text(found, "TemplateName"), *schema = json_text(found, "Schema");
 
         if (found == NULL || printed_as_json(run, found))
@@ -97,10 +95,28 @@ bool acl_run_read_template(struct acl_run *run)
         return true;
 }
 
+static bool preview_file(struct acl_run *run)
+{
+        json_t *items = run_keep(run, json_array()), *item;
+
+        if (run_values(run, "name") != NULL || run_values(run, "var") != NULL)
+                return run_fail("Cannot combine -file with -name or -var");
+        if (!run_load_templated(run, run_flag(run, "file"), items))
+                return false;
+        if (json_array_size(items) != 1)
+                return run_fail("Can only preview a single templated policy at a time");
+        item = json_array_get(items, 0);
+        return run_print(run, ask_template(run, json_text(item, "TemplateName"),
+                                           json_object_get(item, "TemplateVariables")));
+}
+
 bool acl_run_preview(struct acl_run *run)
 {
         const json_t *variables = run_values(run, "var") != NULL ? run_variables(run, "var", 0)
                                                                  : run_keep(run, json_object());
 
-        return variables != NULL && run_print(run, ask_template(run, variables));
+        if (run_values(run, "file") != NULL)
+                return preview_file(run);
+        return variables != NULL &&
+               run_print(run, ask_template(run, run_flag(run, "name"), variables));
 }

@@ -38,8 +38,10 @@
         TEXT(prefix "policy-id", "A policy's ID, or a prefix of it. May be repeated."),            \
         TEXT(prefix "policy-name", "A policy's name. May be repeated."),                           \
         TEXT(prefix "service-identity", "SERVICE or SERVICE:DC1,DC2. May be repeated."),           \
-        TEXT(prefix "node-identity", "NODE:DATACENTER. May be repeated."),                         \
-        TEXT(prefix "templated-policy", "TEMPLATE or TEMPLATE:DC1,DC2. May be repeated.")
+        TEXT(prefix "node-identity", "NODE:DATACENTER. May be repeated."), TEMPLATED(prefix)
+#define TEMPLATED(prefix)                                                                          \
+        TEXT(prefix "templated-policy", "TEMPLATE or TEMPLATE:DC1,DC2. May be repeated."),         \
+        TEXT(prefix "templated-policy-file", "A file of templated policies, in HCL or JSON.")
 #define ROLES(prefix)                                                                              \
         TEXT(prefix "role-id", "A role's ID, or a prefix of it. May be repeated."),                \
         TEXT(prefix "role-name", "A role's name. May be repeated.")
@@ -76,7 +78,8 @@ COMMAND(token_read, ACL_TOKENS, read, "token read", "Shows a token.", ACCESSOR,
 COMMAND(token_update, ACL_TOKENS, update, "token update",
         "Changes a token. A plain flag replaces its list, and an -append- flag adds to it.\n"
         "  Service and node identities are dropped unless they are given, appended or merged.",
-        ACCESSOR, DESCRIPTION, LINKS(""), ROLES(""), LINKS("append-"), ROLES("append-"), VAR,
+        ACCESSOR, DESCRIPTION, LINKS(""), ROLES(""), LINKS("append-"), ROLES("append-"),
+        TEMPLATED("replace-"), VAR,
         BOOL("merge-policies", "Deprecated: use -append-policy-name or -append-policy-id."),
         BOOL("merge-roles", "Deprecated: use -append-role-name or -append-role-id."),
         BOOL("merge-service-identities", "Keep the service identities."),
@@ -97,7 +100,8 @@ COMMAND(role_delete, ACL_ROLES, delete, "role delete", "Deletes a role.", ID, NA
 COMMAND(role_list, ACL_ROLES, list, "role list", "Lists all roles.", OUTPUT)
 COMMAND(role_read, ACL_ROLES, read, "role read", "Shows a role.", ID, NAME, OUTPUT)
 COMMAND(role_update, ACL_ROLES, update, "role update", "Changes a role, and adds to its lists.",
-        ID, NAME, DESCRIPTION, LINKS(""), VAR, NO_MERGE, OUTPUT)
+        ID, NAME, DESCRIPTION, LINKS(""), TEMPLATED("append-"), TEMPLATED("replace-"), VAR,
+        NO_MERGE, OUTPUT)
 
 COMMAND(rule_create, ACL_BINDING_RULES, create, "binding-rule create", "Creates a binding rule.",
         TEXT("method", "The auth method that it belongs to."), RULE, OUTPUT)
@@ -123,7 +127,8 @@ COMMAND(method_update, ACL_AUTH_METHODS, update, "auth-method update", "Changes 
 COMMAND(template_list, ACL_POLICIES, list_templates, "templated-policy list",
         "Lists the templated policies.", FORMAT)
 COMMAND(template_preview, ACL_POLICIES, preview, "templated-policy preview",
-        "Shows the policy that a template gives.", NAME, VAR, FORMAT)
+        "Shows the policy that a template gives.", NAME, VAR,
+        TEXT("file", "A file with one templated policy, in HCL or JSON."), FORMAT)
 COMMAND(template_read, ACL_POLICIES, read_template, "templated-policy read",
         "Shows a templated policy.", NAME, FORMAT, BOOL("meta", "With its schema and rules."))
 

@@ -2,6 +2,7 @@
 
 #include "control/base/text/json_read.h"
 #include "control/cli/acl/acl_internal.h"
+#include "control/config/hcl/hcl.h"
 
 static void set_texts(const struct acl_run *run, json_t *object)
 {
@@ -61,6 +62,59 @@ json_t *run_variables(struct acl_run *run, const char *flag, size_t i)
         return NULL;
 }
 
+// The @i-th of a block that may be repeated; NULL after the last.
+static json_t *block_at(json_t *blocks, size_t i)
+{
+        if (json_is_array(blocks))
+                return json_array_get(blocks, i);
+        return i == 0 ? blocks : NULL;
+}
+
+// @block  template names to their variables, which the agent checks.
+static bool add_templated(json_t *block, json_t *items)
+{
+        json_t *uses, *variables;
+        const char *name;
+
+        json_object_foreach(block, name, uses)
+        {
+                for (size_t i = 0; (variables = block_at(uses, i)) != NULL; i++)
+                        json_array_append_new(items, json_pack("{sssO}", "TemplateName", name,
+                                                               "TemplateVariables", variables));
+        }
+        return json_object_size(block) > 0;
+}
+
+bool run_load_templated(struct acl_run *run, const char *path, json_t *items)
+{
+        const char *text =
+            run_load(run, run_format(run, "@%s", path), "Error loading templated policies: ");
+        struct hcl_error error;
+        json_t *file, *blocks;
+        bool is_valid;
+
+        if (text == NULL)
+                return false;
+        if (text[strspn(text, " \t\r\n")] == '{') {
+                json_error_t json_error;
+
+                file = run_keep(run, json_read(text, strlen(text), 0, &json_error));
+                if (file == NULL)
+                        return run_fail("%s:%d: %s", path, json_error.line, json_error.text);
+        } else {
+                file = run_keep(run, hcl_read(text, strlen(text), &error));
+                if (file == NULL)
+                        return run_fail("%s:%u: %s", path, error.line, error.text);
+        }
+        blocks = json_object_get(file, "TemplatedPolicy");
+        is_valid = json_object_size(file) == 1 && block_at(blocks, 0) != NULL;
+        for (size_t i = 0; is_valid && block_at(blocks, i) != NULL; i++)
+                is_valid = add_templated(block_at(blocks, i), items);
+        return is_valid || run_fail("%s: expected only blocks such as TemplatedPolicy "
+                                    "\"builtin/service\" { Name = \"web\" }",
+                                    path);
+}
+
 // The item that the @i-th value of a flag stands for.
 static json_t *parse_item(struct acl_run *run, const char *flag, const char *text, size_t i)
 {
@@ -98,10 +152,13 @@ static bool parse_items(struct acl_run *run, const char *prefix, const char *con
                 const json_t *values = run_values(run, run_format(run, "%s%s", prefix, *flags));
 
                 for (size_t i = 0; i < json_array_size(values); i++) {
-                        if (json_array_append(
-                                items,
-                                parse_item(run, *flags,
-                                           json_string_value(json_array_get(values, i)), i)) < 0)
+                        const char *text = json_string_value(json_array_get(values, i));
+                        bool is_added =
+                            strcmp(*flags, "templated-policy-file") == 0
+                                ? run_load_templated(run, text, items)
+                                : json_array_append(items, parse_item(run, *flags, text, i)) == 0;
+
+                        if (!is_added)
                                 return false;
                 }
         }
@@ -120,7 +177,11 @@ static const struct list {
     {"NodeIdentities", {"node-identity"}, "merge-node-identities", "node identities", true},
     {"Policies", {"policy-name", "policy-id"}, "merge-policies", "policies", false},
     {"Roles", {"role-name", "role-id"}, "merge-roles", "roles", false},
-    {"TemplatedPolicies", {"templated-policy"}, "", "templated policies", false},
+    {"TemplatedPolicies",
+     {"templated-policy", "templated-policy-file"},
+     "",
+     "templated policies",
+     false},
 };
 
 static bool refuse_both(const struct list *list)
@@ -142,8 +203,11 @@ static bool edit_list(struct acl_run *run, json_t *object, const struct list *li
 {
         json_t *given = run_keep(run, json_array()), *added = run_keep(run, json_array());
         json_t *old = json_object_get(object, list->member);
-        bool keeps_old;
+        bool keeps_old, replaces;
 
+        if (!parse_items(run, "replace-", list->flags, given))
+                return false;
+        replaces = json_array_size(given) > 0;
         if (!parse_items(run, "", list->flags, given) ||
             !parse_items(run, "append-", list->flags, added))
                 return false;
@@ -154,7 +218,7 @@ static bool edit_list(struct acl_run *run, json_t *object, const struct list *li
                         "%s is deprecated and will be removed in a future Consul version. Use "
                         "`append-%s` or `append-%s` instead.\n",
                         list->merge, list->flags[0], list->flags[1]);
-        keeps_old = run->kind == ACL_ROLES || run_has(run, list->merge) ||
+        keeps_old = (run->kind == ACL_ROLES && !replaces) || run_has(run, list->merge) ||
                     json_array_size(added) > 0 ||
                     (json_array_size(given) == 0 && !list->is_cleared);
         json_array_extend(given, added);
@@ -226,6 +290,11 @@ static bool edit_rule(struct acl_run *run, json_t *rule, bool merges)
         return true;
 }
 
+static size_t count_of(const struct acl_run *run, const char *flag)
+{
+        return json_array_size(run_values(run, flag));
+}
+
 bool run_edit(struct acl_run *run, json_t *object, bool merges)
 {
         set_texts(run, object);
@@ -242,6 +311,10 @@ bool run_edit(struct acl_run *run, json_t *object, bool merges)
                                                 merges ? "Error loading data source: "
                                                        : "Error loading rules: "))) == 0;
         }
+        if (count_of(run, "var") > count_of(run, "templated-policy") +
+                                       count_of(run, "append-templated-policy") +
+                                       count_of(run, "replace-templated-policy"))
+                return run_fail("Each -var needs a -templated-policy");
         if (run_has(run, "local"))
                 json_object_set_new(object, "Local", json_true());
         for (size_t i = 0; i < ARRAY_LEN(lists); i++) {

@@ -162,9 +162,9 @@ bool acl_run_list(struct acl_run *run)
 
 static bool has_what_it_needs(const struct acl_run *run)
 {
-        static const char *const links[] = {"policy-id",       "policy-name",      "role-id",
-                                            "role-name",       "service-identity", "node-identity",
-                                            "templated-policy"};
+        static const char *const links[] = {
+            "policy-id",        "policy-name",   "role-id",          "role-name",
+            "service-identity", "node-identity", "templated-policy", "templated-policy-file"};
         bool has_links = run->kind == ACL_POLICIES;
 
         if (run->kind == ACL_AUTH_METHODS)

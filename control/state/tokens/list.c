@@ -9,6 +9,7 @@
 #include "control/base/bytes/ascii.h"
 #include "control/base/bytes/msgpack.h"
 #include "control/state/tokens/request_internal.h"
+#include "control/state/tokens/templates.h"
 #include "lictor/bytes.h"
 
 #define LINK "{\"ID\":\"" // cannot be part of a JSON string
@@ -73,6 +74,23 @@ static int put_piece(const char *bytes, size_t length, void *out)
         return 0;
 }
 
+static bool passes_filter(const struct listing *l, const json_t *value)
+{
+        const json_t *item;
+        size_t i;
+
+        if (l->filter == NULL || acl_list_find(json_object_get(value, l->filter->list),
+                                               l->filter->member, l->wanted) != NULL)
+                return true;
+        json_array_foreach(json_object_get(value, "TemplatedPolicies"), i, item)
+        {
+                if (strcmp(json_text(item, "TemplateName"), "builtin/service") == 0 &&
+                    strcmp(acl_template_variable(item), l->wanted) == 0)
+                        return strcmp(l->filter->member, "ServiceName") == 0;
+        }
+        return false;
+}
+
 static void add_parsed(struct listing *l, const struct acl_entry *entry)
 {
         json_t *value = acl_show(l->request->model, entry);
@@ -81,8 +99,7 @@ static void add_parsed(struct listing *l, const struct acl_entry *entry)
         json_object_del(value, "Config");
         if (l->hides_secrets)
                 acl_set_text(value, "SecretID", ACL_HIDDEN_SECRET);
-        if (l->filter == NULL || acl_list_find(json_object_get(value, l->filter->list),
-                                               l->filter->member, l->wanted) != NULL) {
+        if (passes_filter(l, value)) {
                 if (!l->as_text)
                         json_array_append(l->items, value);
                 else if (json_dump_callback(value, put_piece, &l->text, JSON_COMPACT) == 0)
