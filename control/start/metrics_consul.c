@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "control/agent/agent.h"
+#include "control/agent/tokens/figures.h"
 #include "control/api/api.h"
 #include "control/api/consul/service.h"
 #include "control/cluster/server/server.h"
@@ -227,6 +228,11 @@ static void add_version(struct metric_list *list)
         metric_label(version, "pre_release", "");
 }
 
+static void add_copy(void *list, const struct metric *metric)
+{
+        *metric_add(list, metric->kind, metric->name, metric->help, 0) = *metric;
+}
+
 void metrics_add_consul(struct metric_list *list, const struct agent *agent)
 {
         if (agent->server != NULL && agent->store != NULL)
@@ -243,6 +249,7 @@ void metrics_add_consul(struct metric_list *list, const struct agent *agent)
                 add_requests(list, agent->api);
         if (agent->consul != NULL)
                 add_calls(list, agent->consul);
+        tokens_report(agent->tokens, add_copy, list);
         add_version(list);
         metrics_add_host(list, agent);
 }

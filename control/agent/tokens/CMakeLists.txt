@@ -4,6 +4,7 @@ lictor_shell(ct_tokens
     call.c
     duties.c
     fetch.c
+    figures.c
     local_tokens.c
     login.c
     own.c

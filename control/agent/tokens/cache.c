@@ -33,6 +33,7 @@ struct cached_token {
         const char *error;             // instead, for those who have waited
         uint64_t fresh_until_ms;       // loop time; 0 once listeners know that it is stale
         uint64_t expiry_ms;            // Unix time; 0: never
+        uint64_t asked_ns;
         bool is_delivering;
         bool is_overtaken; // something changed during the fetch
         char secret[];
@@ -265,6 +266,7 @@ static void on_fetched(void *arg, json_t *grant, const char *error)
         struct acl_identity *before = acl_identity_hold(token->identity);
 
         tokens->cache.fetch_count--;
+        token_times_add(&tokens->resolve_times, token->asked_ns);
         token->error = tokens_not_found(tokens);
         if (grant != NULL)
                 take_grant(tokens, token, grant);
@@ -288,6 +290,8 @@ static bool begin_fetch(struct token_cache *cache, struct cached_token *token)
             grant_fetch_start(&token->fetch)) {
                 token->is_overtaken = false;
                 cache->fetch_count++;
+                cache->misses++;
+                token->asked_ns = uv_hrtime();
         }
         return token->fetch.call != NULL;
 }
@@ -311,8 +315,10 @@ const struct acl_identity *token_cache_get(struct tokens *tokens, const char *se
                 return NULL;
         if (uv_now(&tokens->agent->loop) < token->fresh_until_ms ||
             (tokens->config->down_policy == ACL_DOWN_ASYNC_CACHE &&
-             begin_fetch(&tokens->cache, token)))
+             begin_fetch(&tokens->cache, token))) {
+                tokens->cache.hits++;
                 return token->identity;
+        }
         return NULL;
 }
 

@@ -79,6 +79,7 @@ void acl_call_finish(struct acl_call *take_call, json_t *answer, const char *err
 {
         acl_done_fn done = take_call->done;
 
+        acl_call_record(take_call);
         // Its memory stays until the loop turns.
         acl_call_cancel(take_call);
         done(take_call->arg, answer, answer == NULL && error == NULL ? "out of memory" : error);
@@ -209,6 +210,7 @@ static void route(uv_timer_t *timer)
                    *server_leader_address(agent->server) != '\0') {
                 send_to(call, RELAY_LEADER);
         } else {
+                call->served_ns = uv_hrtime();
                 acl_call_serve(call);
         }
 }

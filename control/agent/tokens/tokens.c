@@ -124,14 +124,11 @@ static const struct acl_identity *resolve_unstored(struct tokens *tokens, const 
         return NULL;
 }
 
-const struct acl_identity *tokens_resolve(struct tokens *tokens, const char *secret,
+static const struct acl_identity *resolve(struct tokens *tokens, const char *secret,
                                           const char **error)
 {
         struct acl_entry *token;
 
-        *error = NULL;
-        if (!tokens->config->enabled)
-                return tokens->unrestricted;
         if (*secret == '\0')
                 secret = ACL_ANONYMOUS_SECRET;
         else if (acl_secrets_equal(secret, tokens->own[OWN_TOKEN_RECOVERY]))
@@ -143,6 +140,22 @@ const struct acl_identity *tokens_resolve(struct tokens *tokens, const char *sec
                 return acl_identity_of(&tokens->compiler, tokens->model, token);
         *error = TOKENS_NOT_FOUND_TEXT;
         return NULL;
+}
+
+const struct acl_identity *tokens_resolve(struct tokens *tokens, const char *secret,
+                                          const char **error)
+{
+        const struct acl_identity *identity;
+        uint64_t start_ns;
+
+        *error = NULL;
+        if (!tokens->config->enabled)
+                return tokens->unrestricted;
+        start_ns = uv_hrtime();
+        identity = resolve(tokens, secret, error);
+        if (identity != NULL || *error != NULL)
+                token_times_add(&tokens->resolve_times, start_ns);
+        return identity;
 }
 
 const char *tokens_secret_of(struct tokens *tokens, const char *accessor)

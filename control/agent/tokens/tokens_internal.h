@@ -16,11 +16,18 @@ TAILQ_HEAD(acl_calls, acl_call);
 TAILQ_HEAD(cached_tokens, cached_token);
 LIST_HEAD(tokens_listeners, tokens_listener);
 
+#define TIMED_METHOD_COUNT 13
+
+struct token_times {
+        uint64_t count, sum_ns, max_ns;
+};
+
 // Tokens that servers elsewhere have resolved.
 struct token_cache {
         struct id_table table;       // by the secret's keyed hash
         struct cached_tokens by_use; // least recently used first
         size_t fetch_count;
+        uint64_t hits, misses;
         uv_timer_t tick, pause;
         struct acl_call *watch; // for changes
         json_t *seen;           // its last answer
@@ -69,6 +76,8 @@ struct tokens {
         struct replica_stream streams[ACL_ROLES + 1];
         struct timespec replicated_at, failed_at;
         struct acl_error replication_error;
+
+        struct token_times resolve_times, method_times[TIMED_METHOD_COUNT];
 };
 
 struct acl_call {
@@ -86,6 +95,7 @@ struct acl_call {
         struct login *login;
         uv_work_t work; // reads the reset file
         uint64_t reset_index;
+        uint64_t served_ns; // when this server began to serve it, or 0
         unsigned collisions;
         bool is_held; // by an operation that cannot be cancelled
         bool is_in_turn, has_waited;
@@ -142,6 +152,11 @@ void acl_call_serve(struct acl_call *call);
 void token_duties_wake(struct tokens *tokens);
 // Whether a secret is of the initial management token, which this server is about to create.
 bool token_is_due(const struct tokens *tokens, const char *secret);
+
+// --- figures.c
+void token_times_add(struct token_times *times, uint64_t start_ns);
+// Records the time of a call that ends.
+void acl_call_record(const struct acl_call *call);
 
 // --- replication.c
 // Stops replication, and starts it again if this server is to replicate.
