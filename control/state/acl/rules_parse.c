@@ -163,6 +163,14 @@ static bool parse_keyword(struct parser *p, json_t *value)
         const char *suffix = p->keyword + strcspn(p->keyword, "_");
         char word[16];
 
+        // A no-break space would make a keyword unknown, and its deny rule would be lost.
+        for (const char *c = p->keyword; *c != '\0'; c++) {
+                if ((unsigned char)*c >= 0x80) {
+                        snprintf(p->error->text, ACL_ERROR_MAX,
+                                 SYNTAX_TEXT "illegal char in a keyword, which must be ASCII");
+                        return false;
+                }
+        }
         snprintf(word, sizeof(word), "%.*s", (int)(suffix - p->keyword), p->keyword);
         p->rule.resource = acl_resource_parse(word);
         p->rule.is_prefix = *suffix != '\0';
