@@ -1,8 +1,11 @@
 """ACL tokens on followers, client agents and secondary datacenters, also among Consul's agents."""
 import concurrent.futures
+import json
 import os
+import subprocess
 import uuid
 
+import grpc_client
 import lictor_e2e as e2e
 from consul_peer import Consul, needs_consul
 
@@ -95,6 +98,68 @@ class Cluster(TokenCase):
             self.assertIn("anonymous token", ask(self.client, "GET", path, token=token["SecretID"])[1])
         self.assertEqual(ask(self.asking, "PUT", "acl/token", body), (500, "Local tokens are disabled"))
 
+    def test_a_local_token_is_anonymous_to_lookups_in_other_datacenters(self):
+        secret = put(self.leader, "acl/token", {"Local": True, "Policies": [{"Name": "global-management"}]})["SecretID"]
+        put(self.leader, "acl/policy", {"Name": "public", "Rules": 'node "far" { policy = "read" }\n'
+                                                                   'service "public" { policy = "read" }'})
+        put(self.leader, "acl/token/00000000-0000-0000-0000-000000000002", {"Policies": [{"Name": "public"}]})
+        streams = grpc_client.Client(self.leader.config["ports"]["server"])
+        self.addCleanup(streams.close)
+        for name, found in (("public", ["10.0.0.9"]), ("private", [])):
+            self.assertTrue(e2e.eventually(lambda n=name: ask(self.copying, "PUT", "catalog/register", {
+                "Node": "far", "Address": "10.0.0.9", "Service": {"Service": n}})[0] == 200))
+            ask(self.leader, "POST", "query",
+                {"Name": name, "Service": {"Service": name, "Failover": {"Datacenters": ["dc2"]}}})
+            for agent in (self.leader, self.client):
+                put(agent, "agent/token/dns", {"Token": secret})
+                for domain in ("service.dc2", "query"):
+                    self.assertEqual(agent.dig_until(found, f"{name}.{domain}.consul").data, found)
+                self.assertEqual(len(ask(agent, "GET", f"query/{name}/execute", token=secret)[1]["Nodes"] or []), len(found))
+            call = streams.call(grpc_client.request(name, datacenter="dc2") + grpc_client.texts((3, secret.encode())))
+            self.assertEqual(len(grpc_client.Stream(call).snapshot().view), len(found))
+
+    def test_a_new_leader_does_not_refuse_its_own_initial_token(self):
+        self.assertNotIn("must be bootstrapped", self.leader.log())
+
+    def test_a_read_of_a_missing_token_does_not_block(self):
+        self.assertEqual(ask(self.client, "GET", f"acl/token/{uuid.uuid4()}?index=999999")[0], 403)
+
+    def test_a_no_break_space_does_not_hide_a_rule(self):
+        self.assertIn("illegal char", ask(self.leader, "PUT", "acl/policy", {
+            "Name": "pasted", "Rules": '\u00a0key "a" { policy = "deny" }'})[1])
+
+    def test_calls_caches_and_replication_are_measured(self):
+        self.comes_to(200, [self.client, self.client], reader(self.leader)[2])
+        for agent, name in ((self.leader, "acl.role.upsert"), (self.leader, "acl.ResolveToken"),
+                            (self.client, "acl.token.cache_miss"), (self.client, "acl.token.cache_hit"),
+                            (self.copying, "leader.replication.acl-tokens.status")):
+            self.assertTrue(e2e.eventually(lambda a=agent, n=name: any(
+                figure["Name"].endswith(n) and figure.get("Count", figure.get("Value"))
+                for kind in ("Samples", "Counters", "Gauges") for figure in ask(a, "GET", "agent/metrics")[1][kind])), name)
+
+    def acl(self, *words):
+        result = subprocess.run([e2e.BINARY, "acl", *words, "-format=json", f"-token={ROOT}",
+                                 f"-http-addr=127.0.0.1:{self.leader.http_port}"], capture_output=True, text=True)
+        return result.stderr if result.returncode else json.loads(result.stdout)
+
+    def test_templated_policies_come_from_files(self):
+        many = self.leader.write("many.hcl", 'TemplatedPolicy "builtin/service" { Name = "cart" }\n'
+                                 'TemplatedPolicy "builtin/service" { Name = "till" }\nTemplatedPolicy "builtin/dns" {}')
+        one = self.leader.write("one.json", {"TemplatedPolicy": {"builtin/node": [{"Name": "n1"}]}})
+        token = self.acl("token", "create", "-templated-policy-file", many)
+        self.assertEqual([t["AccessorID"] for t in ask(self.leader, "GET", "acl/tokens?servicename=till")[1]],
+                         [token["AccessorID"]])
+        role = self.acl("role", "create", "-name=filed", "-templated-policy-file", many)
+        for kind, which in (("token", "-accessor-id=" + token["AccessorID"]), ("role", "-id=" + role["ID"])):
+            for verb, count in (("append", 4), ("replace", 1)):
+                changed = self.acl(kind, "update", which, f"-{verb}-templated-policy-file", one)
+                self.assertEqual(len(changed["TemplatedPolicies"]), count)
+        self.assertIn('node "n1"', self.acl("templated-policy", "preview", "-file", one)["Rules"])
+        self.assertIn("single", self.acl("templated-policy", "preview", "-file", many))
+        self.assertIn("needs a", self.acl("token", "create", "-templated-policy-file", one, "-var=name:a"))
+        for text in ("", "{", "a {", "Policy {}", "TemplatedPolicy = 1"):
+            self.assertIn("bad.hcl:", self.acl("token", "create", "-templated-policy-file", self.leader.write("bad.hcl", text)))
+
     def test_of_concurrent_writers_one_gets_each_name(self):
         with concurrent.futures.ThreadPoolExecutor(24) as pool:
             answers = list(pool.map(lambda i: ask(self.all[i % 3], "PUT", "acl/policy", {"Name": f"p{i // 3}"}),
@@ -136,6 +201,30 @@ class Cluster(TokenCase):
         self.assertEqual(os.stat(os.path.join(self.client.folder, "data/acl-tokens.json")).st_mode & 0o777, 0o600)
         for agent in self.all:
             self.assertNotIn(ROOT, str(ask(agent, "GET", "agent/self")) + agent.log())
+
+
+class Outages(TokenCase):
+    def test_late_news_of_a_change_leaves_the_rights_that_have_it(self):
+        server = self.start("server")
+        client = self.start("client", server, server=False, performance={"rpc_hold_timeout": "100ms"})
+        tokens = []
+        for _quicker_than_the_news in range(5):
+            tokens.append(reader(server)[2])
+            self.comes_to(200, [client], tokens[-1])
+        # When a later change has arrived, all have.
+        deleted = tokens.pop()
+        ask(server, "DELETE", f"acl/token/{deleted['AccessorID']}")
+        self.comes_to(403, [client], deleted)
+        server.process.terminate()
+        server.wait()
+        self.assertEqual([ask(client, "GET", "agent/self", token=t["SecretID"])[0] for t in tokens + [deleted]],
+                         [200] * 4 + [403])
+
+    def test_a_secondary_stays_shut_while_the_primary_has_acls_off(self):
+        leader = self.enterContext(e2e.Agent(settings("leader", acl={"enabled": False})))
+        secondary = self.enterContext(e2e.Agent(settings("secondary", wan=leader, datacenter="dc2")))
+        self.assertTrue(e2e.eventually(lambda: ask(secondary, "GET", "catalog/nodes?dc=dc1")[0] == 200))
+        self.assertEqual(ask(secondary, "PUT", "kv/a", 1, token="invented")[0], 403)
 
 
 @needs_consul
