@@ -48,6 +48,7 @@ if(TARGET lictor)
     translate_wan
     tokens
     logins
+    data_folder
     hostile_gossip
     watches
     exec

@@ -1,0 +1,82 @@
+"""A data folder of format 2 (raft/README.md) opens whole. Its secrets and keys were made for this test alone.
+
+A stored sample is never replaced. For a new format, `test_data_folder.py record PATH` writes PATH.tar.gz and PATH.json.
+"""
+import glob
+import json
+import os
+import subprocess
+import sys
+
+import lictor_e2e as e2e
+from consul_peer import STORED
+from test_tokens import ROOT, ask, put
+
+# No token is configured: all must come from the folder.
+ACL = {"enabled": True, "default_policy": "deny", "enable_token_persistence": True}
+PATHS = ("acl/tokens", "acl/policies", "acl/policy/name/snapshot", "acl/policy/name/log", "acl/roles", "kv/?recurse",
+         "config/service-defaults", "connect/ca/roots", "connect/ca/configuration", "agent/services")
+
+
+def fill(agent, name):
+    """Writes one object of each kind, and returns the token's secret."""
+    put(agent, "acl/policy", {"Name": name, "Rules": f'key "{name}" {{ policy = "read" }}'})
+    put(agent, "acl/role", {"Name": name, "Policies": [{"Name": name}]})
+    put(agent, "config", {"Kind": "service-defaults", "Name": name, "Protocol": "http"})
+    put(agent, f"kv/{name}", name)
+    return put(agent, "acl/token", {"Roles": [{"Name": name}], "ServiceIdentities": [{"ServiceName": name}]})["SecretID"]
+
+
+def record(path):
+    agent = e2e.Agent({"acl": ACL, "raft_snapshot_threshold": 40, "raft_snapshot_interval": "100ms",
+                       "raft_trailing_logs": 1}).start()
+    folder = agent.config["data_dir"]
+    put(agent, "acl/bootstrap", {"BootstrapSecret": ROOT})
+    assert e2e.eventually(lambda: ask(agent, "GET", "agent/connect/ca/leaf/web")[0] == 200)
+    secrets, doomed = {"snapshot": fill(agent, "snapshot")}, put(agent, "acl/token", {})
+    assert e2e.eventually(lambda: put(agent, "kv/filler", 0) and glob.glob(f"{folder}/raft/snapshots/*.snapshot"))
+    secrets["log"] = fill(agent, "log")
+    ask(agent, "DELETE", f"acl/token/{doomed['AccessorID']}")
+    node = put(agent, "acl/token", {"NodeIdentities": [{"NodeName": "node1", "Datacenter": "dc1"}]})
+    put(agent, "agent/token/agent", {"Token": node["SecretID"]})
+    assert ask(agent, "PUT", "agent/service/register", {"Name": "log", "Port": 80}, secrets["log"])[0] == 200
+    # Only the service's saved token can put it back.
+    put(agent, "catalog/deregister", {"Node": "node1", "ServiceID": "log"})
+    with open(path + ".json", "w", encoding="utf-8") as file:
+        json.dump({"secrets": secrets, "answers": {p: ask(agent, "GET", p)[1] for p in PATHS}}, file, indent=1)
+    agent.kill()
+    for segment in glob.glob(f"{folder}/raft/log/*.wal"):
+        subprocess.run(["cp", "--sparse=always", segment, segment + ".sparse"], check=True)
+        os.replace(segment + ".sparse", segment)
+    # Gossip's files name ports that other tests may use.
+    subprocess.run(["tar", "-cSzf", path + ".tar.gz", "--exclude=serf", "--exclude=*.spare", "--numeric-owner",
+                    "-C", agent.folder, "data"], check=True)
+    agent.clean()
+
+
+class DataFolder(e2e.TestCase):
+    def test_format_2_opens_whole(self):
+        path = os.path.join(STORED, "data-format-2")
+        with open(path + ".json", encoding="utf-8") as file:
+            stored = json.load(file)
+        agent = e2e.Agent({"acl": ACL, "node_meta": {"opened": "again"}, "server_rejoin_age_max": "876000h"})
+        subprocess.run(["tar", "-xf", path + ".tar.gz", "--no-same-owner", "-C", agent.folder], check=True)
+        with agent:
+            self.assertTrue(e2e.eventually(lambda: ask(agent, "GET", "acl/roles")[0] == 200), agent.log())
+            for question, answer in stored["answers"].items():
+                self.assertEqual(ask(agent, "GET", question), (200, answer), question)
+            for name, secret in stored["secrets"].items():
+                self.assertEqual(ask(agent, "GET", f"kv/{name}?raw", token=secret), (200, name))
+                self.assertEqual(ask(agent, "GET", "kv/filler", token=secret)[0], 403)
+            self.assertIn("no longer allowed", ask(agent, "PUT", "acl/bootstrap")[1])
+            # These need the CA's key, the agent's token and the service's token.
+            self.assertTrue(e2e.eventually(lambda: ask(agent, "GET", "agent/connect/ca/leaf/web")[0] == 200))
+            self.assertTrue(e2e.eventually(lambda: ask(agent, "GET", "catalog/service/log?node-meta=opened:again")[1]),
+                            agent.log())
+
+
+if __name__ == "__main__":
+    if sys.argv[1:2] == ["record"]:
+        record(sys.argv[2])
+    else:
+        e2e.main()
