@@ -14,8 +14,9 @@
 
 #include "lictor/beat.h"
 
-#define BURST         32u
-#define RING          256u
+// With shorter bursts the generator waits for the rings' indexes, and the lcore for the generator.
+#define BURST         128u
+#define RING          1024u
 #define HEADERS_SIZE  42u
 #define QUESTION_SIZE 83u
 #define QUESTIONS_MAX 32768u
@@ -78,7 +79,7 @@ static void open_port(struct generator *g)
 {
         const struct rte_eth_conf conf = {0};
 
-        g->pool = rte_pktmbuf_pool_create("frames", 2047, 256, 0, RTE_MBUF_DEFAULT_BUF_SIZE, 0);
+        g->pool = rte_pktmbuf_pool_create("frames", 4095, 512, 0, RTE_MBUF_DEFAULT_BUF_SIZE, 0);
         if (g->pool == NULL || rte_eth_dev_configure(0, 1, 1, &conf) < 0 ||
             rte_eth_rx_queue_setup(0, 0, RING, 0, NULL, g->pool) < 0 ||
             rte_eth_tx_queue_setup(0, 0, RING, 0, NULL) < 0 || rte_eth_dev_start(0) < 0)

@@ -146,6 +146,9 @@ void beat_lane_set_time(struct beat_lane *lane, struct beat_time now);
 /** Verify, count and apply a burst of datagrams, which may hold anything. */
 void beat_lane_absorb(struct beat_lane *lane, const struct beat_datagram datagrams[], unsigned n);
 
+/** Start fetching the slot of a datagram that will be absorbed a little later. */
+void beat_lane_prefetch(const struct beat_lane *lane, const struct beat_datagram *datagram);
+
 /** Count datagrams that a full queue has lost. Checks get a whole TTL, as after a long pause. */
 void beat_lane_note_overflow(struct beat_lane *lane, uint32_t lost);
 

@@ -197,6 +197,12 @@ prefetch_slot(const struct beat_lane *lane, const struct beat_datagram *datagram
         }
 }
 
+void beat_lane_prefetch(const struct beat_lane *lane, const struct beat_datagram *datagram)
+{
+        prefetch_slot(lane, datagram);
+        __asm__ volatile(""); // an effect, for the same reason
+}
+
 void beat_lane_absorb(struct beat_lane *lane, const struct beat_datagram datagrams[], unsigned n)
 {
         for (unsigned i = 0; i < n; i++)

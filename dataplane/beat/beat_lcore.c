@@ -47,6 +47,7 @@ static void absorb(struct handler *self, const uint8_t *data, uint16_t length)
         struct beat_datagram *datagram = &h->batch[h->count++];
 
         *datagram = (struct beat_datagram){data, length};
+        beat_lane_prefetch(h->lane, datagram);
         if (length == LICTOR_BEAT_SIZE)
                 datagram->data = memcpy(h->copies[h->count - 1], data, LICTOR_BEAT_SIZE);
         if (length != LICTOR_BEAT_SIZE || h->count == BATCH_MAX)
