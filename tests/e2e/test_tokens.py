@@ -220,6 +220,15 @@ class Outages(TokenCase):
         self.assertEqual([ask(client, "GET", "agent/self", token=t["SecretID"])[0] for t in tokens + [deleted]],
                          [200] * 4 + [403])
 
+    def test_a_token_that_works_in_a_new_secondary_has_been_copied(self):
+        primary = self.start("primary")
+        token = reader(primary)[2]
+        secondary = self.enterContext(e2e.Agent(settings("secondary", datacenter="dc2",
+                                                         acl={"enable_token_replication": True})))
+        put(primary, f"agent/join/127.0.0.1:{secondary.config['ports']['serf_wan']}?wan=1")
+        self.comes_to(200, [secondary], token)
+        self.assertEqual(ask(secondary, "GET", f"acl/token/{token['AccessorID']}")[0], 200)
+
     def test_a_secondary_stays_shut_while_the_primary_has_acls_off(self):
         leader = self.enterContext(e2e.Agent(settings("leader", acl={"enabled": False})))
         secondary = self.enterContext(e2e.Agent(settings("secondary", wan=leader, datacenter="dc2")))

@@ -10,6 +10,7 @@
 #define HOPS_MAX            5
 #define COLLISIONS_MAX      100
 #define RESOLVE_MS          15000u
+#define AWAIT_COPY_MS       20
 #define UNTIL_REPLICATED_NS 750000000
 
 static void free_call(uv_handle_t *timer)
@@ -201,7 +202,10 @@ static void route(uv_timer_t *timer)
         } else if (agent->server == NULL || (*wanted != '\0' && !text_equal_fold(wanted, own))) {
                 acl_call_forward(call, *wanted != '\0' ? wanted : own);
         } else if (belongs_to_primary(call)) {
-                pass_to_primary(call);
+                if (json_schema_bool(call->args, "Grant") && replication_is_awaited(call->tokens))
+                        uv_timer_start(timer, route, AWAIT_COPY_MS, 0);
+                else
+                        pass_to_primary(call);
         } else if (call->method->place == ACL_WITH_LOGINS && !tokens_may_be_local(call->tokens)) {
                 acl_call_finish(call, NULL,
                                 "Token replication is required for auth methods to function");

@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 
+#include "control/agent/remote.h"
 #include "control/agent/tokens/tokens_internal.h"
 #include "control/base/text/timestamp.h"
 #include "lictor/bytes.h"
@@ -10,6 +11,7 @@
 #define PAUSE_MS      50
 #define BACKOFF_MS    UINT64_C(500) // doubled up to BACKOFF_STEPS times
 #define BACKOFF_STEPS 4
+#define FIRST_COPY_MS 10000
 
 static const struct {
         const char *list, *read;
@@ -22,6 +24,22 @@ static const struct {
 
 static void begin_round(uv_timer_t *timer);
 static void on_stored(void *arg, json_t *answer, const char *error);
+
+static bool knows_primary(const struct tokens *tokens)
+{
+        return agent_knows_datacenter(tokens->agent, tokens->agent->config->primary_datacenter);
+}
+
+bool replication_is_awaited(struct tokens *tokens)
+{
+        uint64_t now_ms = uv_now(&tokens->agent->loop);
+
+        if (!tokens_may_be_local(tokens) || !knows_primary(tokens))
+                return false;
+        if (tokens->awaited_until_ms == 0)
+                tokens->awaited_until_ms = now_ms + FIRST_COPY_MS;
+        return now_ms < tokens->awaited_until_ms;
+}
 
 static void reset(struct replica_stream *stream)
 {
@@ -49,7 +67,8 @@ static bool succeeded(struct replica_stream *stream, const char *error)
                  "ACL replication error (will retry if still leader): kind=%s error=\"%s\"",
                  acl_kinds[stream->kind].noun, error);
         reset(stream);
-        uv_timer_start(&stream->timer, begin_round, BACKOFF_MS << stream->failures, 0);
+        uv_timer_start(&stream->timer, begin_round,
+                       knows_primary(tokens) ? BACKOFF_MS << stream->failures : PAUSE_MS, 0);
         stream->failures += stream->failures < BACKOFF_STEPS;
         return false;
 }
@@ -144,10 +163,11 @@ static void begin_round(uv_timer_t *timer)
 {
         struct replica_stream *stream = timer->data;
         const struct replica_stream *all = stream->tokens->streams;
-
         // Tokens without their policies and roles would have the wrong rights.
-        if (stream->kind == ACL_TOKENS &&
-            (all[ACL_POLICIES].index == 0 || all[ACL_ROLES].index == 0))
+        bool is_early = stream->kind == ACL_TOKENS &&
+                        (all[ACL_POLICIES].index == 0 || all[ACL_ROLES].index == 0);
+
+        if (is_early || (stream->failures > 0 && !knows_primary(stream->tokens)))
                 uv_timer_start(timer, begin_round, PAUSE_MS, 0);
         else
                 ask_primary(stream, calls[stream->kind].list,

@@ -74,6 +74,7 @@ struct tokens {
         struct acl_call *duty;
         uint64_t expired_until_ms; // listeners know of expiries until then
         struct replica_stream streams[ACL_ROLES + 1];
+        uint64_t awaited_until_ms; // loop time; 0 until a secret has waited for the first copy
         struct timespec replicated_at, failed_at;
         struct acl_error replication_error;
 
@@ -161,6 +162,9 @@ void acl_call_record(const struct acl_call *call);
 // --- replication.c
 // Stops replication, and starts it again if this server is to replicate.
 void replication_restart(struct tokens *tokens);
+// Whether a secret should wait for the first copy, so that a token which works here can be read
+// here. True for a few seconds from the first call, as replication may never succeed.
+bool replication_is_awaited(struct tokens *tokens);
 json_t *replication_status(const struct tokens *tokens);
 
 #endif

@@ -163,6 +163,16 @@ Test(tokens, expired_ones_are_reaped_and_reported)
         json_decref(changes);
 }
 
+Test(tokens, the_anonymous_secret_resolves_before_its_token_is_stored)
+{
+        const struct acl_method *method = acl_method_find("ACL.TokenRead");
+
+        run(&acl_replicate, "{'Keep':{}}");
+        cr_assert_null(acl_model_find(model, ACL_TOKENS, ACL_ANONYMOUS_SECRET));
+        cr_assert_str_empty(run(method, "{'TokenID':'anonymous','Grant':true}"));
+        cr_assert_str_not_empty(run(method, "{'TokenID':'root','Grant':true}"));
+}
+
 Test(tokens, equal_rules_are_compiled_once)
 {
         const struct acl_identity *a, *b;
