@@ -53,6 +53,9 @@ char **secret_arguments_hide(int argc, char *argv[])
 
                 if (is_secret_flag(copy[i]))
                         hide(copy[i][name] == '=' ? argv[i] + name + 1 : argv[i + 1]);
+                // A cloud provider's address for -retry-join may hold credentials.
+                if (strstr(copy[i], "provider=") != NULL)
+                        hide(argv[i] + name + 1);
                 // These commands take a token among their operands.
                 if (i > 2 && strcmp(copy[1], "acl") == 0 &&
                     (strcmp(copy[2], "set-agent-token") == 0 || strcmp(copy[2], "why") == 0))

@@ -53,8 +53,11 @@ class Privileges(TestCase):
         self.assertKeeps(agent, NET_ADMIN)
         self.assertTrue(eventually(lambda: agent.dig("consul.service.consul", server="10.99.0.2").data))
 
-    def test_neither_ps_nor_a_core_dump_shows_the_key(self):
-        with Agent(args=[f"-encrypt={KEY}", "-hcl", f'encrypt = "{KEY}"']) as agent:
+    def test_neither_ps_the_log_nor_a_core_dump_shows_the_key(self):
+        with Agent(args=[f"-encrypt={KEY}", "-hcl", f'encrypt = "{KEY}"',
+                         "-retry-join", f"secret_access_key={KEY} provider=none token={KEY}"]) as agent:
+            self.assertLogged("cloud providers are not supported", agent)
+            self.assertNotIn(KEY, agent.log())
             process = Path(f"/proc/{agent.process.pid}")
             self.assertIn(KEY, str(agent.get("/v1/operator/keyring")))
             self.assertNotIn(KEY, (process / "cmdline").read_text())

@@ -288,7 +288,8 @@ static void on_retry_joined(void *arg, unsigned joined, const char *error)
         uv_timer_start(&group->retry_timer, on_retry, group->config->retry_interval_ms, 0);
 }
 
-// Addresses of cloud providers ("provider=...") are not supported: they are logged and ignored.
+// Addresses of cloud providers ("provider=...") are not supported: they are ignored, and logged
+// without their other words, which may be credentials.
 static void try_again(struct member_group *group)
 {
         const struct config_pool *config = group->config;
@@ -302,14 +303,15 @@ static void try_again(struct member_group *group)
                 addresses[count++] = config->start_join[i];
         for (size_t i = 0; i < config->retry_join_count; i++) {
                 const char *address = config->retry_join[i];
+                const char *provider = strstr(address, "provider=");
 
-                if (strstr(address, "provider=") == NULL)
+                if (provider == NULL)
                         addresses[count++] = address;
                 else if (group->retry_attempts == 0)
                         log_error(group->members->options.log, "agent",
-                                  "retry_join \"%.100s\": cloud providers are not supported by "
+                                  "retry_join \"%.*s\": cloud providers are not supported by "
                                   "this agent: name addresses",
-                                  address);
+                                  (int)strcspn(provider, " \t"), provider);
         }
         if (group->members->closing ||
             member_group_join(group, addresses, count, false, on_retry_joined, group) < 0)
