@@ -6,13 +6,14 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
+#include <sys/queue.h>
 
 #include "control/wire/tls/context.h"
 
 #define PENDING_MAX     128u
 #define TIMEOUT_MS      5000u
 #define LISTEN_MAX      8u
-#define BACKLOG         128
 #define LOG_INTERVAL_MS 10000u
 
 struct protocol {
@@ -23,12 +24,12 @@ struct protocol {
 /* A connection whose first byte has not come. Its two handles close before it is freed. */
 struct pending {
         struct demux *demux;
-        struct pending *next;
-        struct pending **link;
+        TAILQ_ENTRY(pending) entry;
         uv_tcp_t *connection;
         uv_timer_t timer;
         uint8_t byte;
-        bool is_in_handshake; /* not in pending_count: handshakes have a bound of their own */
+        bool is_awaited; /* false: its byte is there to be read, or its handshake runs */
+        bool is_in_handshake;
 };
 
 struct demux {
@@ -36,8 +37,8 @@ struct demux {
         struct protocol protocols[256];
         uv_tcp_t listeners[LISTEN_MAX];
         unsigned listener_count;
-        struct pending *pending;
-        unsigned pending_count;
+        TAILQ_HEAD(pendings, pending) awaited, others; /* the oldest first */
+        unsigned awaited_count;
         unsigned closing_count; /* handles that hold this structure */
         bool closing;
         struct demux_counters counters;
@@ -97,13 +98,29 @@ static void on_timer_closed(uv_handle_t *timer)
         free_when_done(demux);
 }
 
+static struct pendings *list_of(const struct pending *p)
+{
+        return p->is_awaited ? &p->demux->awaited : &p->demux->others;
+}
+
+static void unlist(struct pending *p)
+{
+        TAILQ_REMOVE(list_of(p), p, entry);
+        p->demux->awaited_count -= p->is_awaited;
+}
+
+static void set_awaited(struct pending *p, bool is_awaited)
+{
+        unlist(p);
+        p->is_awaited = is_awaited;
+        TAILQ_INSERT_TAIL(list_of(p), p, entry);
+        p->demux->awaited_count += is_awaited;
+}
+
 // Takes a connection off the list and gives it to the caller.
 static uv_tcp_t *release(struct pending *p)
 {
-        *p->link = p->next;
-        if (p->next != NULL)
-                p->next->link = p->link;
-        p->demux->pending_count -= !p->is_in_handshake;
+        unlist(p);
         p->demux->closing_count++;
         uv_close((uv_handle_t *)&p->timer, on_timer_closed);
         return p->connection;
@@ -158,20 +175,58 @@ static void hand_over(struct pending *p)
 
 static void on_read(uv_stream_t *stream, ssize_t count, const uv_buf_t *buffer);
 
+static bool has_unread(const struct pending *p)
+{
+        const struct tls_session *session = tls_stream_session((uv_stream_t *)p->connection);
+        int fd, count = 0;
+
+        if (session != NULL && tls_session_has_input(session))
+                return true;
+        return uv_fileno((uv_handle_t *)p->connection, &fd) == 0 &&
+               ioctl(fd, FIONREAD, &count) == 0 && count > 0;
+}
+
+// Refusing the newest instead would let a few silent connections lock out Raft and all agents.
+static void make_room(struct demux *demux)
+{
+        struct pending *oldest = TAILQ_FIRST(&demux->awaited);
+
+        if (demux->awaited_count < demux->options.pending_max)
+                return;
+        if (has_unread(oldest)) {
+                set_awaited(oldest, false);
+                return;
+        }
+        demux->counters.too_many++;
+        refuse(oldest, "was silent longest among too many");
+}
+
+static void await_byte(struct pending *p)
+{
+        make_room(p->demux);
+        set_awaited(p, true);
+}
+
+static void read_byte(struct pending *p)
+{
+        await_byte(p);
+        if (tls_stream_read_start((uv_stream_t *)p->connection, on_allocate, on_read) < 0)
+                refuse(p, "cannot be read");
+}
+
 static void on_secured(void *arg, const char *error)
 {
         struct pending *p = arg;
         char what[2 * TLS_ERROR_MAX];
 
         p->is_in_handshake = false;
-        p->demux->pending_count++;
         if (error != NULL) {
                 snprintf(what, sizeof(what), "failed its TLS handshake (%s)", error);
                 distrust(p, what);
         } else if (p->byte == TLS_RPC_ANONYMOUS_BYTE) {
                 hand_over(p);
-        } else if (tls_stream_read_start((uv_stream_t *)p->connection, on_allocate, on_read) < 0) {
-                refuse(p, "cannot be read");
+        } else {
+                read_byte(p);
         }
 }
 
@@ -192,7 +247,7 @@ static const char *secure(struct pending *p)
             0)
                 return "was one handshake too many";
         p->is_in_handshake = true;
-        p->demux->pending_count--;
+        set_awaited(p, false); // handshakes have a bound of their own
         return NULL;
 }
 
@@ -203,6 +258,9 @@ static void on_read(uv_stream_t *stream, ssize_t count, const uv_buf_t *buffer)
         const char *objection;
 
         (void)buffer;
+        // What was there to be read was only part of a TLS record.
+        if (count == 0 && !p->is_awaited)
+                await_byte(p);
         if (count == 0)
                 return;
         if (count < 0) {
@@ -234,13 +292,9 @@ static int start_pending(struct demux *demux, uv_tcp_t *connection)
         p->timer.data = p;
         uv_timer_init(demux->options.loop, &p->timer);
         uv_timer_start(&p->timer, on_timeout, demux->options.timeout_ms, 0);
-        p->next = demux->pending;
-        p->link = &demux->pending;
-        if (p->next != NULL)
-                p->next->link = &p->next;
-        demux->pending = p;
-        demux->pending_count++;
-        return tls_stream_read_start((uv_stream_t *)connection, on_allocate, on_read);
+        TAILQ_INSERT_TAIL(&demux->others, p, entry);
+        read_byte(p);
+        return 0;
 }
 
 static void on_connection(uv_stream_t *listener, int status)
@@ -258,18 +312,9 @@ static void on_connection(uv_stream_t *listener, int status)
                 tls_stream_close((uv_handle_t *)connection, on_connection_closed);
                 return;
         }
-        if (demux->pending_count >= demux->options.pending_max) {
-                demux->counters.too_many++;
-                complain(demux, connection, "was one too many");
-                tls_stream_close((uv_handle_t *)connection, on_connection_closed);
-                return;
-        }
         uv_tcp_nodelay(connection, 1);
-        if (start_pending(demux, connection) != 0) {
-                if (connection->data != NULL)
-                        release(connection->data);
+        if (start_pending(demux, connection) != 0)
                 tls_stream_close((uv_handle_t *)connection, on_connection_closed);
-        }
 }
 
 int demux_create(const struct demux_options *options, struct demux **out)
@@ -279,6 +324,8 @@ int demux_create(const struct demux_options *options, struct demux **out)
         if (demux == NULL)
                 return -ENOMEM;
         demux->options = *options;
+        TAILQ_INIT(&demux->awaited);
+        TAILQ_INIT(&demux->others);
         if (demux->options.pending_max == 0)
                 demux->options.pending_max = PENDING_MAX;
         demux_set_timeout(demux, options->timeout_ms);
@@ -312,7 +359,7 @@ int demux_listen(struct demux *demux, const struct sockaddr *address)
         demux->listener_count++; // closed with the others, also after a failure
         ret = uv_tcp_bind(listener, address, 0);
         if (ret == 0)
-                ret = uv_listen((uv_stream_t *)listener, BACKLOG, on_connection);
+                ret = uv_listen((uv_stream_t *)listener, SOMAXCONN, on_connection);
         return ret;
 }
 
@@ -342,12 +389,14 @@ void demux_counters(const struct demux *demux, struct demux_counters *out)
 void demux_close(struct demux *take_demux, void (*closed)(void *arg), void *arg)
 {
         struct demux *demux = take_demux;
+        struct pending *p;
 
         demux->closing = true;
         demux->closed = closed;
         demux->closed_arg = arg;
-        while (demux->pending != NULL)
-                tls_stream_close((uv_handle_t *)release(demux->pending), on_connection_closed);
+        while ((p = TAILQ_FIRST(&demux->awaited)) != NULL ||
+               (p = TAILQ_FIRST(&demux->others)) != NULL)
+                tls_stream_close((uv_handle_t *)release(p), on_connection_closed);
         for (unsigned i = 0; i < demux->listener_count; i++) {
                 demux->closing_count++;
                 uv_close((uv_handle_t *)&demux->listeners[i], on_listener_closed);

@@ -152,7 +152,7 @@ Test(demux, silence_and_early_ends_are_cut_off)
         stop(&s);
 }
 
-Test(demux, one_too_many_is_turned_away_and_the_others_stay)
+Test(demux, one_too_many_displaces_the_one_silent_longest)
 {
         struct server s;
         int first, second, third;
@@ -163,8 +163,8 @@ Test(demux, one_too_many_is_turned_away_and_the_others_stay)
         third = connect_to(&s);
         run_until(&s, 1);
         cr_expect_eq(counters(&s).too_many, 1);
-        cr_expect(is_closed(third));
-        cr_assert_eq(send(first, "L", 1, 0), 1);
+        cr_expect(is_closed(first));
+        cr_assert_eq(send(third, "L", 1, 0), 1);
         run_until(&s, 2);
         cr_expect_eq(counters(&s).accepted, 1);
         cr_assert_not_null(s.handed);
@@ -174,6 +174,23 @@ Test(demux, one_too_many_is_turned_away_and_the_others_stay)
         close(first);
         close(second);
         close(third);
+}
+
+Test(demux, a_connection_whose_byte_waits_is_not_displaced)
+{
+        struct server s;
+        int clients[4];
+
+        start(&s, 0, 1);
+        for (int i = 0; i < 4; i++) {
+                clients[i] = connect_to(&s);
+                cr_assert_eq(send(clients[i], "?", 1, 0), 1);
+        }
+        run_until(&s, 4);
+        cr_expect_eq(counters(&s).unknown, 4);
+        stop(&s);
+        for (int i = 0; i < 4; i++)
+                close(clients[i]);
 }
 
 Test(demux, a_port_in_use_is_refused)
