@@ -98,6 +98,8 @@ class Strict(TestCase):
             self.assertTrue(eventually(lambda: accepted() > before))
 
     def test_only_the_chosen_versions_and_suites_are_used(self):
+        with secure(self.https, context()) as connection:
+            self.assertEqual(connection.cipher()[0], "TLS_AES_128_GCM_SHA256")
         self.assertEqual(self.served(context(version=ssl.TLSVersion.TLSv1_1)), (False, False))
         self.agent.reload(tls={"defaults": SERVER.settings(tls_min_version="TLSv1_1")})
         self.assertEqual(self.served(context(version=ssl.TLSVersion.TLSv1_1)), (True, True))
@@ -157,6 +159,7 @@ class Strict(TestCase):
                 stack.enter_context(connect(self.https, hello if i % 100 == 0 else hello[:i % len(hello)]))
             for _ in range(150):
                 stack.enter_context(connect(self.rpc, b"\3" + hello[:40]))
+                stack.enter_context(connect(self.rpc))
             self.assertTrue(eventually(lambda: self.served(context()) == (True, True)))
         self.agent.reload(limits={"https_handshake_timeout": "50ms", "rpc_handshake_timeout": "50ms"})
         self.assertEqual(answer(lambda: connect(self.https), hello[:40]), b"")

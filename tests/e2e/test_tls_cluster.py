@@ -94,6 +94,21 @@ class Cluster(TestCase):
         self.assertWrites(client, [two], "dc=dc2")
         self.assertDiscovers(one, [client])
 
+    def test_an_agent_ahead_of_its_servers_says_so_and_is_mended_by_a_reload(self):
+        """Without settings a server treats TLS as the versions before it did."""
+        server = self.member("plain", binary=PREVIOUS or BINARY, bootstrap=True)
+        client = self.member("early", [server], server=False, **CLIENT.settings(verify_outgoing=True))
+        self.assertLogged("it may not be set up for TLS", client)
+        client.reload(verify_outgoing=False)
+        self.assertWrites(client, [server])
+
+    def test_asking_for_the_name_ends_connections_to_a_server_without_it(self):
+        server = self.member("unnamed", bootstrap=True, **CLIENT.settings())
+        client = self.member("client", [server], server=False, **CLIENT.settings(verify_outgoing=True))
+        self.assertWrites(client, [server])
+        client.reload(verify_server_hostname=True)
+        self.assertLogged("certificate is not valid for server.dc1.consul", client)
+
     @unittest.skipUnless(CONSUL, "LICTOR_CONSUL is not set")
     def test_consul_as_client_as_server_and_as_another_datacenter(self):
         ours = self.member("ours", bootstrap=True, tls=SERVER.strict())

@@ -20,7 +20,7 @@ struct tls_context {
         struct automatic automatic;
         struct tls_credentials *credentials[TLS_LISTENER_COUNT]; /* of both together */
         /* Connections of the server port that stricter settings would not have allowed. */
-        struct tls_stream_set plain_outgoing, unverified, unnamed;
+        struct tls_stream_set plain_outgoing, unnamed_outgoing, unverified, unnamed;
         char domain[NAME_SIZE / 2];
         char server_name[NAME_SIZE]; /* in this datacenter */
 };
@@ -97,6 +97,8 @@ int tls_context_reload(struct tls_context *context, struct tls_files *take_files
         context->files = take_files;
         if (rpc->verify_outgoing)
                 tls_stream_set_clear(&context->plain_outgoing, true);
+        if (take_files->settings.verify_server_hostname)
+                tls_stream_set_clear(&context->unnamed_outgoing, true);
         if (rpc->verify_incoming)
                 tls_stream_set_clear(&context->unverified, true);
         if (rpc->verify_incoming && take_files->settings.verify_server_hostname)
@@ -161,6 +163,7 @@ void tls_context_close(struct tls_context *take_context)
         if (take_context == NULL)
                 return;
         tls_stream_set_clear(&take_context->plain_outgoing, false);
+        tls_stream_set_clear(&take_context->unnamed_outgoing, false);
         tls_stream_set_clear(&take_context->unverified, false);
         tls_stream_set_clear(&take_context->unnamed, false);
         tls_handshaker_close(take_context->handshaker);
@@ -242,6 +245,8 @@ int tls_context_connect(struct tls_context *context, uv_stream_t *stream, const 
         if (settings->verify_server_hostname || context->automatic.verify_server_hostname)
                 terms.server_name = datacenter[0] != '\0' ? name : context->server_name;
         ret = uv_try_write(stream, &opening, 1);
+        if (ret >= 0 && terms.server_name == NULL)
+                ret = tls_stream_set_add(&context->unnamed_outgoing, stream);
         if (ret >= 0)
                 ret = tls_stream_secure(stream, context->handshaker, &terms, done, arg);
         return ret < 0 ? ret : 1;

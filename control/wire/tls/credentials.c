@@ -7,9 +7,10 @@
 #include "control/wire/tls/tls_internal.h"
 
 #define PRIORITY_MAX 1024
-// Elliptic curves only: a client could choose finite-field groups that take far longer.
+// Elliptic curves only: a client could choose finite-field groups that take far longer. The
+// server's order counts, as in Go: most clients put AES-256 before the cheaper AES-128.
 #define PRIORITY_BASE                                                                              \
-        "NORMAL:-VERS-ALL:-CIPHER-ALL:-KX-ALL:-GROUP-ALL:+GROUP-X25519:"                           \
+        "NORMAL:%SERVER_PRECEDENCE:-VERS-ALL:-CIPHER-ALL:-KX-ALL:-GROUP-ALL:+GROUP-X25519:"        \
         "+GROUP-SECP256R1:+GROUP-SECP384R1:+GROUP-SECP521R1"
 
 static gnutls_datum_t datum_of(const char *text)

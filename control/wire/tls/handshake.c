@@ -103,6 +103,8 @@ static const char *advance(struct tls_handshake *handshake)
         long ret = tls_socket_fill(handshake->session, handshake->fd);
         size_t output_len;
 
+        if (handshake->is_client && (ret == 0 || ret == -ECONNRESET))
+                return "tls: the server hung up; it may not be set up for TLS";
         if (ret <= 0 && ret != -EAGAIN)
                 return ret == 0 ? "EOF" : uv_strerror((int)ret);
         ret = tls_session_step(handshake->session);

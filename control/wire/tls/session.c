@@ -7,6 +7,7 @@
 
 #define EXTENSION_SUPPORTED_VERSIONS 43
 #define HANDSHAKE_BYTES_MAX          65536
+#define KEPT_BUFFER_MAX              2048
 
 struct tls_session *tls_session_create(const struct tls_terms *terms)
 {
@@ -34,15 +35,15 @@ void tls_session_destroy(struct tls_session *take_session)
         free(take_session);
 }
 
-// An idle connection holds no buffer.
+// An idle connection holds only small buffers, which spare each request its allocations.
 static void consume(struct byte_buffer *buffer, size_t *at, size_t len)
 {
         *at += len;
         if (*at < buffer->len)
                 return;
-        free(buffer->bytes);
-        *buffer = (struct byte_buffer)BYTE_BUFFER_INIT;
-        *at = 0;
+        if (buffer->capacity > KEPT_BUFFER_MAX)
+                byte_buffer_fini(buffer);
+        buffer->len = *at = 0;
 }
 
 void tls_session_feed(struct tls_session *session, const void *bytes, size_t len)
