@@ -39,6 +39,7 @@ static int add_settings(json_t *merged, const char *name, const json_t *raw, boo
                 free(problem);
                 return ret;
         }
+        deprecated_supersede(merged, settings);
         ret = gather_definition(settings, "service", "services");
         if (ret == 0)
                 ret = gather_definition(settings, "check", "checks");

@@ -1,3 +1,5 @@
+#include <string.h>
+
 #include "control/config/internal.h"
 #include "lictor/bytes.h"
 
@@ -41,6 +43,21 @@ static const struct {
 static const struct {
         const char *key, *flag;
 } flags[] = {{"start_join", "join"}, {"start_join_wan", "join-wan"}};
+
+void deprecated_supersede(json_t *merged, const json_t *settings)
+{
+        for (size_t i = 0; i < ARRAY_LEN(keys); i++) {
+                const char *key = keys[i].new;
+                json_t *block = merged;
+
+                if (key == NULL || (strncmp(key, "tls.", 4) != 0 && strncmp(key, "acl.", 4) != 0) ||
+                    setting_get(settings, keys[i].old) == NULL)
+                        continue;
+                for (const char *dot; (dot = strchr(key, '.')) != NULL; key = dot + 1)
+                        block = json_object_getn(block, key, (size_t)(dot - key));
+                json_object_del(block, key);
+        }
+}
 
 int build_deprecated(struct build *build)
 {

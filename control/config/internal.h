@@ -189,4 +189,7 @@ char *address_copy(const char *text);
 bool cidr_is_valid(const char *text);
 bool cidr_read(const char *text, struct net_address *out);
 
+/** Before @settings are merged: drop the TLS and ACL keys that they set under older names. */
+void deprecated_supersede(json_t *merged, const json_t *settings);
+
 #endif

@@ -212,6 +212,12 @@ class Ports(TestCase):
                 stranger.connect(f"\0{name}")
                 self.assertEqual(answer(lambda: stranger, LEADER), b"", "the inner socket is the agent's alone")
 
+    def test_an_older_key_overrides_the_newer_one_of_an_earlier_source(self):
+        agent = SecureAgent({"tls": {"defaults": SERVER.settings(verify_incoming=False)}})
+        agent.args = ["-config-file", agent.write("later.json", {"verify_incoming": True})]
+        with agent:
+            self.assertEqual(answer(lambda: connect(agent.ports["server"]), PING), b"")
+
     def test_a_port_without_a_certificate_serves_nothing_until_a_reload_brings_one(self):
         with SecureAgent({}) as agent:
             port = agent.ports["https"]
