@@ -83,20 +83,22 @@ static void write_services(const struct api_read *read, struct json_writer *w)
         record = store_next_service(&it);
         while (record != NULL) {
                 const struct service_record *first = record;
-                bool any = false;
+                const char *name = NULL;
 
                 set.count = 0;
                 do {
-                        if (shows_all || (api_node_matches(read, record->service.node) &&
-                                          api_filter_keeps(read->api, read->filter,
-                                                           api_write_service_node, record))) {
-                                any = true;
+                        // Spellings of a name share an entry, but not their rules.
+                        if ((shows_all || (api_node_matches(read, record->service.node) &&
+                                           api_filter_keeps(read->api, read->filter,
+                                                            api_write_service_node, record))) &&
+                            api_may_list(read->request, ACL_SERVICE, record->service.name)) {
+                                name = name != NULL ? name : record->service.name;
                                 tag_set_add(&set, &record->service.tags);
                         }
                         record = store_next_service(&it);
                 } while (record != NULL && is_same_service(first, record));
-                if (any && api_may_list(read->request, ACL_SERVICE, first->service.name))
-                        write_tags(w, first->service.name, &set);
+                if (name != NULL)
+                        write_tags(w, name, &set);
         }
         json_writer_end_object(w);
         free(set.tags);

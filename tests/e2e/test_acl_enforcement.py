@@ -107,7 +107,7 @@ class Enforcement(TestCase):
         meta = {"note": CANARY}
         cls.root("PUT", "/v1/catalog/register", {
             "Node": "hidden", "Address": "10.9.9.9", "NodeMeta": meta,
-            "Service": {"Service": "hidden", "Tags": [CANARY], "Connect": {"Native": True}},
+            "Service": {"Service": "hidden", "Port": 1, "Tags": [CANARY], "Connect": {"Native": True}},
             "Check": {"Name": "hidden", "ServiceID": "hidden", "Notes": CANARY, "Status": "passing"}})
         cls.root("PUT", "/v1/kv/hidden", "xx" + CANARY)
         cls.root("PUT", f"/v1/kv/hidden/{CANARY}")
@@ -343,6 +343,19 @@ class Enforcement(TestCase):
             saved = glob.glob(agent.config["data_dir"] + "/services/*")
             self.assertEqual({os.stat(path).st_mode & 0o777 for path in saved}, {0o600})
             self.assertNotIn(token, agent.log())
+
+    def test_a_service_cannot_take_the_ids_of_others(self):
+        token = self.token(rule("service", "taker", "write"))
+        checks = ("HIDDEN", "serfHealth", "_node_maintenance", "_service_maintenance:hidden")
+        for body in [{"ID": "HIDDEN"}, {"ID": "consul"}] + [{"Check": {"CheckID": c, "TTL": "1h"}} for c in checks]:
+            text = ask(self.client, token, "PUT", "/v1/agent/service/register", {"Name": "taker", **body})[1]
+            self.assertIn("lacks permission", text, body)
+
+    def test_another_spelling_of_a_service_does_not_show_its_tags(self):
+        token = self.token(rule("service", "Hidden", "read"))
+        self.register("a", "Hidden", "10.5.0.1")
+        self.addCleanup(self.root, "PUT", "/v1/catalog/deregister", {"Node": "a"})
+        self.assertEqual(json.loads(ask(self.client, token, "GET", "/v1/catalog/services")[1]), {"Hidden": []})
 
     def test_waiting_requests_and_streams_lose_their_rights(self):
         token = self.token(rule("key", "w", "read") + rule("agent_prefix", "", "read") +
