@@ -9,6 +9,7 @@
 #include "control/api/context.h"
 #include "control/api/routes.h"
 #include "control/base/text/duration.h"
+#include "control/base/text/uri.h"
 
 #define MODULE   "agent.http"
 #define HIDDEN   "<hidden>"
@@ -106,6 +107,18 @@ static const char *find_path_secret(const char *target)
         return NULL;
 }
 
+// The name may be percent-encoded, and is still taken for the token's.
+static bool is_token_param(const char *param)
+{
+        char name[sizeof("%74%6f%6b%65%6e")] = "";
+        size_t len = strcspn(param, "=&?");
+
+        if (len >= sizeof(name) || param[len] != '=')
+                return false;
+        memcpy(name, param, len);
+        return uri_unescape(name) == NULL && strcmp(name, "token") == 0;
+}
+
 void api_hide_secrets(const char *target, char *out, size_t size)
 {
         static const char param[] = "token=";
@@ -117,8 +130,7 @@ void api_hide_secrets(const char *target, char *out, size_t size)
                         at += strcspn(at, "?");
                         secret = NULL;
                         len += (size_t)snprintf(out + len, size - len, "%s", HIDDEN);
-                } else if ((*at == '?' || *at == '&') &&
-                           strncmp(at + 1, param, sizeof(param) - 1) == 0) {
+                } else if ((*at == '?' || *at == '&') && is_token_param(at + 1)) {
                         len +=
                             (size_t)snprintf(out + len, size - len, "%c%s%s", *at, param, HIDDEN);
                         at += 1 + strcspn(at + 1, "&");
