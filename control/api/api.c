@@ -14,6 +14,8 @@
 #include "control/api/read.h"
 #include "control/api/request_log.h"
 #include "control/api/routes.h"
+#include "control/config/settings.h"
+#include "control/wire/http/browser.h"
 #include "lictor/address.h"
 
 #define COMPLAINT_INTERVAL_MS 10000
@@ -147,6 +149,17 @@ static int set_routes(struct api *api, const struct config *config, struct setti
         return 0;
 }
 
+static void allow_hosts(struct api *api)
+{
+        const json_t *names = setting_get(api->agent->config->merged, "http_config.allowed_hosts");
+
+        for (size_t i = 0; i < json_array_size(names); i++) {
+                const char *name = json_string_value(json_array_get(names, i));
+
+                http_browser_allow_host(api->http, name != NULL ? name : "");
+        }
+}
+
 static void free_api(struct api *api)
 {
         api_cache_destroy(api->cache);
@@ -231,6 +244,7 @@ int api_create(struct api **out, struct agent *agent, char *error, size_t error_
                 free_api(api);
                 return ret;
         }
+        allow_hosts(api);
         api_read_start(api);
         *out = api;
         return 0;

@@ -80,8 +80,13 @@ static const struct schema_field gossip_fields[] = {
 };
 
 static const struct schema_field http_fields[] = {
-    STRINGS("block_endpoints"), STRINGS("allow_write_http_from"), MAP("response_headers"),
-    BOOL("use_cache"),          INT("max_header_bytes"),          END,
+    STRINGS("block_endpoints"),
+    STRINGS("allow_write_http_from"),
+    MAP("response_headers"),
+    BOOL("use_cache"),
+    INT("max_header_bytes"),
+    STRINGS("allowed_hosts"),
+    END,
 };
 
 static const struct schema_field request_limit_fields[] = {STRING("mode"),

@@ -3,6 +3,7 @@ lictor_core(ct_http_core SOURCES chunks.c head.c)
 lictor_shell(ct_http
   SOURCES
     access.c
+    browser.c
     compress.c
     connection.c
     guard.c

@@ -1,6 +1,7 @@
 #ifndef CONTROL_WIRE_HTTP_HTTP_INTERNAL_H
 #define CONTROL_WIRE_HTTP_HTTP_INTERNAL_H
 
+#include "control/base/bytes/msgpack.h"
 #include "control/base/text/uri.h"
 #include "control/wire/http/head.h"
 #include "control/wire/http/http.h"
@@ -77,6 +78,7 @@ struct http_server {
         struct http_server_config config;
         struct http_router *router;
         struct http_prefix *writers;
+        struct byte_buffer hosts; // allowed names, each with its NUL
         unsigned connection_count;
         uint64_t spooled;                        // by all requests
         struct http_connection *oldest, *newest; // by their last sign of life

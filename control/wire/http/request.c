@@ -6,6 +6,7 @@
 #include <strings.h>
 
 #include "control/base/bytes/ascii.h"
+#include "control/wire/http/browser.h"
 #include "control/wire/http/http_internal.h"
 
 // The most memory set aside for a body before it arrives.
@@ -285,6 +286,8 @@ static bool recall(struct http_request *request)
 
 bool http_request_begin(struct http_request *request, const struct http_head *head)
 {
+        const char *refusal;
+
         request->target = head->target;
         request->fields = head->fields;
         request->fields_len = head->fields_len;
@@ -292,9 +295,13 @@ bool http_request_begin(struct http_request *request, const struct http_head *he
         request->server->stats.requests++;
         request->method = http_method_parse(head->method);
         note_fields(request);
-        if (recall(request))
+        refusal = http_browser_refusal(request);
+        if (refusal != NULL)
+                http_reply_text(request, 403, "%s", refusal);
+        else if (recall(request))
                 return true;
-        check_target(request, head->method);
+        else
+                check_target(request, head->method);
         request->body_limit = request->server->config.body_limit;
         if (request->match.route != NULL && request->match.route->body_limit > 0)
                 request->body_limit = request->match.route->body_limit;

@@ -126,6 +126,7 @@ static void free_server(struct http_server *server)
         http_request_free_spare(server);
         http_compress_fini(server);
         free(server->writers);
+        byte_buffer_fini(&server->hosts);
         free(server);
 }
 
