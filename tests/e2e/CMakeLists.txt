@@ -17,6 +17,7 @@ if(TARGET lictor)
     checks_rpc
     lifecycle
     privileges
+    security
     config_entries
     config_errors
     config_files
