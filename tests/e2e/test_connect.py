@@ -216,6 +216,8 @@ class Enrollment(TestCase):
                 "bound_audiences": ["agents"], "claim_mappings": {"sub": "node"}, "claim_assertions": ['value.node == "${node}"']}}}}))
 
     def setUp(self):
+        # Consul hangs up when it is asked for the configuration before it has roots.
+        self.assertTrue(eventually(lambda: "RootCert" in str(self.server.get("/v1/connect/ca/roots"))))
         self.assertTrue(eventually(lambda: self.server.get(f"{CONFIGURATION}?token={self.SECRET}")[0] == 200))
 
     def jwt(self, node, audience="agents"):
