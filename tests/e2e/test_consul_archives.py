@@ -139,6 +139,8 @@ class Archives(TestCase):
 
     def restore(self, agent, archive):
         self.assertTrue(eventually(lambda: agent.get("/v1/acl/token/self")[0] == 200))
+        # A Consul that is still making its authority would write it over the restored one.
+        self.assertTrue(eventually(lambda: "CERTIFICATE" in str(agent.get("/v1/connect/ca/roots"))))
         status, text, left_out = transfer(agent, "PUT", body=archive)
         self.assertEqual(status, 200, text)
         return left_out
@@ -185,6 +187,16 @@ class Archives(TestCase):
         archive = repacked(self.archive, b"\0" + pack(imported))
         self.assertEqual(self.restore(self.agent, archive), "Register 1")
         self.assertEqual(len(self.agent.get("/v1/catalog/service/web")[1]), 1)
+
+    def test_zero_and_empty_values_of_users_are_kept(self):
+        meta, config = {"flag": ""}, {"timeout_ms": 0, "on": False, "list": [0, 1], "map": {}}
+        row = {"Node": "z", "Address": "10.0.0.3", "NodeMeta": meta, "Service": {
+            "Kind": "connect-proxy", "ID": "z", "Service": "z", "Port": 1, "Meta": meta,
+            "Proxy": {"DestinationServiceName": "web", "Config": config}}}
+        self.restore(self.agent, repacked(self.archive, b"\0" + pack(row)))
+        found, = self.agent.get("/v1/catalog/service/z")[1]
+        self.assertEqual((found["NodeMeta"], found["ServiceMeta"], found["ServiceProxy"]["Config"]),
+                         (meta, meta, config))
 
     def test_bad_input_changes_nothing(self):
         self.restore(self.agent, self.archive)

@@ -4,6 +4,8 @@
 #include <stdbool.h>
 #include <string.h>
 
+#include "lictor/bytes.h"
+
 #define DEPTH_MAX    24
 #define NAME_MAX_LEN 512
 
@@ -11,6 +13,7 @@
 struct level {
         json_t *value;
         bool is_map;
+        bool is_verbatim;        // its zero and empty members count
         uint32_t left;           // items
         char name[NAME_MAX_LEN]; // of the member being read, in a map
 };
@@ -30,37 +33,52 @@ static json_t *new_text(struct pack_slice text)
                                     text.length ? strnlen(bytes, text.length) : 0);
 }
 
+// Whether the value being read lies in a map whose keys the user has chosen.
+static bool is_verbatim(const struct reading *reading)
+{
+        return reading->depth > 0 && reading->levels[reading->depth - 1].is_verbatim;
+}
+
+static bool begins_user_map(const struct reading *reading)
+{
+        static const char *const names[] = {"Meta",   "NodeMeta", "ServiceMeta", "TaggedAddresses",
+                                            "Config", "Arguments"};
+
+        for (size_t i = 0; reading->depth > 0 && i < ARRAY_LEN(names); i++) {
+                const struct level *outer = &reading->levels[reading->depth - 1];
+
+                if (outer->is_map && strcmp(outer->name, names[i]) == 0)
+                        return true;
+        }
+        return false;
+}
+
 // A scalar, or NULL for one that is left out; *ret tells failures.
-static json_t *read_scalar(struct msgpack_reader *r, enum pack_type type, int *ret)
+static json_t *read_scalar(struct msgpack_reader *r, bool keeps_zero, int *ret)
 {
         struct pack_slice text;
-        json_t *value = NULL;
         int64_t number;
         double real;
         bool flag;
 
-        switch (type) {
+        switch (pack_peek(r)) {
         case PACK_IS_BOOL:
                 *ret = pack_get_bool(r, &flag);
-                value = *ret == 0 && flag ? json_true() : NULL;
-                break;
+                return *ret == 0 && (keeps_zero || flag) ? json_boolean(flag) : NULL;
         case PACK_IS_UINT:
         case PACK_IS_INT:
                 *ret = pack_get_int(r, &number);
-                value = *ret == 0 && number != 0 ? json_integer(number) : NULL;
-                break;
+                return *ret == 0 && (keeps_zero || number != 0) ? json_integer(number) : NULL;
         case PACK_IS_FLOAT:
                 *ret = pack_get_float(r, &real);
-                value = *ret == 0 && real != 0 ? json_real(real) : NULL;
-                break;
+                return *ret == 0 && (keeps_zero || real != 0) ? json_real(real) : NULL;
         case PACK_IS_RAW:
                 *ret = pack_get_raw(r, &text);
-                value = *ret == 0 && text.length > 0 ? new_text(text) : NULL;
-                break;
+                return *ret == 0 && (keeps_zero || text.length > 0) ? new_text(text) : NULL;
         default:
                 *ret = pack_skip(r);
+                return keeps_zero ? json_null() : NULL;
         }
-        return value;
 }
 
 // Puts a value into its container. Lists keep empty ones, too, as their places count.
@@ -93,6 +111,7 @@ static int begin_level(struct reading *reading, bool is_map)
         if (ret < 0)
                 return ret;
         level->is_map = is_map;
+        level->is_verbatim = is_verbatim(reading) || begins_user_map(reading);
         level->value = is_map ? json_object() : json_array();
         if (level->value == NULL)
                 return -ENOMEM;
@@ -108,7 +127,7 @@ static int end_levels(struct reading *reading)
                 size_t size =
                     json_is_object(value) ? json_object_size(value) : json_array_size(value);
 
-                if (size == 0 && !in_list) {
+                if (size == 0 && !in_list && !is_verbatim(reading)) {
                         json_decref(value);
                         value = NULL;
                 }
@@ -139,7 +158,7 @@ static int read_value(struct reading *reading)
 
         if (type == PACK_IS_MAP || type == PACK_IS_ARRAY)
                 return begin_level(reading, type == PACK_IS_MAP);
-        value = read_scalar(reading->reader, type, &ret);
+        value = read_scalar(reading->reader, is_verbatim(reading), &ret);
         if (ret == 0 && attach(reading, value) < 0)
                 ret = -ENOMEM;
         return ret;

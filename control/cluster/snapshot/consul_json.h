@@ -8,7 +8,8 @@
 
 /**
  * Read one value. Members that are zero, false, empty or nil are left out, as a definition that
- * does not give them; so are extensions. Texts end at their first zero byte.
+ * does not give them; so are extensions. Metadata, tagged addresses and opaque settings keep
+ * all their members. Texts end at their first zero byte.
  * @out     a new reference; JSON null for a value that would be left out.
  * returns  0, -EBADMSG (also for values nested deeper than 24), or -ENOMEM.
  */
