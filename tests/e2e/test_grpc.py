@@ -106,7 +106,9 @@ class Services(TestCase):
         self.assertIn(b"CERTIFICATE", first(self.call("connectca.ConnectCAService/Sign", request), 2))
         self.agent.put("/v1/connect/ca/configuration", {
             "Provider": "consul", "Config": {"PrivateKeyType": "ec", "PrivateKeyBits": 384}})
-        self.assertEqual(len(fields(next(stream))[3]), 2)
+        # The active root has Go's zero time, which is negative.
+        self.assertCountEqual([(bool(first(root, 7)), 0 < first(root, 8, 1) < 2**32)
+                               for root in fields(next(stream))[3]], [(True, False), (False, True)])
 
     def test_a_login_gives_a_token_until_the_logout(self):
         def encode(data):

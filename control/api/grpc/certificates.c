@@ -1,12 +1,32 @@
 // ConnectCAService, by the methods ConnectCA.Roots and ConnectCA.Sign.
 
+#include "control/agent/connect/authority.h"
 #include "control/api/grpc/services.h"
+#include "control/base/text/timestamp.h"
+#include "control/cluster/snapshot/consul_authority.h"
 
 enum { ROOTS_ACTIVE_ID = 1, ROOTS_TRUST_DOMAIN, ROOTS_ROOT };
 enum { ROOT_ID = 1, ROOT_NAME, ROOT_SERIAL, ROOT_KEY_ID, ROOT_PEM, ROOT_INTERMEDIATE, ROOT_ACTIVE };
+enum { ROOT_ROTATED_OUT = 8, TIME_SECONDS = 1 };
 enum { SIGN_REQUEST = 1, SIGN_CERTIFICATE = 2 };
 
-static void put_root(struct byte_buffer *b, const json_t *root)
+// ConnectCA.Roots does not tell the time, so it comes from the stored state.
+static void put_rotated_out(struct byte_buffer *b, const json_t *state, const json_t *id)
+{
+        size_t begun = pb_begin(b, ROOT_ROTATED_OUT), i;
+        int64_t rotated_s = 0;
+        const json_t *stored;
+
+        json_array_foreach(json_object_get(state, "Roots"), i, stored)
+        {
+                if (json_equal(json_object_get(stored, "ID"), id))
+                        rotated_s = consul_authority_rotated_s(state, stored);
+        }
+        pb_put_int(b, TIME_SECONDS, rotated_s > 0 ? rotated_s : TIMESTAMP_ZERO_S);
+        pb_end(b, begun);
+}
+
+static void put_root(struct byte_buffer *b, const json_t *state, const json_t *root)
 {
         size_t begun = pb_begin(b, ROOTS_ROOT), i;
         const json_t *pem;
@@ -21,19 +41,22 @@ static void put_root(struct byte_buffer *b, const json_t *root)
                 pb_put_bytes(b, ROOT_INTERMEDIATE, json_string_value(pem), json_string_length(pem));
         }
         pb_put_uint(b, ROOT_ACTIVE, json_schema_bool(root, "Active") != 0);
+        put_rotated_out(b, state, json_object_get(root, "ID"));
         pb_end(b, begun);
 }
 
 static void send_roots(struct task *task)
 {
         struct byte_buffer message = BYTE_BUFFER_INIT;
+        json_t *state = authority_load(task->agent->store);
         const json_t *root;
         size_t i;
 
         pb_put_text(&message, ROOTS_ACTIVE_ID, json_schema_string(task->result, "ActiveRootID"));
         pb_put_text(&message, ROOTS_TRUST_DOMAIN, json_schema_string(task->result, "TrustDomain"));
         json_array_foreach(json_object_get(task->result, "Roots"), i, root)
-            put_root(&message, root);
+            put_root(&message, state, root);
+        json_decref(state);
         if (grpc_update(task, &message))
                 grpc_watch_roots(task);
 }

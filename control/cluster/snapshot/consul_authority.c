@@ -47,6 +47,13 @@ static int64_t grace_s(const json_t *state)
         return 2 * settings.leaf_ttl_s;
 }
 
+int64_t consul_authority_rotated_s(const json_t *state, const json_t *root)
+{
+        int64_t until_s = json_schema_int(root, "TrustedUntil");
+
+        return until_s > 0 ? until_s - grace_s(state) : 0;
+}
+
 // --- Reading.
 
 static void append(json_t **list, json_t *take_item)
@@ -136,7 +143,7 @@ int consul_authority_load(struct consul_authority *take_authority, struct consul
 
 static json_t *root_of(const json_t *state, const json_t *stored)
 {
-        int64_t until_s = json_schema_int(stored, "TrustedUntil");
+        int64_t rotated_s = consul_authority_rotated_s(state, stored);
         json_t *root = pick(stored, root_members);
         struct pki_facts facts;
 
@@ -144,9 +151,8 @@ static json_t *root_of(const json_t *state, const json_t *stored)
                 json_object_set_new(root, "NotBefore", consul_binary_time(facts.not_before_s, 0));
                 json_object_set_new(root, "NotAfter", consul_binary_time(facts.not_after_s, 0));
         }
-        if (until_s > 0)
-                json_object_set_new(root, "RotatedOutAt",
-                                    consul_binary_time(until_s - grace_s(state), 0));
+        if (rotated_s > 0)
+                json_object_set_new(root, "RotatedOutAt", consul_binary_time(rotated_s, 0));
         return root;
 }
 

@@ -24,4 +24,7 @@ int consul_authority_load(struct consul_authority *take_authority, struct consul
 /** Append the document's records. returns  0 or -EINVAL. */
 int consul_authority_put(struct byte_buffer *b, const struct document_record *record);
 
+/** Consul's RotatedOutAt of a stored root, in Unix seconds; 0 for the active one. */
+int64_t consul_authority_rotated_s(const json_t *state, const json_t *root);
+
 #endif
