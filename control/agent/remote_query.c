@@ -28,8 +28,8 @@ struct remote_query {
         json_t *args;
         char *secret;
         json_t *(*shape)(void *arg, struct pack_slice body);
-        struct byte_buffer message; /* the request, the same for each datacenter */
-        char *datacenters[DATACENTERS_MAX];
+        struct byte_buffer message;         /* the request, the same for each datacenter */
+        char *datacenters[DATACENTERS_MAX]; /* NULL: a peer, which only counts as asked */
         unsigned count, next, asked;
         json_t *last; /* the latest answer */
         remote_query_done_fn done;
@@ -61,7 +61,8 @@ void remote_query_cancel(struct remote_query *take_query)
 static void add(struct remote_query *query, const char *datacenter)
 {
         for (unsigned i = 0; i < query->count; i++) {
-                if (strcasecmp(query->datacenters[i], datacenter) == 0)
+                if (query->datacenters[i] != NULL &&
+                    strcasecmp(query->datacenters[i], datacenter) == 0)
                         return;
         }
         if (query->count == DATACENTERS_MAX ||
@@ -77,8 +78,7 @@ static const json_t *wishes_of(const json_t *definition)
         return json_object_get(json_object_get(definition, "Service"), "Failover");
 }
 
-// List the datacenters to be asked: the nearest ones, then those that the query names. Targets
-// that are peers are passed over, as unknown datacenters are.
+// List the datacenters to be asked: the nearest ones, then those that the query names.
 static void choose(struct remote_query *query, const json_t *wishes)
 {
         json_int_t nearest = json_schema_int(wishes, "NearestN");
@@ -100,6 +100,8 @@ static void choose(struct remote_query *query, const json_t *wishes)
         {
                 if (json_schema_string(target, "Peer")[0] == '\0')
                         add(query, json_schema_string(target, "Datacenter"));
+                else if (query->count < DATACENTERS_MAX)
+                        query->datacenters[query->count++] = NULL;
         }
 }
 
@@ -189,6 +191,8 @@ static bool ask_next(struct remote_query *query)
                 const char *datacenter = query->datacenters[query->next++];
 
                 query->asked++;
+                if (datacenter == NULL)
+                        continue;
                 if (agent_asks_consul(query->agent, datacenter) ? ask_consul(query, datacenter)
                                                                 : ask_lictor(query, datacenter))
                         return true;
@@ -275,6 +279,25 @@ json_t *remote_query_answer(const struct agent *agent, json_t *take_answer, unsi
                 answer = json_pack("{s:[], s:s}", "Nodes", "Datacenter", agent->config->datacenter);
         json_object_set_new(answer, "Failovers", json_integer(asked));
         return answer;
+}
+
+struct query_source remote_query_source(const struct agent *agent, const json_t *definition,
+                                        bool found)
+{
+        struct query_source source = {
+            .peer = json_schema_string(json_object_get(definition, "Service"), "Peer")};
+        const json_t *target;
+        size_t i;
+
+        json_array_foreach(json_object_get(wishes_of(definition), "Targets"), i, target)
+        {
+                if (found || *json_schema_string(target, "Peer") == '\0')
+                        continue;
+                source.peer = json_schema_string(target, "Peer");
+                source.failovers++;
+        }
+        source.datacenter = *source.peer == '\0' ? agent->config->datacenter : "";
+        return source;
 }
 
 // --- For DNS.

@@ -53,6 +53,16 @@ struct remote_query *remote_query_start(struct agent *agent, const struct remote
  */
 json_t *remote_query_answer(const struct agent *agent, json_t *take_answer, unsigned asked);
 
+/* Where an answer that no other datacenter was asked for says it comes from. */
+struct query_source {
+        const char *datacenter, *peer; /* one of them is "" */
+        unsigned failovers;
+};
+
+/** A query that finds nothing has tried its peers in vain, as nothing is imported. */
+struct query_source remote_query_source(const struct agent *agent, const json_t *definition,
+                                        bool found);
+
 /** Cancel a query; done is not called. */
 void remote_query_cancel(struct remote_query *take_query);
 

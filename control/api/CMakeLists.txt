@@ -38,6 +38,7 @@ lictor_shell(ct_api
     operator.c
     operator_keyring.c
     peering.c
+    peering_codec.c
     query.c
     query_execute.c
     read.c
@@ -67,11 +68,13 @@ lictor_shell(ct_api
     upstream.c
     upstream_answer.c
     upstream_autopilot.c
+    upstream_grpc.c
     upstream_order.c
     upstream_rows.c
     upstream_snapshot.c
     upstream_state.c
     upstream_table.c
+    upstream_ui.c
     wait.c
     write.c
   DEPENDS PkgConfig::JANSSON PkgConfig::UV PkgConfig::URCU PkgConfig::DPDK PkgConfig::XXHASH)

@@ -53,6 +53,9 @@ void api_agent_force_leave(struct http_request *request, void *app)
                                 http_request_param(request, "prune") != NULL,
                                 http_request_param(request, "wan") != NULL) == 0)
                 http_reply_empty(request, 200);
+        else if (api->agent->server == NULL && http_request_param(request, "wan") != NULL)
+                http_reply_text(request, 500,
+                                "Must be a server to force-leave a node from the WAN cluster");
         else
                 http_reply_text(request, 500, "agent: No node found with name '%.200s'", name);
 }

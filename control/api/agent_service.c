@@ -50,7 +50,14 @@ void api_write_agent_service(const struct api *api, struct json_writer *w,
         if (hash != NULL)
                 json_writer_put_string(w, "ContentHash", hash);
         json_writer_put_string(w, "Datacenter", api->agent->config->datacenter);
-        api_put_locality(w, "Locality", &service->locality);
+        // Unlike the catalog, the agent shows an empty region or zone.
+        if (*service->locality.region != '\0' || *service->locality.zone != '\0') {
+                json_writer_key(w, "Locality");
+                json_writer_begin_object(w);
+                json_writer_put_string(w, "Region", service->locality.region);
+                json_writer_put_string(w, "Zone", service->locality.zone);
+                json_writer_end_object(w);
+        }
         json_writer_end_object(w);
 }
 

@@ -1,3 +1,5 @@
+#include "control/api/peering.h"
+
 #include "control/api/handlers.h"
 #include "control/api/read.h"
 #include "control/base/text/json_schema.h"
@@ -62,7 +64,7 @@ void api_peering(struct http_request *request, void *app)
                 api_read(app, request, &unknown, http_request_rest(request));
 }
 
-static void refuse_new(const struct api *api, struct http_request *request, bool establishes)
+json_t *api_peering_body(struct http_request *request, bool establishes)
 {
         static const struct json_field fields[] = {
             {"PeerName", JSON_KIND_STRING, NULL},
@@ -87,7 +89,17 @@ static void refuse_new(const struct api *api, struct http_request *request, bool
         else if (establishes && *json_schema_string(body, "PeeringToken") == '\0')
                 http_reply_text(request, 400, "PeeringToken is required in the payload when %s.",
                                 doing);
-        else if (check_enabled(api, request))
+        else
+                return body;
+        json_decref(body);
+        return NULL;
+}
+
+static void refuse_new(const struct api *api, struct http_request *request, bool establishes)
+{
+        json_t *body = api_peering_body(request, establishes);
+
+        if (body != NULL && check_enabled(api, request))
                 http_reply_text(request, 501,
                                 "Cluster peering is not supported by Lictor: join the datacenters "
                                 "over the WAN instead");

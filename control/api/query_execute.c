@@ -65,7 +65,8 @@ static void answer_nodes(struct api *api, struct http_request *request,
                          const struct query_plan *plan, const struct nearest *found, size_t limit)
 {
         const json_t *dns = json_object_get(plan->definition, "DNS");
-        const char *peer = json_schema_string(json_object_get(plan->definition, "Service"), "Peer");
+        const struct query_source source =
+            remote_query_source(api->agent, plan->definition, found->count > 0);
         struct json_writer w;
 
         json_writer_init(&w, http_request_pretty(request));
@@ -80,10 +81,9 @@ static void answer_nodes(struct api *api, struct http_request *request,
         json_writer_begin_object(&w);
         json_writer_put_string(&w, "TTL", json_schema_string(dns, "TTL"));
         json_writer_end_object(&w);
-        json_writer_put_string(&w, "Datacenter",
-                               *peer == '\0' ? api->agent->config->datacenter : "");
-        json_writer_put_string(&w, "PeerName", peer);
-        json_writer_put_int(&w, "Failovers", 0);
+        json_writer_put_string(&w, "Datacenter", source.datacenter);
+        json_writer_put_string(&w, "PeerName", source.peer);
+        json_writer_put_int(&w, "Failovers", source.failovers);
         put_meta(api, request, &w, store_table_index(api->agent->store, STORE_QUERIES));
         json_writer_end_object(&w);
         http_reply_json(request, 200, &w);
@@ -236,6 +236,8 @@ void api_query_execute_remote(struct http_request *request, void *app)
         if (!parse_limit(request, &limit) || !parse_connect(request, &plan.connect))
                 return;
         plan.definition = json_loadb(body, len, 0, NULL);
+        // The datacenter that asks goes through the targets.
+        json_object_del(json_object_get(plan.definition, "Service"), "Failover");
         query_definition_read(plan.definition, &plan.arena, &plan.query);
         if (!json_is_object(plan.definition)) {
                 http_reply_text(request, 400, "a query that cannot be read");

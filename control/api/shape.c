@@ -3,10 +3,12 @@
 #include <string.h>
 
 #include "control/api/context.h"
+#include "control/api/ui_data.h"
 #include "control/base/text/json_key.h"
 
-#define NO_PROXY   "{\"Mode\":\"\",\"MeshGateway\":{},\"Expose\":{}}"
-#define NO_CONNECT "{}"
+#define NO_PROXY    "{\"Mode\":\"\",\"MeshGateway\":{},\"Expose\":{}}"
+#define NO_UPSTREAM "{\"DestinationType\":\"\",\"Datacenter\":\"\",\"MeshGateway\":{}}"
+#define NO_CONNECT  "{}"
 
 // The selectors of a service; its members have other prefixes in each kind of answer.
 #define SERVICE_SELECTORS(prefix)                                                                  \
@@ -25,17 +27,19 @@
             prefix "Proxy.Upstreams[].LocalBindAddress",                                           \
             "#" prefix "Proxy.Upstreams[].LocalBindPort"
 
+#define CHECK_SELECTORS(prefix)                                                                    \
+        prefix "Node", prefix "CheckID", prefix "Name", prefix "Status", prefix "Notes",           \
+            prefix "Output", prefix "ServiceID", prefix "ServiceName", prefix "ServiceTags[]",     \
+            prefix "Type", prefix "Interval", prefix "Timeout", prefix "PeerName",                 \
+            "#" prefix "ExposedPort"
+
 const char *const api_node_selectors[] = {"ID",         "Node",      "Address",
                                           "Datacenter", "Meta.*",    "TaggedAddresses.*",
                                           "PeerName",   "Partition", NULL};
 
 const char *const api_service_selectors[] = {SERVICE_SELECTORS(""), "Service", "PeerName", NULL};
 
-const char *const api_check_selectors[] = {
-    "Node",     "CheckID",   "Name",         "Status",        "Notes",
-    "Output",   "ServiceID", "ServiceName",  "ServiceTags[]", "Type",
-    "Interval", "Timeout",   "#ExposedPort", "PeerName",      NULL,
-};
+const char *const api_check_selectors[] = {CHECK_SELECTORS(""), NULL};
 
 const char *const api_service_node_selectors[] = {
     "ID",
@@ -62,19 +66,22 @@ const char *const api_health_selectors[] = {
     "Service.Service",
     "Service.PeerName",
     SERVICE_SELECTORS("Service."),
-    "Checks[].Node",
-    "Checks[].CheckID",
-    "Checks[].Name",
-    "Checks[].Status",
-    "Checks[].Notes",
-    "Checks[].Output",
-    "Checks[].ServiceID",
-    "Checks[].ServiceName",
-    "Checks[].Type",
-    "Checks[].ServiceTags[]",
-    "Checks[].PeerName",
+    CHECK_SELECTORS("Checks[]."),
     NULL,
 };
+
+const char *const ui_node_selectors[] = {"ID",
+                                         "Node",
+                                         "Address",
+                                         "TaggedAddresses.*",
+                                         "Meta.*",
+                                         "PeerName",
+                                         "Partition",
+                                         "Services[].Service",
+                                         "Services[].PeerName",
+                                         SERVICE_SELECTORS("Services[]."),
+                                         CHECK_SELECTORS("Checks[]."),
+                                         NULL};
 
 void api_put_list(struct json_writer *w, const char *key, const struct text_list *list)
 {
@@ -129,7 +136,13 @@ void api_put_proxy(struct json_writer *w, const char *key, const char *json)
         json_t *proxy = *json != '\0' ? json_loads(json, 0, NULL) : NULL;
         json_t *shown = proxy != NULL ? json_loads(NO_PROXY, 0, NULL) : NULL;
         char *text = NULL;
+        json_t *upstream;
+        size_t i;
 
+        json_array_foreach(json_object_get(proxy, "Upstreams"), i, upstream)
+        {
+                json_object_update_missing_new(upstream, json_loads(NO_UPSTREAM, 0, NULL));
+        }
         if (shown != NULL && json_object_update_missing(proxy, shown) == 0)
                 text = json_dumps(proxy, JSON_COMPACT);
         api_put_json(w, key, text != NULL ? text : json, NO_PROXY);
@@ -152,8 +165,10 @@ void api_put_locality(struct json_writer *w, const char *key, const struct local
                 return;
         json_writer_key(w, key);
         json_writer_begin_object(w);
-        json_writer_string(JSON_KEY(w, "Region"), locality->region);
-        json_writer_string(JSON_KEY(w, "Zone"), locality->zone);
+        if (*locality->region != '\0')
+                json_writer_string(JSON_KEY(w, "Region"), locality->region);
+        if (*locality->zone != '\0')
+                json_writer_string(JSON_KEY(w, "Zone"), locality->zone);
         json_writer_end_object(w);
 }
 

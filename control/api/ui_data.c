@@ -1,3 +1,5 @@
+#include "control/api/ui_data.h"
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -15,15 +17,15 @@
 
 // --- Nodes.
 
-// A node with the services and checks that a request may read.
-struct node_dump {
-        const struct node_record *record;
-        struct http_request *request;
-};
-
-static void write_node_dump(const struct api *api, struct json_writer *w, const void *item)
+static bool shows(const struct ui_node *dump, const struct record *record)
 {
-        const struct node_dump *dump = item;
+        return dump->request != NULL ? api_sees(dump->request, record)
+                                     : acl_sees(dump->identity, record);
+}
+
+void ui_write_node(const struct api *api, struct json_writer *w, const void *item)
+{
+        const struct ui_node *dump = item;
         const struct catalog_node *node = &dump->record->node;
         const struct service_record *service;
         const struct check_record *check;
@@ -39,7 +41,7 @@ static void write_node_dump(const struct api *api, struct json_writer *w, const 
         json_writer_begin_array(w);
         store_services_of_node(api->agent->store, node->name, &it);
         while ((service = store_next_service(&it)) != NULL) {
-                if (api_sees(dump->request, &service->head))
+                if (shows(dump, &service->head))
                         api_write_service(api, w, service);
         }
         json_writer_end_array(w);
@@ -47,7 +49,7 @@ static void write_node_dump(const struct api *api, struct json_writer *w, const 
         json_writer_begin_array(w);
         store_checks_of_node(api->agent->store, node->name, &it);
         while ((check = store_next_check(&it)) != NULL) {
-                if (api_sees(dump->request, &check->head))
+                if (shows(dump, &check->head))
                         api_write_check(api, w, check);
         }
         json_writer_end_array(w);
@@ -63,25 +65,15 @@ static void write_nodes(const struct api_read *read, struct json_writer *w)
         store_nodes(read->api->agent->store, &it);
         while ((node = store_next_node(&it)) != NULL) {
                 if (api_sees(read->request, &node->head))
-                        api_write_item(read, w, NULL, write_node_dump,
-                                       &(struct node_dump){node, read->request});
+                        api_write_item(read, w, NULL, ui_write_node,
+                                       &(struct ui_node){node, read->request, NULL});
         }
         json_writer_end_array(w);
 }
 
 void api_ui_nodes(struct http_request *request, void *app)
 {
-        static const char *const selectors[] = {"ID",
-                                                "Node",
-                                                "Address",
-                                                "TaggedAddresses.*",
-                                                "Meta.*",
-                                                "Services[].ID",
-                                                "Services[].Service",
-                                                "Checks[].CheckID",
-                                                "Checks[].Status",
-                                                NULL};
-        static const struct api_query query = {api_index_health, write_nodes, selectors,
+        static const struct api_query query = {api_index_health, write_nodes, ui_node_selectors,
                                                .watch = api_watch_health,
                                                .shows_consistency = true};
 
@@ -104,10 +96,10 @@ static void reply_node(const struct api_read *read)
 
 static void write_node(const struct api_read *read, struct json_writer *w)
 {
-        const struct node_dump dump = {store_node_get(read->api->agent->store, read->name),
-                                       read->request};
+        const struct ui_node dump = {store_node_get(read->api->agent->store, read->name),
+                                     read->request, NULL};
 
-        write_node_dump(read->api, w, &dump);
+        ui_write_node(read->api, w, &dump);
 }
 
 void api_ui_node(struct http_request *request, void *app)
@@ -128,7 +120,7 @@ struct list {
 };
 
 struct summary {
-        const char *kind, *datacenter;
+        const char *kind, *datacenter, *peer;
         size_t instance_count, proxy_count, transparent_count;
         bool native;
         const json_t *edge; // in a topology: how the service is connected
@@ -151,14 +143,14 @@ static int compare_places(const void *a, const void *b)
         return (x > y) - (x < y);
 }
 
-static void sort(struct list *list, int (*compare)(const void *, const void *), bool once)
+static void sort(struct list *list, int (*compare)(const void *, const void *))
 {
         size_t kept = 0;
 
         if (list->count > 0)
                 qsort(list->items, list->count, sizeof(*list->items), compare);
         for (size_t i = 0; i < list->count; i++) {
-                if (!once || i == 0 || compare(&list->items[i], &list->items[kept - 1]) != 0)
+                if (i == 0 || compare(&list->items[i], &list->items[kept - 1]) != 0)
                         list->items[kept++] = list->items[i];
         }
         list->count = kept;
@@ -250,10 +242,10 @@ static void put_member(struct json_writer *w, const json_t *object, const char *
 
 static void write_summary(struct json_writer *w, const char *name, struct summary *sum)
 {
-        sort(&sum->tags, text_order, true);
-        sort(&sum->nodes, text_order, false);
-        sort(&sum->sources, text_order, true);
-        sort(&sum->checks, compare_places, true);
+        sort(&sum->tags, text_order);
+        sort(&sum->nodes, text_order);
+        sort(&sum->sources, text_order);
+        sort(&sum->checks, compare_places);
         w->failed = w->failed || sum->tags.failed || sum->nodes.failed || sum->sources.failed ||
                     sum->checks.failed;
         json_writer_begin_object(w);
@@ -272,6 +264,8 @@ static void write_summary(struct json_writer *w, const char *name, struct summar
         json_writer_put_bool(w, "TransparentProxy",
                              sum->proxy_count > 0 && sum->transparent_count == sum->proxy_count);
         json_writer_put_bool(w, "ConnectNative", sum->native);
+        if (*sum->peer != '\0')
+                json_writer_put_string(w, "PeerName", sum->peer);
         if (sum->edge != NULL) {
                 put_member(w, sum->edge, "Source");
                 put_member(w, sum->edge, "Intention");
@@ -285,14 +279,22 @@ static void write_summary(struct json_writer *w, const char *name, struct summar
 
 static bool keeps(const struct api_read *read, const struct service_record *record)
 {
-        return api_sees(read->request, &record->head) &&
-               api_filter_keeps(read->api, read->filter, api_write_instance, record);
+        return read == NULL ||
+               (api_sees(read->request, &record->head) &&
+                api_filter_keeps(read->api, read->filter, api_write_instance, record));
 }
 
-static void sum_up(const struct api_read *read, struct json_writer *w, const char *name,
-                   const struct list *proxies, struct summary *sum)
+// A hidden proxy does not make a topology count as filtered.
+static bool keeps_proxy(const struct ui_services *services, const struct service_record *record)
 {
-        const struct store *store = read->api->agent->store;
+        if (services->edges == NULL || services->read == NULL)
+                return keeps(services->read, record);
+        return acl_sees(api_identity(services->read->request), &record->head);
+}
+
+static void sum_up(const struct ui_services *services, const char *name, struct summary *sum)
+{
+        const struct store *store = services->store;
         const struct service_record *record;
         struct store_iter it;
 
@@ -301,55 +303,49 @@ static void sum_up(const struct api_read *read, struct json_writer *w, const cha
         sum->tags.count = sum->nodes.count = sum->sources.count = sum->checks.count = 0;
         store_instances(store, name, &it);
         while ((record = store_next_service(&it)) != NULL) {
-                if (keeps(read, record))
+                if (keeps(services->read, record))
                         add_instance(store, record, sum);
         }
-        if (sum->instance_count == 0)
-                return;
-        for (size_t i = 0; i < proxies->count; i++) {
-                record = proxies->items[i];
-                if (!query_is_mesh_of(record, name))
+        store_mesh_instances(store, name, &it);
+        while ((record = store_next_service(&it)) != NULL) {
+                if (strcmp(record->service.kind, "connect-proxy") != 0 ||
+                    !query_is_mesh_of(record, name) || !keeps_proxy(services, record))
                         continue;
                 sum->proxy_count++;
                 sum->transparent_count += is_transparent(record);
                 add_checks(store, &record->service, &sum->checks);
         }
-        write_summary(w, name, sum);
 }
 
-// @edges  one side of a topology, whose services alone are listed; NULL: all are.
-static void write_summaries(const struct api_read *read, struct json_writer *w, const json_t *edges)
+void ui_write_summaries(const struct ui_services *services, struct json_writer *w)
 {
-        const struct store *store = read->api->agent->store;
-        const struct service_record *record;
-        struct list proxies = {0};
-        struct summary sum = {0};
+        struct summary sum = {.peer = services->peer};
         struct store_iter it;
         const char *name;
 
-        store_services(store, &it);
-        while ((record = store_next_service(&it)) != NULL) {
-                if (strcmp(record->service.kind, "connect-proxy") == 0 &&
-                    (edges == NULL ? keeps(read, record)
-                                   : acl_sees(api_identity(read->request), &record->head)))
-                        add(&proxies, record);
+        store_service_names(services->store, &it);
+        while ((name = store_next_service_name(&it)) != NULL) {
+                sum.edge = json_object_get(services->edges, name);
+                if (services->edges != NULL && sum.edge == NULL)
+                        continue;
+                sum_up(services, name, &sum);
+                if (sum.instance_count > 0)
+                        write_summary(w, name, &sum);
         }
-        json_writer_begin_array(w);
-        store_service_names(store, &it);
-        // Nor is a service.
-        while (*api_param(read->request, "peer") == '\0' &&
-               (name = store_next_service_name(&it)) != NULL) {
-                sum.edge = json_object_get(edges, name);
-                if (edges == NULL || sum.edge != NULL)
-                        sum_up(read, w, name, &proxies, &sum);
-        }
-        json_writer_end_array(w);
-        w->failed = w->failed || proxies.failed;
-        free(proxies.items);
         free(sum.tags.items);
         free(sum.nodes.items);
         free(sum.sources.items);
         free(sum.checks.items);
+}
+
+static void write_summaries(const struct api_read *read, struct json_writer *w, const json_t *edges)
+{
+        json_writer_begin_array(w);
+        // No service is imported from a peer.
+        if (*api_param(read->request, "peer") == '\0')
+                ui_write_summaries(&(struct ui_services){read->api->agent->store, read, edges, ""},
+                                   w);
+        json_writer_end_array(w);
 }
 
 static void write_services(const struct api_read *read, struct json_writer *w)
@@ -367,6 +363,11 @@ void api_ui_services(struct http_request *request, void *app)
 }
 
 // --- The neighbours of a service in the mesh.
+
+const struct ui_side ui_sides[UI_SIDE_COUNT] = {
+    {"Upstreams", "UpstreamSources", "UpstreamDecisions"},
+    {"Downstreams", "DownstreamSources", "DownstreamDecisions"},
+};
 
 static void write_topology(const struct api_read *read, struct json_writer *w)
 {

@@ -11,6 +11,7 @@
 #include "control/api/routes.h"
 #include "control/api/upstream_internal.h"
 #include "control/base/text/duration.h"
+#include "control/base/text/strconv.h"
 #include "control/cluster/upstream/upstream.h"
 
 #define NS_PER_MS   INT64_C(1000000)
@@ -106,7 +107,9 @@ static void fill_query(struct asking *asking)
         query->datacenter = arena_text(&asking->arena, datacenter, strlen(datacenter));
         query->token = arena_text(&asking->arena, secret, strlen(secret));
         query->filter = param_of(asking, "filter");
-        query->peer = param_of(asking, "peer");
+        query->peer = asking->read->takes_peer ? param_of(asking, "peer") : "";
+        query->service_kind =
+            asking->read->handler == api_service_topology ? param_of(asking, "kind") : "";
         query->tags = params_of(asking, "tag");
         query->tag_filter = query->tags.count > 0;
         query->node_meta = pairs_of(asking, &meta);
@@ -115,7 +118,9 @@ static void fill_query(struct asking *asking)
                 query->separator = param_of(asking, "seperator");
         query->limit = strtoll(param_of(asking, "limit"), NULL, 10);
         query->merge_central = http_request_param(request, "merge-central-config") != NULL;
-        query->connect = asking->read->connect || strcmp(param_of(asking, "connect"), "true") == 0;
+        query->connect = asking->read->connect;
+        if (asking->read->handler == api_query_get)
+                (void)go_parse_bool(param_of(asking, "connect"), &query->connect);
         query->ingress = asking->read->handler == api_health_ingress;
         query->agent =
             (struct consul_source){config->datacenter, arena_text(&asking->arena, config->node_name,
@@ -165,7 +170,8 @@ static void print(struct asking *asking, struct pack_slice body)
                                        .request = asking->request,
                                        .body = body,
                                        .arena = ARENA_INIT,
-                                       .name = asking->name};
+                                       .name = asking->name,
+                                       .peer = asking->query.peer};
         struct consul_meta meta;
 
         if (!asking->read->plain) {
@@ -258,7 +264,7 @@ bool api_upstream(struct api *api, struct http_request *request)
                 upstream_snapshot(api, request);
         else if (api_route_of(request)->rules & COMMANDS)
                 return false;
-        else
+        else if (!upstream_grpc(api, request))
                 http_reply_text(request, 501, "%s", UNSUPPORTED);
         return true;
 }

@@ -19,6 +19,14 @@ struct pack_slice upstream_member(struct upstream_reply *reply, const char *name
         return wire_member(reply->body, name);
 }
 
+const char *upstream_text(struct arena *arena, struct pack_slice map, const char *name)
+{
+        struct msgpack_reader r = wire_reader_of(wire_member(map, name));
+        const char *text;
+
+        return wire_get_text(&r, arena, &text) == 0 ? text : "";
+}
+
 static int write_json(struct json_writer *w, const json_t *value)
 {
         char *text = json_dumps(value, JSON_COMPACT | JSON_ENCODE_ANY);
@@ -118,6 +126,11 @@ void upstream_print_keys(struct upstream_reply *reply)
 void upstream_print_queries(struct upstream_reply *reply)
 {
         print(reply, upstream_member(reply, "Queries"), "[]");
+}
+
+void upstream_print_gateway(struct upstream_reply *reply)
+{
+        print(reply, upstream_member(reply, "Services"), "[]");
 }
 
 void upstream_print_autopilot(struct upstream_reply *reply)

@@ -16,6 +16,7 @@ struct upstream_reply {
         struct pack_slice body;
         struct arena arena;
         const char *name;         // from the path
+        const char *peer;         // that exported the rows being printed; "" for local ones
         struct consul_meta *meta; // NULL where there is none
 };
 
@@ -29,7 +30,8 @@ struct upstream_read {
         const char *param;   // only for requests with this parameter; NULL: for all
         const char *ending;  // only for names with this ending, which is cut off; NULL: for all
         bool connect;
-        bool plain; // the answer has no index, so that the call does not block
+        bool takes_peer; // other endpoints ignore ?peer
+        bool plain;      // the answer has no index, so that the call does not block
 };
 
 #define UPSTREAM_NO_NAME SIZE_MAX
@@ -52,6 +54,11 @@ typedef int (*upstream_item_fn)(struct upstream_reply *reply, struct msgpack_rea
 // Reply with a list.
 void upstream_print_items(struct upstream_reply *reply, struct pack_slice list,
                           upstream_item_fn item);
+// Write a list's items into an open array. returns  0 or -EBADMSG.
+int upstream_write_each(struct upstream_reply *reply, struct pack_slice list, upstream_item_fn item,
+                        struct json_writer *w);
+// A text in a map, "" when it is missing.
+const char *upstream_text(struct arena *arena, struct pack_slice map, const char *name);
 // Whether a list is empty.
 bool upstream_is_empty(struct pack_slice list);
 
@@ -62,6 +69,7 @@ void upstream_print_services(struct upstream_reply *reply);  // names and their 
 void upstream_print_keys(struct upstream_reply *reply);      // of the key/value store
 void upstream_print_queries(struct upstream_reply *reply);   // definitions
 void upstream_print_autopilot(struct upstream_reply *reply); // its settings
+void upstream_print_gateway(struct upstream_reply *reply);   // its services
 // upstream_rows.c: answers with rows of the catalog.
 void upstream_print_nodes(struct upstream_reply *reply);
 void upstream_print_checks(struct upstream_reply *reply);
@@ -70,6 +78,14 @@ void upstream_print_service_nodes(struct upstream_reply *reply);
 void upstream_print_node(struct upstream_reply *reply);
 void upstream_print_node_services(struct upstream_reply *reply);
 void upstream_print_executed(struct upstream_reply *reply);
+// Write the members "Services" and "Checks" of a node's dump. returns  0 or -EBADMSG.
+int upstream_write_node_parts(struct upstream_reply *reply, struct pack_slice dump,
+                              struct json_writer *w);
+// upstream_ui.c: the lists of the web interface.
+void upstream_print_ui_nodes(struct upstream_reply *reply);
+void upstream_print_ui_node(struct upstream_reply *reply);
+void upstream_print_ui_services(struct upstream_reply *reply);
+void upstream_print_ui_topology(struct upstream_reply *reply);
 // upstream_state.c: answers with keys, sessions and coordinates.
 void upstream_print_key(struct upstream_reply *reply);
 void upstream_print_sessions(struct upstream_reply *reply);
@@ -82,5 +98,8 @@ void upstream_print_autopilot_state(struct upstream_reply *reply);
 
 // upstream_snapshot.c: save or restore a snapshot, by the request's method.
 void upstream_snapshot(const struct api *api, struct http_request *request);
+
+// upstream_grpc.c: serve a request that is a call of gRPC. returns  false if it is none.
+bool upstream_grpc(struct api *api, struct http_request *request);
 
 #endif

@@ -1,4 +1,5 @@
 #include <errno.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "control/api/read.h"
@@ -23,15 +24,14 @@ static void reply_rows(struct upstream_reply *reply, struct json_writer *take_js
         api_reply_value(reply->request, value);
 }
 
-static int write_items(struct upstream_reply *reply, struct pack_slice list, upstream_item_fn item,
-                       struct json_writer *w)
+int upstream_write_each(struct upstream_reply *reply, struct pack_slice list, upstream_item_fn item,
+                        struct json_writer *w)
 {
         struct msgpack_reader r = pack_reader_of(list);
         uint32_t count = 0;
 
         if (list.length > 0 && pack_get_array(&r, &count) < 0)
                 return -EBADMSG;
-        json_writer_begin_array(w);
         for (; count > 0; count--) {
                 int ret = item(reply, &r, w);
 
@@ -39,6 +39,15 @@ static int write_items(struct upstream_reply *reply, struct pack_slice list, ups
                         return ret;
                 arena_reset(&reply->arena);
         }
+        return 0;
+}
+
+static int write_items(struct upstream_reply *reply, struct pack_slice list, upstream_item_fn item,
+                       struct json_writer *w)
+{
+        json_writer_begin_array(w);
+        if (upstream_write_each(reply, list, item, w) < 0)
+                return -EBADMSG;
         json_writer_end_array(w);
         return 0;
 }
@@ -63,12 +72,37 @@ bool upstream_is_empty(struct pack_slice list)
         return list.length == 0 || (pack_get_array(&r, &count) == 0 && count == 0);
 }
 
+// Records have no place for the name of a peer.
+static void write_imported(const struct upstream_reply *reply, struct json_writer *w,
+                           api_item_fn write, const struct record *record)
+{
+        struct json_writer local;
+        json_t *row;
+        char *text;
+
+        json_writer_init(&local, false);
+        write(reply->api, &local, record);
+        row = json_loadb(local.data, local.len, 0, NULL);
+        json_object_set_new(row, "PeerName", json_string(reply->peer));
+        text = json_dumps(row, JSON_COMPACT);
+        if (text != NULL)
+                json_writer_raw(w, text, strlen(text));
+        else
+                w->failed = true;
+        free(text);
+        json_decref(row);
+        json_writer_fini(&local);
+}
+
 static int write_record(struct upstream_reply *reply, struct json_writer *w, api_item_fn write,
                         const struct record *take_record)
 {
         if (take_record == NULL)
                 return -EBADMSG;
-        write(reply->api, w, take_record);
+        if (*reply->peer != '\0')
+                write_imported(reply, w, write, take_record);
+        else
+                write(reply->api, w, take_record);
         record_release(take_record);
         return 0;
 }
@@ -150,23 +184,6 @@ static int get_instance(struct upstream_reply *reply, struct msgpack_reader *r,
         return 0;
 }
 
-static int write_checks(struct upstream_reply *reply, struct pack_slice checks,
-                        struct json_writer *w)
-{
-        struct msgpack_reader r = pack_reader_of(checks);
-        uint32_t count = 0;
-
-        if (checks.length > 0 && pack_get_array(&r, &count) < 0)
-                return -EBADMSG;
-        json_writer_begin_array(w);
-        for (; count > 0; count--) {
-                if (write_check(reply, &r, w) < 0)
-                        return -EBADMSG;
-        }
-        json_writer_end_array(w);
-        return 0;
-}
-
 static bool is_passing(struct upstream_reply *reply, struct pack_slice checks)
 {
         struct msgpack_reader r = pack_reader_of(checks);
@@ -175,7 +192,7 @@ static bool is_passing(struct upstream_reply *reply, struct pack_slice checks)
         uint32_t count = 0;
 
         if (checks.length > 0 && pack_get_array(&r, &count) < 0)
-                return true; // write_checks() will report it
+                return true; // writing them will report it
         for (; count > 0; count--) {
                 if (consul_get_check(&r, &reply->arena, &check, &index) < 0)
                         return true;
@@ -205,7 +222,7 @@ static int write_instance(struct upstream_reply *reply, struct msgpack_reader *r
         if (write_service(reply, &service, w) < 0)
                 return -EBADMSG;
         json_writer_key(w, "Checks");
-        if (write_checks(reply, packed.checks, w) < 0)
+        if (write_items(reply, packed.checks, write_check, w) < 0)
                 return -EBADMSG;
         json_writer_end_object(w);
         return 0;
@@ -329,16 +346,21 @@ void upstream_print_node_services(struct upstream_reply *reply)
                 reply_rows(reply, &w);
 }
 
+int upstream_write_node_parts(struct upstream_reply *reply, struct pack_slice dump,
+                              struct json_writer *w)
+{
+        json_writer_key(w, "Services");
+        if (write_items(reply, wire_member(dump, "Services"), write_service, w) < 0)
+                return -EBADMSG;
+        json_writer_key(w, "Checks");
+        return write_items(reply, wire_member(dump, "Checks"), write_check, w);
+}
+
 // --- The result of a prepared query.
 
 static void put_text(struct upstream_reply *reply, struct json_writer *w, const char *name)
 {
-        struct pack_slice value = upstream_member(reply, name);
-        struct msgpack_reader r = pack_reader_of(value);
-        const char *text = "";
-
-        if (value.length == 0 || wire_get_text(&r, &reply->arena, &text) == 0)
-                json_writer_put_string(w, name, text);
+        json_writer_put_string(w, name, upstream_text(&reply->arena, reply->body, name));
 }
 
 static int put_value(struct upstream_reply *reply, struct json_writer *w, const char *name)
@@ -389,7 +411,8 @@ void upstream_print_executed(struct upstream_reply *reply)
 json_t *api_shape_executed(struct api *api, struct http_request *request, struct pack_slice body)
 {
         struct consul_meta meta;
-        struct upstream_reply reply = {.api = api, .request = request, .body = body, .meta = &meta};
+        struct upstream_reply reply = {
+            .api = api, .request = request, .body = body, .peer = "", .meta = &meta};
         struct json_writer w;
         json_t *answer = NULL;
 

@@ -5,6 +5,7 @@ import http.client
 import threading
 import time
 
+from consul_peer import ask
 from lictor_e2e import PATIENCE_S, Agent, TestCase, eventually, main
 
 
@@ -94,9 +95,58 @@ class Upstream(TestCase):
         executed = self.client.get("/v1/query/q/execute")
         self.assertEqual([entry["Node"]["Node"] for entry in executed[1]["Nodes"]], ["ext"])
         self.assertEqual(self.client.get("/v1/query/none/execute")[0], 404)
-        self.assertEqual(self.client.get("/v1/internal/ui/services")[0], 501)
+        self.assertEqual(self.client.get("/v1/internal/federation-states")[0], 501)
         self.server.request("DELETE", f"/v1/query/{query}")
         self.server.put("/v1/catalog/deregister", {"Node": "ext"})
+
+    def add_mesh_node(self):
+        self.addCleanup(self.server.put, "/v1/catalog/deregister", {"Node": "m"})
+        proxy = {"DestinationServiceName": "shop",
+                 "Upstreams": [{"DestinationName": "bank", "LocalBindPort": 1}]}
+        for service in ({"Service": "shop", "Locality": {"Region": "r"}}, {"Service": "bank"},
+                        {"Service": "bank", "ID": "bank2"},
+                        {"Service": "side", "Kind": "connect-proxy", "Proxy": proxy}):
+            self.server.put("/v1/catalog/register", {
+                "Node": "m", "Address": "10.1.1.2", "Service": {**service, "Port": 7001},
+                "Check": {"Name": "up"}})
+
+    def test_the_lists_of_the_web_interface(self):
+        self.add_mesh_node()
+        for path in ("nodes?filter=Services.Port==7001", "node/m", "node/m?peer=p", "node/none",
+                     "services?filter=Node.Node==m", "services?peer=p",
+                     "service-topology/shop?kind=", "service-topology/bank?kind="):
+            ours, theirs = (a.get("/v1/internal/ui/" + path) for a in (self.client, self.server))
+            self.assertEqual(ours, theirs, path)
+            self.assertLess(ours[0], 500, path)
+        bank, = self.client.get("/v1/internal/ui/service-topology/shop?kind=")[1]["Upstreams"]
+        self.assertEqual((bank["InstanceCount"], bank["Nodes"]), (2, ["m"]))
+        shop, = self.client.get("/v1/catalog/service/shop")[1]
+        self.assertEqual(shop["ServiceLocality"], {"Region": "r"})
+
+    def test_a_peer_s_rows_are_not_the_local_ones(self):
+        self.add_mesh_node()
+        node, peer = {"Node": "m", "Address": "10.1.1.3"}, {"PeerName": "p"}
+        for more in peer, {"Service": {"Service": "s", **peer}}, {"Checks": [{"Name": "c", **peer}]}:
+            self.assertIn("PeerName", ask(self.server, "Catalog.Register", {**node, **more})[0])
+        self.assertIsNone(ask(self.server, "Catalog.NodeServices", {**node, **peer})[1]["NodeServices"])
+        self.assertEqual(ask(self.server, "Catalog.Deregister", {**node, **peer})[0], "")
+        for path, count in (("catalog/service/bank?peer=p", 2), ("health/service/bank?peer=p", 0),
+                            ("health/service/bank?connect=true", 2)):
+            self.assertEqual(len(self.client.get("/v1/" + path)[1]), count, path)
+        query = "/v1/query/" + self.server.request("POST", "/v1/query", {"Name": "p", "Service": {
+            "Service": "none", "Failover": {"Targets": [{"Peer": "p"}]}}})[1]["ID"]
+        self.addCleanup(self.server.request, "DELETE", query)
+        for agent in self.server, self.client:
+            found = agent.get(query + "/execute")[1]
+            self.assertEqual((found["Datacenter"], found["PeerName"], found["Failovers"]), ("", "p", 1))
+
+    def test_peerings_and_leadership_are_asked_for_by_grpc(self):
+        self.same("/v1/peerings?index=1&wait=1ms")
+        self.same("/v1/peering/token", "POST", {})
+        self.assertEqual(self.client.get("/v1/peering/p"), (404, 'Peering not found for "p"'))
+        transfer = "/v1/operator/raft/transfer-leader"
+        self.assertIn("cannot find peer", self.client.request("POST", transfer)[1])
+        self.assertEqual(self.client.request("POST", transfer + "?dc=other")[0], 501)
 
     def test_changes_are_carried_out(self):
         put = self.client.put

@@ -11,7 +11,7 @@ import sys
 import tempfile
 
 from consul_peer import CONSUL, Consul
-from lictor_e2e import BINARY, Agent, TestCase, eventually, main
+from lictor_e2e import BINARY, Agent, TestCase, eventually, free_port, main
 
 ROOT = "0b1c5a52-6f0e-4b7e-8d55-6a1f6a0b0a01"
 KEY = base64.b64encode(bytes(range(32))).decode()
@@ -127,6 +127,12 @@ class Mixed(TestCase):
             self.assertEqual(self.far.get("/v1/kv/later")[0], 404)
             self.assertEqual(agent.get("/v1/snapshot?dc=far&token=anonymous")[0], 403)
 
+    def test_our_client_operates_their_servers(self):
+        path = "/v1/operator/raft/transfer-leader"
+        self.assertEqual(self.our_client.request("POST", path + "?token=anonymous")[0], 403)
+        self.assertIn("cannot find peer", self.our_client.request("POST", path)[1])
+        self.assertEqual(self.our_client.get("/v1/peerings"), (200, []))
+
     def test_their_client_operates_our_servers(self):
         client = self.their_client
         self.assertEqual(client.get("/v1/peerings?index=1&wait=10ms"), (200, []))
@@ -141,6 +147,39 @@ class Mixed(TestCase):
 
 class OursIsPrimary(Mixed):
     primary, secondary = "near", "far"
+
+
+class Peered(TestCase):
+    def test_our_clients_peer_two_clusters_of_consul(self):
+        def cluster(name):
+            server = Consul({"datacenter": name})
+            server.config["ports"]["grpc_tls"] = free_port()
+            return self.enterContext(server), self.enterContext(Agent({
+                "datacenter": name, "node_name": "ours", "server": False, "bootstrap": False,
+                "leave_on_terminate": False,
+                "retry_join": [f"127.0.0.1:{server.config['ports']['serf_lan']}"]}))
+
+        def post(agent, verb, **body):
+            status, answer, _headers = agent.request("POST", "/v1/peering/" + verb, body)
+            return [answer] if status == 200 else []
+        (exporter, acceptor), (server, client) = cluster("a"), cluster("b")
+        token, = eventually(lambda: post(acceptor, "token", PeerName="b"))
+        self.assertEqual(eventually(lambda: post(
+            client, "establish", PeerName="a", Meta={"k": "v"}, **token)), [{}])
+        exporter.register("web", Port=80, Meta={"k": "v"}, Tags=["t"])
+        exporter.put("/v1/config", {"Kind": "exported-services", "Name": "default",
+                                    "Services": [{"Name": "web", "Consumers": [{"Peer": "b"}]}]})
+        self.assertTrue(eventually(lambda: client.get("/v1/health/service/web?peer=a")[1]))
+        for path in ("peerings", "peering/a", "health/service/web?peer=a",
+                     "internal/ui/services?filter=Service.Service==web"):
+            def both(target="/v1/" + path):
+                return client.get(target), server.get(target)
+            with self.subTest(path):
+                if not eventually(lambda: tuple.__eq__(*both()), 2):
+                    self.assertEqual(*both())
+        self.assertEqual(client.get("/v1/internal/ui/nodes")[1][-1]["PeerName"], "a")
+        self.assertEqual(client.request("DELETE", "/v1/peering/a")[0], 200)
+        self.assertTrue(eventually(lambda: client.get("/v1/peering/a")[0] == 404))
 
 
 if __name__ == "__main__":

@@ -23,4 +23,5 @@ lictor_shell(ct_consul
     snapshot.c
     status.c
     subscribe.c
+    topology.c
   DEPENDS PkgConfig::JANSSON PkgConfig::UV PkgConfig::URCU PkgConfig::DPDK PkgConfig::XXHASH)

@@ -32,19 +32,6 @@ EMPTY(consul_federation_states, "States", CONSUL_EMPTY_ARRAY);
 EMPTY(consul_federation_state, "State", CONSUL_NIL);
 EMPTY(consul_mesh_gateways, "DatacenterNodes", CONSUL_EMPTY_MAP);
 
-void consul_service_topology(struct consul_call *call)
-{
-        struct consul_query query;
-
-        if (consul_call_query(call, &query) &&
-            consul_require(call, ACL_SERVICE, ACL_READ, query.service_name))
-                consul_call_refuse(call,
-                                   "failed to get sources for discovery chain target \"%.128s\": "
-                                   "failed to fetch discovery chain for \"%.128s\": no cluster ca "
-                                   "config setup",
-                                   query.service_name, query.service_name);
-}
-
 // Consul's secondary datacenters report their mesh gateways to the primary, and retry until it
 // agrees. A report of none leaves nothing to keep.
 void consul_federation_apply(struct consul_call *call)

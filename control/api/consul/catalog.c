@@ -253,7 +253,9 @@ const struct node_record *consul_readable_node(const struct consul_read *read)
 {
         const struct node_record *node = store_node_get(read->store, read->query.node);
 
-        return node != NULL && consul_sees(read, &node->head) ? node : NULL;
+        // No node is imported from a peer.
+        return node != NULL && *read->query.peer == '\0' && consul_sees(read, &node->head) ? node
+                                                                                           : NULL;
 }
 
 static void write_node_services(const struct consul_read *read, struct byte_buffer *b)

@@ -63,12 +63,37 @@ static const char *datacenter_of(const struct consul_call *call)
         return call->service->agent->config->datacenter;
 }
 
+static bool names_peer(struct pack_slice part)
+{
+        struct msgpack_reader r = wire_reader_of(wire_member(part, "PeerName"));
+        struct pack_slice name;
+
+        return pack_get_raw(&r, &name) == 0 && name.length > 0;
+}
+
+static bool registers_import(struct pack_slice args)
+{
+        struct msgpack_reader r = wire_reader_of(wire_member(args, "Checks"));
+        bool found = names_peer(args) || names_peer(wire_member(args, "Service")) ||
+                     names_peer(wire_member(args, "Check"));
+        struct pack_slice check;
+        uint32_t count;
+
+        if (pack_get_array(&r, &count) < 0)
+                return found;
+        for (; !found && count > 0 && wire_next_value(&r, &check) == 0; count--)
+                found = names_peer(check);
+        return found;
+}
+
 void consul_register(struct consul_call *call)
 {
         struct command command;
 
         if (consul_register_get(call->args, datacenter_of(call), call->arena, &command) < 0)
                 consul_call_refuse(call, CONSUL_UNREADABLE_TEXT);
+        else if (registers_import(call->args))
+                consul_call_refuse(call, "cannot register requests with PeerName in them");
         else
                 consul_propose(call, &command, NULL);
 }
@@ -79,6 +104,8 @@ void consul_deregister(struct consul_call *call)
 
         if (consul_deregister_get(call->args, call->arena, &command) < 0)
                 consul_call_refuse(call, CONSUL_UNREADABLE_TEXT);
+        else if (names_peer(call->args)) // nothing is imported; a local node of that name stays
+                consul_call_answer_json(call, json_object());
         else
                 consul_propose(call, &command, NULL);
 }

@@ -285,7 +285,6 @@ extern const struct consul_read_kind consul_gateway_services, consul_gateway_dum
     consul_gateway_intentions, consul_federation_states, consul_federation_state,
     consul_mesh_gateways;
 void consul_federation_apply(struct consul_call *call);
-void consul_service_topology(struct consul_call *call);
 // Refuses with the method's text.
 void consul_refuse(struct consul_call *call);
 
@@ -327,5 +326,8 @@ const struct consul_method *consul_find_method(struct pack_slice name);
 
 // Passes a call on, which ends with the answer from there.
 void consul_call_relay(struct consul_call *take_call, const char *datacenter);
+
+// topology.c
+extern const struct consul_read_kind consul_service_topology;
 
 #endif

@@ -2,6 +2,7 @@
 #include <strings.h>
 
 #include "control/api/consul/consul_internal.h"
+#include "control/api/ui_data.h"
 
 // --- Checks.
 
@@ -117,9 +118,7 @@ const struct consul_read_kind consul_health_nodes = {.refuse = refuse_destinatio
 
 static void write_node_info(const struct consul_read *read, struct byte_buffer *b)
 {
-        // No node is imported from a peer.
-        const struct node_record *node =
-            read->query.peer[0] == '\0' ? consul_readable_node(read) : NULL;
+        const struct node_record *node = consul_readable_node(read);
 
         wire_put_name(b, "Dump");
         pack_put_array(b, node != NULL ? 1 : 0);
@@ -130,27 +129,28 @@ static void write_node_info(const struct consul_read *read, struct byte_buffer *
 const struct consul_read_kind consul_node_info = {
     .index = consul_node_index, .watch = consul_watch_node, .write = write_node_info};
 
-static void put_node_info(const struct consul_items *items, const void *record)
-{
-        *items->read->is_filtered |=
-            consul_put_node_info(items->b, items->read->store, record, items->read->identity);
-}
-
 static void write_node_dump(const struct consul_read *read, struct byte_buffer *b)
 {
-        const struct node_record *node;
-        struct consul_items items;
+        struct ui_node node = {.identity = read->identity};
+        size_t at = consul_begin_list(b, "Dump");
         struct store_iter it;
+        uint32_t count = 0;
 
-        consul_items_begin(&items, read, b, "Dump", api_write_node, put_node_info);
         store_nodes(read->store, &it);
-        while ((node = store_next_node(&it)) != NULL)
-                consul_items_add(&items, "", node); // dumps are not sorted by distance
-        consul_items_end(&items);
+        while (*read->query.peer == '\0' && (node.record = store_next_node(&it)) != NULL) {
+                if (!consul_sees(read, &node.record->head) ||
+                    !api_filter_keeps(read->service->agent->api, read->filter, ui_write_node,
+                                      &node))
+                        continue;
+                *read->is_filtered |=
+                    consul_put_node_info(b, read->store, node.record, read->identity);
+                count++;
+        }
+        consul_end_list(b, at, count);
 }
 
 const struct consul_read_kind consul_node_dump = {
-    .tables = CONSUL_CATALOG, .write = write_node_dump, .selectors = api_node_selectors};
+    .tables = CONSUL_CATALOG, .write = write_node_dump, .selectors = ui_node_selectors};
 
 static void write_service_dump(const struct consul_read *read, struct byte_buffer *b)
 {

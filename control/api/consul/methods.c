@@ -62,7 +62,7 @@ const struct consul_method consul_methods[] = {
     READ("Internal.ServiceDump", consul_service_dump, SERVICE_READ),
     READ("Internal.GatewayServiceDump", consul_gateway_dump, SERVICE_READ),
     READ("Internal.GatewayIntentions", consul_gateway_intentions, SERVICE_READ),
-    CALL("Internal.ServiceTopology", consul_service_topology, false, SERVICE_READ),
+    READ("Internal.ServiceTopology", consul_service_topology, SERVICE_READ),
     REFUSE("Internal.IntentionUpstreams", no_connect),
     CALL("Internal.CatalogOverview", consul_catalog_overview, false, OPERATOR_READ),
     READ("Internal.ExportedServicesForPeer", consul_exported_to_peer, ANY_TOKEN),

@@ -174,10 +174,12 @@ static void answer_nodes(struct consul_call *call, const struct consul_query *qu
                          const struct query_plan *plan, const struct nearest *found, size_t limit)
 {
         const struct agent *agent = call->service->agent;
+        const struct query_source source =
+            remote_query_source(agent, plan->definition, found->count > 0);
         size_t count = found->count < limit ? found->count : limit;
         struct byte_buffer body = BYTE_BUFFER_INIT;
 
-        pack_put_map(&body, 5 + CONSUL_META_PAIRS);
+        pack_put_map(&body, 6 + CONSUL_META_PAIRS);
         wire_pair_text(&body, "Service", plan->query.service);
         wire_put_name(&body, "Nodes");
         pack_put_array(&body, (uint32_t)count);
@@ -186,8 +188,9 @@ static void answer_nodes(struct consul_call *call, const struct consul_query *qu
         wire_put_name(&body, "DNS");
         pack_put_map(&body, 1);
         wire_pair_text(&body, "TTL", json_text(json_object_get(plan->definition, "DNS"), "TTL"));
-        wire_pair_text(&body, "Datacenter", agent->config->datacenter);
-        wire_pair_uint(&body, "Failovers", 0);
+        wire_pair_text(&body, "Datacenter", source.datacenter);
+        wire_pair_text(&body, "PeerName", source.peer);
+        wire_pair_uint(&body, "Failovers", source.failovers);
         put_meta(call, query, &body);
         consul_call_answer(call, &body);
 }
@@ -258,6 +261,7 @@ static void execute_remote(struct consul_call *call)
                 return;
         }
         plan.definition = sent.query;
+        json_object_del(json_object_get(plan.definition, "Service"), "Failover");
         plan.connect =
             query.connect ||
             json_is_true(json_object_get(json_object_get(sent.query, "Service"), "Connect"));

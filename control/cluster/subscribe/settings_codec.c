@@ -90,6 +90,11 @@ static const struct setting definition[] = {
     {"Body", SETTING_TEXT, 18, NULL},
     {"TLSServerName", SETTING_TEXT, 19, NULL},
     {"H2PING", SETTING_TEXT, 20, NULL},
+    {"H2PingUseTLS", SETTING_BOOL, 21, NULL},
+    {"DisableRedirects", SETTING_BOOL, 22, NULL},
+    {"UDP", SETTING_TEXT, 23, NULL},
+    {"OSService", SETTING_TEXT, 24, NULL},
+    {"TCPUseTLS", SETTING_BOOL, 25, NULL},
     {0}};
 
 // --- google.protobuf.Struct, whose members nest as deep as they like.

@@ -10,13 +10,15 @@
 
 /* Input is handled as it comes, so TCP's flow control is enough. */
 #define WINDOW_SIZE (1 << 30)
-#define TEXT_MAX    200u
+#define TEXT_MAX    512u
+#define OWN_HEADERS 6u
 
 // Freed when nghttp2 has closed it, which may be after it was cancelled.
 struct grpc_stream {
         LIST_ENTRY(grpc_stream) entry;
         struct grpc_client *client;
         struct grpc_stream_events events;
+        void (*received)(void *arg, const char *name, const char *value);
         struct byte_buffer request, input;
         size_t sent;
         int32_t id;
@@ -69,6 +71,8 @@ static int on_header(nghttp2_session *session, const nghttp2_frame *frame, const
                 stream->text = strndup((const char *)value, TEXT_MAX);
                 if (stream->text != NULL)
                         grpc_status_text_decode(stream->text);
+        } else if (stream->received != NULL && !stream->is_over) {
+                stream->received(stream->events.arg, (const char *)name, (const char *)value);
         }
         return 0;
 }
@@ -163,14 +167,24 @@ struct grpc_stream *grpc_stream_open(struct grpc_client *client, const char *pat
                                      const struct byte_buffer *request,
                                      const struct grpc_stream_events *events)
 {
-        const nghttp2_nv headers[] = {
+        static const struct grpc_metadata none = {0};
+
+        return grpc_stream_open_with(client, path, request, &none, events);
+}
+
+struct grpc_stream *grpc_stream_open_with(struct grpc_client *client, const char *path,
+                                          const struct byte_buffer *request,
+                                          const struct grpc_metadata *metadata,
+                                          const struct grpc_stream_events *events)
+{
+        nghttp2_nv headers[OWN_HEADERS + GRPC_METADATA_MAX] = {
             header(":method", "POST"), header(":scheme", "http"),
             header(":path", path),     header(":authority", "server"),
             header("te", "trailers"),  header("content-type", "application/grpc"),
         };
         nghttp2_data_provider provider = {.read_callback = read_request};
         struct grpc_stream *stream;
-        size_t frame;
+        size_t frame, header_count = OWN_HEADERS;
 
         if (client->stream_count >= nghttp2_session_get_remote_settings(
                                         client->session, NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS))
@@ -180,15 +194,19 @@ struct grpc_stream *grpc_stream_open(struct grpc_client *client, const char *pat
                 return NULL;
         *stream =
             (struct grpc_stream){.client = client, .events = *events, .code = GRPC_UNAVAILABLE};
+        stream->received = metadata->received;
+        for (size_t i = 0; i < GRPC_METADATA_MAX && metadata->sent[i].name != NULL; i++)
+                headers[header_count++] = header(metadata->sent[i].name, metadata->sent[i].value);
         provider.source.ptr = stream;
-        stream->id = nghttp2_submit_request(client->session, NULL, headers, ARRAY_LEN(headers),
-                                            &provider, stream);
+        stream->id =
+            nghttp2_submit_request(client->session, NULL, headers, header_count, &provider, stream);
         if (stream->id < 0) {
                 free(stream);
                 return NULL;
         }
         frame = grpc_frame_begin(&stream->request);
-        byte_buffer_append(&stream->request, request->bytes, request->len);
+        if (request->len > 0)
+                byte_buffer_append(&stream->request, request->bytes, request->len);
         grpc_frame_end(&stream->request, frame);
         LIST_INSERT_HEAD(&client->streams, stream, entry);
         client->stream_count++;

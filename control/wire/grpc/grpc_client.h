@@ -46,6 +46,22 @@ struct grpc_stream *grpc_stream_open(struct grpc_client *client, const char *pat
                                      const struct byte_buffer *request,
                                      const struct grpc_stream_events *events);
 
+#define GRPC_METADATA_MAX 4u
+
+struct grpc_metadata {
+        struct {
+                const char *name, *value;
+        } sent[GRPC_METADATA_MAX]; /* copied; ends at the first without a name */
+        /* Called with the events' arg for each header of the answer. May be NULL. */
+        void (*received)(void *arg, const char *name, const char *value);
+};
+
+/** As grpc_stream_open(), with metadata. */
+struct grpc_stream *grpc_stream_open_with(struct grpc_client *client, const char *path,
+                                          const struct byte_buffer *request,
+                                          const struct grpc_metadata *metadata,
+                                          const struct grpc_stream_events *events);
+
 /** End a call; it has no further events. */
 void grpc_stream_cancel(struct grpc_stream *take_stream);
 
