@@ -1,11 +1,12 @@
 // Arbitrary bytes as what a client sends over HTTP/2, after its preface, to a server of
 // subscriptions whose store changes meanwhile. The first byte says how the rest is cut into pieces,
-// and whether the client takes what is sent to it.
+// and whether the client takes what is sent to it. The bytes are also read as a list of peerings.
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "control/api/peering.h"
 #include "control/cluster/subscribe/subscriptions.h"
 #include "control/state/store/store_write.h"
 #include "control/wire/grpc/grpc_session.h"
@@ -124,6 +125,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         size_t piece = size > 0 ? (data[0] & 0x7f) + 1u : 1;
         bool takes = size > 0 && data[0] < 0x80;
 
+        json_decref(peering_list_get(data, size));
         change(store, ++round);
         if (subscriptions_create(store, &subscriptions) < 0)
                 abort();

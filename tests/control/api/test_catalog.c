@@ -90,7 +90,7 @@ static const struct {
      "\"east\"}}",
      500, "cannot register requests with PeerName in them"},
     {"PUT", "/v1/catalog/deregister", "{\"Node\":\"l\",\"PeerName\":\"east\"}", 200, "true"},
-    {"GET", "/v1/catalog/node/l", NULL, 200, "~\"Locality\":{\"Region\":\"eu\",\"Zone\":\"\"}"},
+    {"GET", "/v1/catalog/node/l", NULL, 200, "~\"Locality\":{\"Region\":\"eu\"}"},
     {"PUT", "/v1/catalog/deregister", "{\"Node\":\"l\"}", 200, "true"},
     {"PUT", "/v1/catalog/register", "{\"Address\":\"10.1.0.1\"}", 500, "Must provide node"},
     {"PUT", "/v1/catalog/register", "{\"Node\":\"a\",\"Address\":\"1.1.1.1\",\"Datacenter\":\"x\"}",
