@@ -88,6 +88,18 @@ static int compare(const void *a, const void *b)
                       json_string_value(json_object_get(right, "Name")));
 }
 
+// Consul shows these two tags as if every member had them.
+static void complete_tags(const json_t *member)
+{
+        json_t *tags = json_object_get(member, "Tags");
+
+        if (*tag(member, "ap") == '\0')
+                json_object_set_new(tags, "ap", json_string("default"));
+        if (is_server(member) || *tag(member, "segment") == '\0')
+                json_object_set_new(tags, "segment",
+                                    json_string(is_server(member) ? "<all>" : "<default>"));
+}
+
 static char *tags_text(const json_t *member)
 {
         const json_t *tags = json_object_get(member, "Tags");
@@ -117,10 +129,11 @@ static char *make_row(const struct options *options, const json_t *member)
         const char *address = json_string_value(json_object_get(member, "Addr"));
         const char *name = json_string_value(json_object_get(member, "Name"));
         int port = (int)json_integer_value(json_object_get(member, "Port"));
-        const char *build = tag(member, "build"), *segment = tag(member, "segment");
+        const char *build = tag(member, "build");
         bool v6 = address != NULL && strchr(address, ':') != NULL;
         char *row = NULL, *tags;
 
+        complete_tags(member);
         if (options->detailed) {
                 tags = tags_text(member);
                 if (asprintf(&row, v6 ? "%s\x1f[%s]:%d\x1f%s\x1f%s" : "%s\x1f%s:%d\x1f%s\x1f%s",
@@ -129,17 +142,13 @@ static char *make_row(const struct options *options, const json_t *member)
                 free(tags);
                 return row;
         }
-        if (is_server(member))
-                segment = "<all>";
-        else if (*segment == '\0')
-                segment = "<default>";
         if (asprintf(&row,
                      v6 ? "%s\x1f[%s]:%d\x1f%s\x1f%s\x1f%.*s\x1f%s\x1f%s\x1f%s\x1f%s"
                         : "%s\x1f%s:%d\x1f%s\x1f%s\x1f%.*s\x1f%s\x1f%s\x1f%s\x1f%s",
                      name, address, port, status_name(member),
                      is_server(member) ? "server" : "client", (int)strcspn(build, ":"), build,
-                     tag(member, "vsn"), tag(member, "dc"),
-                     *tag(member, "ap") != '\0' ? tag(member, "ap") : "default", segment) < 0)
+                     tag(member, "vsn"), tag(member, "dc"), tag(member, "ap"),
+                     tag(member, "segment")) < 0)
                 row = NULL;
         return row;
 }

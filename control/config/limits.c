@@ -1,6 +1,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "control/base/text/duration.h"
 #include "control/config/internal.h"
 #include "lictor/bytes.h"
 
@@ -195,6 +196,29 @@ static int warn_enterprise(struct build *build)
         return 0;
 }
 
+static int check_short_durations(struct build *build)
+{
+        static const struct {
+                const char *path;
+                int64_t least_s;
+        } keys[] = {{"server_rejoin_age_max", INT64_C(6) * 3600},
+                    {"performance.grpc_keepalive_interval", 1},
+                    {"performance.grpc_keepalive_timeout", 1}};
+        char least[DURATION_TEXT_MAX];
+
+        for (size_t i = 0; i < ARRAY_LEN(keys); i++) {
+                const char *path = keys[i].path;
+                int64_t least_ns = keys[i].least_s * INT64_C(1000000000);
+
+                if (setting_duration_ns(build->merged, path, least_ns) < least_ns &&
+                    lines_add(&build->errors, "%s: duration '%s' cannot be less than: %s", path,
+                              setting_string(build->merged, path, ""),
+                              duration_format(least_ns, least)) < 0)
+                        return -ENOMEM;
+        }
+        return 0;
+}
+
 static int set_panic_share(struct build *build)
 {
         double share = json_number_value(setting_get(build->merged, "dataplane.panic_share"));
@@ -212,7 +236,7 @@ int build_limits(struct build *build)
         static int (*const steps[])(struct build *) = {
             check_cidrs,        check_counts,     check_cache,     check_ui,
             check_features,     check_ranges,     set_panic_share, warn_risks,
-            build_tls_warnings, build_deprecated, warn_enterprise};
+            build_tls_warnings, build_deprecated, warn_enterprise, check_short_durations};
 
         for (size_t i = 0; i < ARRAY_LEN(steps); i++) {
                 int ret = steps[i](build);

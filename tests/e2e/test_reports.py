@@ -95,6 +95,10 @@ class OneServer(TestCase):
 class Rejoin(TestCase):
     FILES = {"data/server_metadata.json": {"last_seen_unix": int(time.time()) - 200 * 3600}}
 
+    def test_a_limit_below_six_hours_is_refused(self):
+        with self.assertRaisesRegex(AssertionError, "'1h' cannot be less than: 6h0m0s"):
+            self.enterContext(Agent({"server_rejoin_age_max": "1h"}))
+
     def test_a_server_that_was_away_too_long_is_refused(self):
         agent = Agent({"server_rejoin_age_max": "199h"}, files=self.FILES)
         with self.assertRaisesRegex(AssertionError, r"refusing to rejoin .*\(199h0m0s\)"), agent:

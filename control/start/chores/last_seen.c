@@ -17,7 +17,6 @@
 #define NS_PER_S       INT64_C(1000000000)
 #define HOUR_NS        (3600 * NS_PER_S)
 #define AGE_DEFAULT_NS (168 * HOUR_NS)
-#define AGE_MIN_NS     (6 * HOUR_NS)
 
 struct last_seen {
         char path[PATH_MAX];
@@ -44,10 +43,6 @@ static int init(void *state, const struct agent *agent, char *error, size_t erro
 
         if (!config->server || config->dev_mode || *config->data_dir == '\0')
                 return 0;
-        if (age_ns < AGE_MIN_NS) {
-                log_warn(agent->log, "agent", KEY " cannot be less than 6h0m0s, which is used");
-                age_ns = AGE_MIN_NS;
-        }
         snprintf(last_seen->path, sizeof(last_seen->path), "%s/server_metadata.json",
                  config->data_dir);
         if (!is_older(last_seen->path, age_ns))
