@@ -102,6 +102,15 @@ static int set_issuer_key_id(gnutls_x509_crt_t crt, gnutls_x509_crt_t issuer)
         return ret;
 }
 
+// Times from 2050 on have another ASN.1 type, which GnuTLS cannot change in a parsed certificate.
+// Such a root keeps its own end; the cross-signature is useless once the old root is dropped.
+static int set_end(gnutls_x509_crt_t crt, const struct pki_order *order)
+{
+        int ret = gnutls_x509_crt_set_expiration_time(crt, order->not_after_s);
+
+        return order->role == PKI_CROSS_SIGNED && ret == GNUTLS_E_ASN1_ELEMENT_NOT_FOUND ? 0 : ret;
+}
+
 static int sign(gnutls_x509_crt_t crt, const struct pki_order *order, gnutls_x509_crt_t issuer,
                 gnutls_x509_privkey_t key)
 {
@@ -115,7 +124,7 @@ static int sign(gnutls_x509_crt_t crt, const struct pki_order *order, gnutls_x50
         if (ret >= 0)
                 ret = gnutls_x509_crt_set_activation_time(crt, order->not_before_s);
         if (ret >= 0)
-                ret = gnutls_x509_crt_set_expiration_time(crt, order->not_after_s);
+                ret = set_end(crt, order);
         if (ret >= 0)
                 ret = set_issuer_key_id(crt, issuer);
         return ret < 0 ? ret : gnutls_x509_crt_sign2(crt, issuer, key, GNUTLS_DIG_SHA256, 0);
