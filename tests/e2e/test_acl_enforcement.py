@@ -109,6 +109,14 @@ class Enforcement(TestCase):
             "Node": "hidden", "Address": "10.9.9.9", "NodeMeta": meta,
             "Service": {"Service": "hidden", "Port": 1, "Tags": [CANARY], "Connect": {"Native": True}},
             "Check": {"Name": "hidden", "ServiceID": "hidden", "Notes": CANARY, "Status": "passing"}})
+        # For lists that show nothing but names.
+        cls.root("PUT", "/v1/catalog/register", {
+            "Node": CANARY, "Address": "10.9.9.8", "Check": {"Name": CANARY},
+            "Service": {"Service": CANARY, "Kind": "connect-proxy", "Port": 1,
+                        "Proxy": {"DestinationServiceName": "hidden"}}})
+        for node in ("hidden", CANARY):
+            cls.root("PUT", "/v1/coordinate/update", {"Node": node, "Segment": CANARY, "Coord": {"Vec": [0] * 8}})
+        cls.root("PUT", "/v1/acl/role", {"Name": "hidden", "Description": CANARY})
         cls.root("PUT", "/v1/kv/hidden", "xx" + CANARY)
         cls.root("PUT", f"/v1/kv/hidden/{CANARY}")
         cls.root("PUT", "/v1/event/fire/hidden", "xx" + CANARY)
@@ -179,6 +187,7 @@ class Enforcement(TestCase):
         for agent in self.agents:
             status, text, _ = ask(agent, self.nobody, method, path, body)
             self.assertSilent(text)
+            self.assertTrue("/agent/members" not in path or text == "[]", text)
             if CHECKED_BEFORE.match(permission):
                 self.assertEqual(status, 403, text)
             if method != "GET":
@@ -356,6 +365,8 @@ class Enforcement(TestCase):
         self.register("a", "Hidden", "10.5.0.1")
         self.addCleanup(self.root, "PUT", "/v1/catalog/deregister", {"Node": "a"})
         self.assertEqual(json.loads(ask(self.client, token, "GET", "/v1/catalog/services")[1]), {"Hidden": []})
+        with Plain(self.port) as rpc:
+            self.assertSilent(rpc.ask("Catalog.ListServices", {"Token": token}))
 
     def test_waiting_requests_and_streams_lose_their_rights(self):
         token = self.token(rule("key", "w", "read") + rule("agent_prefix", "", "read") +

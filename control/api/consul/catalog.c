@@ -96,7 +96,8 @@ static bool collect_tags(const struct consul_read *read, const char *name, struc
         while ((service = store_next_service(&it)) != NULL) {
                 if (!consul_node_matches(read, service->service.node) ||
                     !api_filter_keeps(read->service->agent->api, read->filter,
-                                      api_write_service_node, service))
+                                      api_write_service_node, service) ||
+                    !consul_may_list(read, ACL_SERVICE, service->service.name))
                         continue;
                 any = true;
                 tag_set_add(set, &service->service.tags);
