@@ -84,7 +84,8 @@ class Help(TestCase):
             elif "Usage:" in done.stdout:
                 self.assertIn(f"Usage: lictor {' '.join(command)}", done.stdout)
                 done = run(*command, "-no-such-flag")
-                self.assertEqual((done.returncode, done.stdout), (1, ""), command)
+                status = 2 if command in (("intention", "check"), ("intention", "match")) else 1
+                self.assertEqual((done.returncode, done.stdout), (status, ""), command)
                 self.assertIn("flag provided but not defined: -no-such-flag", done.stderr)
             else:
                 self.assertIn("not part of ", done.stdout)
@@ -280,7 +281,7 @@ class Debug(TestCase):
             self.assertTrue(json.loads(files["metrics.json"].splitlines()[0])["Gauges"])
             self.assertIn("Reloading configuration", files["consul.log"])
             index = json.loads(files["index.json"])
-            self.assertEqual((index["Interval"], index["Duration"]), ("30s", "2m0s"))
+            self.assertEqual((index["Interval"], index["Duration"]), ("30s", "5m0s"))
             # What does not change takes no time; there is nothing in place of pprof.
             done = run("debug", "-capture=agent", "-capture=cluster", "-capture=pprof", "-archive=false", "-output",
                        output, env=address)
