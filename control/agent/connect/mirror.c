@@ -211,6 +211,9 @@ void mirror_read(struct task *task, const struct mirror_query *query, task_step_
         if (mirror == NULL)
                 mirror = create(connect, kind, query->take_key);
         json_decref(query->take_key);
+        // The reader may have been the keeper of the mirror that made room.
+        if (task->has_ended)
+                return;
         if (mirror == NULL) {
                 task_resume(task, CONNECT_LIMITED_TEXT, NULL);
                 return;

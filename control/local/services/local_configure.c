@@ -119,10 +119,10 @@ static int check_owners(const struct local_state *local, const struct definition
         return 0;
 }
 
-// Appends the sidecars that services ask for, as services of their own.
+// Appends the sidecars that services ask for, as services of their own. An invalid one is only
+// logged, because versions without sidecars started with it.
 static int add_sidecars(const struct local_state *local, const struct config *config,
-                        const struct definition_rules *rules, json_t *services, char *error,
-                        size_t error_size)
+                        const struct definition_rules *rules, json_t *services)
 {
         const struct sidecar_context context = {local, services, config, DEFINITION_FILE};
         size_t count = json_array_size(services);
@@ -131,13 +131,17 @@ static int add_sidecars(const struct local_state *local, const struct config *co
                 json_t *parent = json_array_get(services, i), *sidecar;
                 struct local_result refusal;
 
-                if (sidecar_split(parent, &context, &sidecar, &refusal) < 0)
-                        return error_set(error, error_size,
-                                         "Failed to validate sidecar for service \"%.80s\": %s",
-                                         json_schema_string(parent, "Name"), refusal.text);
-                if (sidecar != NULL && (json_array_append_new(services, sidecar) < 0 ||
-                                        check_service(sidecar, rules, error, error_size) < 0))
-                        return -EINVAL;
+                if (sidecar_split(parent, &context, &sidecar, &refusal) < 0 ||
+                    (sidecar != NULL && sidecar_check(sidecar, rules, &refusal) < 0)) {
+                        log_error(local->options.log, "agent",
+                                  "Failed to validate sidecar, registering the service without it: "
+                                  "service=%s error=\"%s\"",
+                                  definition_service_id(parent), refusal.text);
+                        json_object_del(json_object_get(parent, "Connect"), "SidecarService");
+                        json_decref(sidecar);
+                } else if (sidecar != NULL && json_array_append_new(services, sidecar) < 0) {
+                        return -ENOMEM;
+                }
         }
         return 0;
 }
@@ -153,7 +157,7 @@ static int read_definitions(const struct config *config, const struct local_stat
         ret = read_list(config->services, &local_service_schema, &rules, check_service, "service",
                         &out->services, error, error_size);
         if (ret == 0)
-                ret = add_sidecars(local, config, &rules, out->services, error, error_size);
+                ret = add_sidecars(local, config, &rules, out->services);
         if (ret == 0)
                 ret = read_list(config->checks, &local_check_schema, &rules, check_check, "check",
                                 &out->checks, error, error_size);

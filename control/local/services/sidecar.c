@@ -10,6 +10,8 @@
 
 #define CHECK_INTERVAL_NS 10000000000LL
 
+#define BOUND_TWICE(address)                                                                       \
+        "by local bind address and port or unix path; \"" address "\" is specified twice"
 #define REFUSE(refusal, ...) error_set((refusal)->text, sizeof((refusal)->text), __VA_ARGS__)
 
 // Sets a member that is absent, empty or zero.
@@ -140,6 +142,60 @@ static json_t *default_checks(const json_t *sidecar, const char *parent_id)
             "AliasService", parent_id);
 }
 
+// The faults of an upstream if another has its destination, or its address. Being texts with
+// those values, they also serve as keys.
+static json_t *repeated_destination(const json_t *upstream)
+{
+        return json_sprintf("of [type=\"%s\", name=\"%s\", partition=\"%s\", namespace=\"%s\", "
+                            "peer=\"%s\", datacenter=\"%s\"]",
+                            json_schema_string(upstream, "DestinationType"),
+                            json_schema_string(upstream, "DestinationName"),
+                            json_schema_string(upstream, "DestinationPartition"),
+                            json_schema_string(upstream, "DestinationNamespace"),
+                            json_schema_string(upstream, "DestinationPeer"),
+                            json_schema_string(upstream, "Datacenter"));
+}
+
+static json_t *repeated_address(const json_t *upstream)
+{
+        const char *host = json_schema_string(upstream, "LocalBindAddress");
+        const char *path = json_schema_string(upstream, "LocalBindSocketPath");
+
+        if (json_schema_bool(upstream, "CentrallyConfigured"))
+                return NULL;
+        if (*path != '\0')
+                return json_sprintf(BOUND_TWICE("%s"), path);
+        return json_sprintf(
+            strchr(host, ':') != NULL ? BOUND_TWICE("[%s]:%lld") : BOUND_TWICE("%s:%lld"),
+            *host != '\0' ? host : "127.0.0.1", json_schema_int(upstream, "LocalBindPort"));
+}
+
+// Not among mesh_rules_check(): earlier versions registered other proxies with repeated upstreams.
+static int check_distinct(const json_t *upstreams, struct local_result *refusal)
+{
+        json_t *seen = json_object();
+        int ret = 0;
+
+        for (size_t i = 0; ret == 0 && i < json_array_size(upstreams); i++) {
+                const json_t *upstream = json_array_get(upstreams, i);
+                json_t *const faults[] = {repeated_destination(upstream),
+                                          repeated_address(upstream)};
+
+                for (size_t k = 0; k < 2; k++) {
+                        const char *fault = json_string_value(faults[k]);
+
+                        if (ret == 0 && json_object_get(seen, fault) != NULL)
+                                ret = REFUSE(refusal,
+                                             "Failed Validation: 1 error occurred:\n\t* upstreams "
+                                             "cannot contain duplicates %s\n\n",
+                                             fault);
+                        json_object_set_new(seen, fault, faults[k]);
+                }
+        }
+        json_decref(seen);
+        return ret;
+}
+
 static int complete(json_t *sidecar, const json_t *parent, const struct sidecar_context *context,
                     struct local_result *refusal)
 {
@@ -160,8 +216,10 @@ static int complete(json_t *sidecar, const json_t *parent, const struct sidecar_
         if (definition_check_count(sidecar) == 0)
                 json_object_set_new(sidecar, "Checks",
                                     default_checks(sidecar, definition_service_id(parent)));
-        return mesh_rules_check(sidecar, error) ? 0
-                                                : REFUSE(refusal, "Failed Validation: %s", error);
+        if (!mesh_rules_check(sidecar, error))
+                return REFUSE(refusal, "Failed Validation: %s", error);
+        return check_distinct(json_object_get(json_object_get(sidecar, "Proxy"), "Upstreams"),
+                              refusal);
 }
 
 int sidecar_split(json_t *parent, const struct sidecar_context *context, json_t **out,
