@@ -48,8 +48,7 @@ api_handler api_operator_keyring, api_operator_keyring_change;
 api_handler api_keyring_remote; // for a server of another datacenter
 
 // The service mesh, which is disabled: mesh.c.
-api_handler api_gateway_list, api_catalog_gateway_services, api_health_ingress,
-    api_service_topology, api_metrics_proxy;
+api_handler api_gateway_list, api_health_ingress, api_service_topology, api_metrics_proxy;
 api_handler api_federation_states, api_federation_gateways, api_federation_state;
 api_handler api_ui_nodes, api_ui_topology, api_ui_node, api_ui_services;
 

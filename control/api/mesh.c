@@ -68,11 +68,6 @@ void api_gateway_list(struct http_request *request, void *app)
         api_read_named(app, request, &empty_list, "Missing gateway name");
 }
 
-void api_catalog_gateway_services(struct http_request *request, void *app)
-{
-        api_gateway_list(request, app);
-}
-
 // Federation states list the mesh gateways of datacenters; none are kept.
 void api_federation_states(struct http_request *request, void *app)
 {

@@ -128,11 +128,6 @@ void upstream_print_queries(struct upstream_reply *reply)
         print(reply, upstream_member(reply, "Queries"), "[]");
 }
 
-void upstream_print_gateway(struct upstream_reply *reply)
-{
-        print(reply, upstream_member(reply, "Services"), "[]");
-}
-
 void upstream_print_autopilot(struct upstream_reply *reply)
 {
         static const char *const durations[] = {"LastContactThreshold", "ServerStabilizationTime"};

@@ -69,7 +69,6 @@ void upstream_print_services(struct upstream_reply *reply);  // names and their 
 void upstream_print_keys(struct upstream_reply *reply);      // of the key/value store
 void upstream_print_queries(struct upstream_reply *reply);   // definitions
 void upstream_print_autopilot(struct upstream_reply *reply); // its settings
-void upstream_print_gateway(struct upstream_reply *reply);   // its services
 // upstream_rows.c: answers with rows of the catalog.
 void upstream_print_nodes(struct upstream_reply *reply);
 void upstream_print_checks(struct upstream_reply *reply);

@@ -68,8 +68,6 @@ static const struct upstream_read reads[] = {
          .ending = "/explain"),
     READ(api_query_get, "PreparedQuery.Get", AT(query_id), upstream_print_queries),
 
-    READ(api_catalog_gateway_services, "Catalog.GatewayServices", AT(service_name),
-         upstream_print_gateway, .missing = "Missing gateway name"),
     READ(api_ui_nodes, "Internal.NodeDump", NO_NAME, upstream_print_ui_nodes),
     READ(api_ui_node, "Internal.NodeInfo", AT(node), upstream_print_ui_node, .takes_peer = true,
          .missing = "Missing node name"),

@@ -34,6 +34,7 @@ lictor_shell(ct_cli
     connect/tunnel.c
     debug.c
     debug_archive.c
+    entries/client_form.c
     entries/config.c
     entries/intention.c
     entries/invocation.c

@@ -3,6 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "control/base/text/wide_json.h"
+
 static json_t *ask(const struct client_options *options, const struct fetch *fetch,
                    const char *path, const char *body)
 {
@@ -17,6 +19,9 @@ static json_t *ask(const struct client_options *options, const struct fetch *fet
                 return NULL;
         if (reply.status == 200 && reply.length > 0)
                 answer = json_loadb(reply.body, reply.length, JSON_DECODE_ANY, NULL);
+        // Consul's hashes of config entries have 64 bits.
+        if (answer == NULL)
+                answer = wide_json_load(reply.body, reply.length);
         if (answer == NULL)
                 fprintf(stderr, "%s: the answer is not JSON\n", fetch->what);
         free(reply.body);

@@ -5,10 +5,11 @@ import contextlib
 import json
 import os
 import re
+import subprocess
 from concurrent.futures import ThreadPoolExecutor
 
 from consul_peer import RECORDS, STORED, Consul, needs_consul
-from lictor_e2e import Agent, TestCase, eventually, main
+from lictor_e2e import BINARY, PATIENCE_S, Agent, TestCase, eventually, main
 
 RECORDING = os.path.join(STORED, "config_entries.jsonl")
 VARYING = {"Hash", "CreateIndex", "ModifyIndex", "CreatedAt", "UpdatedAt", "LegacyCreateTime",
@@ -58,6 +59,11 @@ def await_mesh(agent):
     assert eventually(is_ready), agent.log()
 
 
+def config_read(agent, kind, name, binary=BINARY):
+    argv = [binary, "config", "read", f"-http-addr=127.0.0.1:{agent.http_port}", "-kind", kind, "-name", name]
+    return subprocess.run(argv, capture_output=True, text=True, timeout=PATIENCE_S, check=True).stdout
+
+
 class Recorded(TestCase):
     maxDiff = None
 
@@ -79,6 +85,12 @@ class Recorded(TestCase):
     def test_consul_answers_as_recorded(self):
         with Consul(MESH) as server:
             self.replay(server, RECORDS)
+            for stored in server.get("/v1/config/")[1]:
+                named = stored["Kind"], stored.get("Name", "mesh")
+                if named[0] != "bound-api-gateway":
+                    with self.subTest(named):
+                        self.assertEqual(config_read(server, *named),
+                                         config_read(server, *named, os.environ["LICTOR_CONSUL"]))
 
     def test_a_server_answers_as_consul(self):
         with Agent() as server:
@@ -131,6 +143,45 @@ class Cluster(TestCase):
             waiting = pool.submit(self.client.get, f"/v1/discovery-chain/alias?index={index}")
             self.server.put("/v1/config", entry("resolver", "real", ConnectTimeout="7s"))
             self.assertIn("'7s'", str(waiting.result()))
+
+    def test_a_gateway_s_wildcard_wakes_for_a_new_service(self):
+        self.client.put("/v1/config", {"Kind": "terminating-gateway", "Name": "out", "Services": [{"Name": "*"}]})
+        self.test_configured_entries_are_created_in_any_order()
+        path = "/v1/catalog/gateway-services/out"
+        index = self.client.request("GET", path)[2]["X-Consul-Index"]
+        with ThreadPoolExecutor() as pool:
+            waiting = pool.submit(self.client.get, f"{path}?index={index}")
+            self.server.register("outside")
+            self.assertIn("'outside'", str(waiting.result()))
+
+    def test_the_cli_prints_the_zero_values_that_consul_s_does(self):
+        self.server.put("/v1/config", entry("defaults", "shown", UpstreamConfig={"Defaults": {"PassiveHealthCheck": {}}}))
+        self.assertEqual(json.loads(config_read(self.server, "service-defaults", "shown"))["UpstreamConfig"],
+                         {"Defaults": {"PassiveHealthCheck": {"MaxFailures": 0}, "MeshGateway": {}}})
+
+    def test_a_match_does_not_multiply_intentions_without_end(self):
+        self.server.put("/v1/config", entry("intentions", "m", Sources=[{"Name": f"s{n}", "Action": "deny"} for n in range(200)]))
+        self.assertIn("fewer names", self.server.get("/v1/connect/intentions/match?by=destination" + "&name=m" * 200)[1])
+
+    def test_replication_and_signing_follow_the_replication_token(self):
+        secret = "0f1e2d3c-4b5a-4968-8776-a5b4c3d2e1f0"
+        acl, root = {"enabled": True, "default_policy": "deny"}, f"?token={secret}"
+        with Agent({"primary_datacenter": "dc1", "leave_on_terminate": False,
+                    "acl": {**acl, "tokens": {"initial_management": secret}}}) as primary, \
+                Agent({**secondary(primary), "acl": {**acl, "tokens": {"agent_recovery": "r"}}}) as far:
+            self.assertTrue(eventually(lambda: primary.get("/v1/acl/token/self" + root)[0] == 200))
+            for name in ("seen", "hidden"):
+                primary.put("/v1/config" + root, entry("intentions", name, Sources=[{"Name": "*", "Action": "deny"}]))
+            self.assertLogged("not replicated until there is a replication token", far)
+            primary.put("/v1/acl/policy" + root, {"Name": "copy", "Rules": """
+                acl = "write" operator = "write" service "seen" { policy = "read" }"""})
+            token = primary.put("/v1/acl/token" + root, {"Policies": [{"Name": "copy"}]})["SecretID"]
+            far.put("/v1/agent/token/replication?token=r", {"Token": token})
+            self.assertTrue(eventually(lambda: far.get("/v1/config/service-intentions/seen" + root)[0] == 200))
+            self.assertEqual(far.get("/v1/config/service-intentions/hidden" + root)[0], 404)
+            self.assertLogged("the replication token may not read them", far)
+            self.assertEqual(far.request("PUT", "/v1/config", entry("defaults", "seen"))[0], 403)
+            self.assertTrue(eventually(lambda: far.get("/v1/agent/connect/ca/leaf/seen" + root)[0] == 200))
 
     def check_proxy(self, client, name):
         def registered():

@@ -275,8 +275,8 @@ class Methods(TestCase):
         self.assertEqual(self.ask("Coordinate.Node", Node="new")["Coordinates"],
                          [{"Node": "new", "Segment": "", "Coord": at}])
         # Of the mesh there is nothing, in the shape of lists.
-        for method, name, nothing in (("Catalog.GatewayServices", "Services", None),
-                                      ("Internal.GatewayServiceDump", "Dump", None),
+        self.assertFalse(self.ask("Catalog.GatewayServices", ServiceName="gw").get("Services"))
+        for method, name, nothing in (("Internal.GatewayServiceDump", "Dump", None),
                                       ("Internal.GatewayIntentions", "Intentions", []),
                                       ("FederationState.List", "States", []),
                                       ("FederationState.ListMeshGateways", "DatacenterNodes", {})):

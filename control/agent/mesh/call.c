@@ -31,7 +31,8 @@ struct mesh_call {
         bool as_server;
         struct rights_lookup lookup;
         struct acl_identity *identity;
-        json_t *reply; // of the last run
+        json_t *reply;       // of the last run
+        bool reads_services; // likewise
         // Of a read that blocks:
         struct watch *watches;
         size_t watch_count;
@@ -130,12 +131,15 @@ static void block(struct mesh_call *call, const struct mesh_view *view)
         struct arena arena = ARENA_INIT;
         struct command_documents read = mesh_view_command(view, &arena);
 
-        call->watch_count = read.op_count;
-        call->watches = memory_get_zeroed(read.op_count, sizeof(*call->watches));
+        call->watch_count = (size_t)read.op_count + call->reads_services;
+        call->watches = memory_get_zeroed(call->watch_count, sizeof(*call->watches));
+        for (size_t i = 0; i < call->watch_count; i++)
+                call->watches[i] = (struct watch){.fire = on_touched, .arg = call->task};
+        if (call->reads_services)
+                store_watch_table(view->store, &call->watches[read.op_count], STORE_SERVICES);
         for (uint32_t i = 0; i < read.op_count; i++) {
                 const struct document *d = &read.ops[i].document;
 
-                call->watches[i] = (struct watch){.fire = on_touched, .arg = call->task};
                 if (read.ops[i].verb == DOCUMENT_CHECK_KIND)
                         store_watch_documents(view->store, &call->watches[i], d->kind);
                 else
@@ -143,6 +147,15 @@ static void block(struct mesh_call *call, const struct mesh_view *view)
         }
         arena_fini(&arena);
         task_sleep(call->task, left_ms, left_ms / WAIT_JITTER_DIVISOR, resolve_token);
+}
+
+static uint64_t index_of(const struct mesh_call *call)
+{
+        const struct store *store = call->task->agent->store;
+        uint64_t entries = mesh_index(store);
+        uint64_t services = call->reads_services ? store_table_index(store, STORE_SERVICES) : 0;
+
+        return entries > services ? entries : services;
 }
 
 // Whether the caller has this reply already, and time to wait for another.
@@ -153,7 +166,7 @@ static bool has_seen(const struct mesh_call *call, const json_t *reply)
         if (!(call->method->flags & MESH_BLOCKS) || uv_now(&agent->loop) >= call->deadline_ms ||
             call->restores != store_restore_count(agent->store))
                 return false;
-        return mesh_index(agent->store) <= (uint64_t)mesh_int(call->task->vars, "MinQueryIndex") ||
+        return index_of(call) <= (uint64_t)mesh_int(call->task->vars, "MinQueryIndex") ||
                json_equal(reply, call->reply);
 }
 
@@ -162,12 +175,12 @@ static void answer(struct task *task, json_t *reply)
         struct server_contact contact;
 
         server_contact(task->agent->server, &contact);
-        json_object_update_new(
-            reply, json_pack("{sIsbsI}", "Index", (json_int_t)mesh_index(task->agent->store),
-                             "KnownLeader", contact.known_leader, "LastContact",
-                             json_is_true(task_var(task, "AllowStale"))
-                                 ? (json_int_t)contact.last_contact_ms * NS_PER_MS
-                                 : 0));
+        json_object_update_new(reply,
+                               json_pack("{sIsbsI}", "Index", (json_int_t)index_of(task->data),
+                                         "KnownLeader", contact.known_leader, "LastContact",
+                                         json_is_true(task_var(task, "AllowStale"))
+                                             ? (json_int_t)contact.last_contact_ms * NS_PER_MS
+                                             : 0));
         task_finish(task, json_incref(reply));
 }
 
@@ -212,6 +225,7 @@ static void run_method(struct task *task)
         ok = (!(call->method->flags & MESH_WRITES) || stamp(now, id) ||
               mesh_fail(&run.error, "no random numbers")) &&
              call->method->run(&run);
+        call->reads_services = run.reads_services;
         waits = has_seen(call, run.reply);
         json_decref(call->reply);
         call->reply = run.reply;

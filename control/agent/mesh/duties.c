@@ -139,6 +139,12 @@ static void apply_listed(struct task *task)
 
 static void on_listed(struct task *task)
 {
+        if (!mesh_has(task->result, "ResultsFilteredByACLs"))
+                json_object_del(task->vars, "Filtered");
+        else if (mesh_set_add(task->vars, "Filtered"))
+                log_warn(task->agent->log, "agent.server",
+                         "some config entries or intentions are not replicated: the replication "
+                         "token may not read them");
         task_keep(task, "Listed");
         apply_listed(task);
 }
@@ -148,10 +154,16 @@ static void fetch(struct task *task)
         const struct agent *agent = task->agent;
         const char *primary = agent->config->primary_datacenter;
         const char *token = rights_own_secret(agent, OWN_TOKEN_REPLICATION);
-
         // The anonymous token may see only some entries, and the others would be deleted here.
+        bool lacks_token =
+            rights_enforced(agent) && !tokens_default_allows(agent->tokens) && *token == '\0';
+
+        if (lacks_token && server_leads(agent->server) && mesh_set_add(task->vars, "Warned"))
+                log_warn(agent->log, "agent.server",
+                         "config entries and intentions are not replicated until there is a "
+                         "replication token");
         if (!server_leads(agent->server) || !agent_knows_datacenter(agent, primary) ||
-            (rights_enforced(agent) && !tokens_default_allows(agent->tokens) && *token == '\0')) {
+            lacks_token) {
                 json_object_del(task->vars, "Index");
                 task_sleep(task, LEADERSHIP_POLL_MS, 0, fetch);
                 return;

@@ -25,7 +25,6 @@ static void require_gateway(const struct consul_read *read, struct store_error *
                                               .pair = (name),                                      \
                                               .empty = (value)}
 
-EMPTY(consul_gateway_services, "Services", CONSUL_NIL);
 EMPTY(consul_gateway_dump, "Dump", CONSUL_NIL);
 EMPTY(consul_gateway_intentions, "Intentions", CONSUL_EMPTY_ARRAY);
 EMPTY(consul_federation_states, "States", CONSUL_EMPTY_ARRAY);

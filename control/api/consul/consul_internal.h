@@ -281,9 +281,8 @@ void consul_query_explain(struct consul_call *call);
 
 // --- absent.c: what this server does not have.
 
-extern const struct consul_read_kind consul_gateway_services, consul_gateway_dump,
-    consul_gateway_intentions, consul_federation_states, consul_federation_state,
-    consul_mesh_gateways;
+extern const struct consul_read_kind consul_gateway_dump, consul_gateway_intentions,
+    consul_federation_states, consul_federation_state, consul_mesh_gateways;
 void consul_federation_apply(struct consul_call *call);
 // Refuses with the method's text.
 void consul_refuse(struct consul_call *call);

@@ -31,7 +31,7 @@ const struct consul_method consul_methods[] = {
     READ("Catalog.ServiceNodes", consul_service_nodes, SERVICE_READ),
     READ("Catalog.NodeServices", consul_node_services, NODE_READ),
     READ("Catalog.NodeServiceList", consul_node_service_list, NODE_READ),
-    READ("Catalog.GatewayServices", consul_gateway_services, SERVICE_READ),
+    MESH("Catalog.GatewayServices", mesh_gateway_services),
 
     READ("Health.ChecksInState", consul_checks_in_state, NODE_READ),
     READ("Health.NodeChecks", consul_node_checks, NODE_READ),

@@ -139,6 +139,27 @@ void api_discovery_chain(struct http_request *request, void *app)
         json_decref(args);
 }
 
+static json_t *show_linked(struct http_request *request, const json_t *reply)
+{
+        json_t *shown = shape_show(mesh_gateway_services.reply.shape, reply), *list = json_array();
+
+        http_reply_header(request, "X-Consul-Effective-Consistency", api_consistency(request));
+        json_array_extend(list, json_object_get(shown, "Services"));
+        json_decref(shown);
+        return list;
+}
+
+void api_gateway_services(struct http_request *request, void *app)
+{
+        const char *name = http_request_rest(request);
+
+        if (*name == '\0')
+                http_reply_text(request, 400, "Missing gateway name");
+        else
+                api_mesh_ask(app, request, &mesh_gateway_services,
+                             json_pack("{so}", "ServiceName", mesh_string(name)), show_linked);
+}
+
 static json_t *show_assigned(struct http_request *request, const json_t *reply)
 {
         (void)request;

@@ -10,6 +10,7 @@ void api_config_get(struct http_request *request, void *app);
 void api_config_put(struct http_request *request, void *app);
 void api_config_delete(struct http_request *request, void *app);
 void api_discovery_chain(struct http_request *request, void *app);
+void api_gateway_services(struct http_request *request, void *app);
 void api_virtual_ip_assign(struct http_request *request, void *app);
 
 /** intentions.c; the last two serve GET, PUT and DELETE. */

@@ -1,6 +1,7 @@
 #include <stdio.h>
 
 #include "control/base/text/json_writer.h"
+#include "control/cli/entries/client_form.h"
 #include "control/cli/entries/commands.h"
 #include "control/cli/entries/invocation.h"
 #include "control/state/mesh/entries/entry.h"
@@ -153,9 +154,7 @@ static int read_entry(struct invocation *in)
             in, (struct fetch){.path = "/v1/config/", .name = title, .what = what});
         if (entry == NULL)
                 return 1;
-        json_object_del(entry, "Hash");
-        if (*json_text(entry, "Protocol") == '\0')
-                json_object_del(entry, "Protocol");
+        entry_to_client_form(entry);
         json_writer_init(&w, true);
         shape_write(&w, entry);
         printf("%.*s\n", (int)w.len, w.data);

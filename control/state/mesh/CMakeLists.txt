@@ -20,6 +20,7 @@ lictor_core(ct_mesh
     intentions/names.c
     methods/common.c
     methods/entries.c
+    methods/gateways.c
     methods/intentions.c
     methods/services.c
     shape/decode.c

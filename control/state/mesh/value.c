@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "control/base/bytes/memory.h"
 #include "control/base/text/utf8.h"
 
 #define CANONICAL (JSON_COMPACT | JSON_SORT_KEYS | JSON_ENCODE_ANY)
@@ -76,6 +77,12 @@ static size_t next_word(const char **words, size_t len)
 static bool is_present(const json_t *value)
 {
         return json_is_array(value) ? json_array_size(value) > 0 : value != NULL;
+}
+
+bool mesh_is_zero(const json_t *value)
+{
+        return !json_is_true(value) && json_number_value(value) == 0 &&
+               json_string_length(value) + json_array_size(value) + json_object_size(value) == 0;
 }
 
 bool mesh_has(const json_t *object, const char *name)
@@ -197,6 +204,21 @@ size_t mesh_find_repeat(const json_t *list, const char *names)
         }
         json_decref(seen);
         return found;
+}
+
+json_t *mesh_sorted(json_t *take_list, int (*compare)(const void *, const void *))
+{
+        size_t count = json_array_size(take_list);
+        json_t **items = memory_get_zeroed(count, sizeof(json_t *)), *out = json_array();
+
+        for (size_t i = 0; i < count; i++)
+                items[i] = json_array_get(take_list, i);
+        qsort(items, count, sizeof(json_t *), compare);
+        for (size_t i = 0; i < count; i++)
+                json_array_append(out, items[i]);
+        free(items);
+        json_decref(take_list);
+        return out;
 }
 
 uint64_t mesh_hash_bytes(const void *bytes, size_t len)

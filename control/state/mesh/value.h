@@ -32,6 +32,9 @@ void mesh_add_fault(struct mesh_error *error, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 bool mesh_sum_up(struct mesh_error *error);
 
+/** Whether a value is absent, null, false, 0 or empty. */
+bool mesh_is_zero(const json_t *value);
+
 /** Whether a member is present, and no empty list. */
 bool mesh_has(const json_t *object, const char *name);
 /** How many of the members are. @names  separated by blanks, as @words below. */
@@ -59,6 +62,9 @@ bool mesh_set_add(json_t *set, const char *text);
 /** The index of the first item of a list that repeats an earlier one in the named members, or in
  * all for NULL; else SIZE_MAX. */
 size_t mesh_find_repeat(const json_t *list, const char *names);
+
+/** Sort a list. @compare  gets pointers to json_t pointers. returns  a new list. */
+json_t *mesh_sorted(json_t *take_list, int (*compare)(const void *, const void *));
 
 /** 64-bit FNV-1 of bytes, and of a value's JSON text with sorted keys. */
 uint64_t mesh_hash_bytes(const void *bytes, size_t len);

@@ -1,9 +1,7 @@
 #include "control/state/mesh/intentions/intentions.h"
 
-#include <stdlib.h>
 #include <string.h>
 
-#include "control/base/bytes/memory.h"
 #include "control/base/text/base64.h"
 #include "control/state/mesh/entries/entry.h"
 #include "control/state/mesh/shape/fields.h"
@@ -55,21 +53,6 @@ static int compare(const void *first, const void *second)
         return order;
 }
 
-static json_t *sorted(json_t *take_list)
-{
-        size_t count = json_array_size(take_list);
-        json_t **items = memory_get_zeroed(count, sizeof(json_t *)), *out = json_array();
-
-        for (size_t i = 0; i < count; i++)
-                items[i] = json_array_get(take_list, i);
-        qsort(items, count, sizeof(json_t *), compare);
-        for (size_t i = 0; i < count; i++)
-                json_array_append(out, items[i]);
-        free(items);
-        json_decref(take_list);
-        return out;
-}
-
 // Adds an entry's intentions: all for a NULL @value, else those of this cluster with it in @member.
 static void add_sources(json_t *list, const json_t *entry, const char *member, const char *value)
 {
@@ -96,7 +79,7 @@ json_t *intention_list(struct mesh_view *view)
         json_t *list = json_array();
 
         search(view, list, NULL, NULL);
-        return sorted(list);
+        return mesh_sorted(list, compare);
 }
 
 json_t *intention_match(struct mesh_view *view, bool by_source, const char *service)
@@ -111,7 +94,7 @@ json_t *intention_match(struct mesh_view *view, bool by_source, const char *serv
                         add_sources(list, mesh_view_get(view, ENTRY_INTENTIONS, names[i]), NULL,
                                     NULL);
         }
-        return sorted(list);
+        return mesh_sorted(list, compare);
 }
 
 json_t *intention_of_names(struct mesh_view *view, const char *peer, const char *source,
@@ -146,8 +129,11 @@ json_t *intention_between(struct mesh_view *view, const char *source, const char
                 json_t *found =
                     intention_of_names(view, "", by_precedence[i][0], by_precedence[i][1]);
 
-                if (found != NULL)
+                // Entries are found in any letter case, which Consul's decision does not ignore.
+                if (found != NULL &&
+                    strcmp(json_text(found, "DestinationName"), by_precedence[i][1]) == 0)
                         return found;
+                json_decref(found);
         }
         return NULL;
 }

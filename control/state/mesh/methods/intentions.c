@@ -8,7 +8,9 @@
 
 #define DESCRIPTION_MAX 512
 #define MATCH_NAMES_MAX 256
-#define LOOKUP_TEXT     "Intention lookup failed: "
+// No further name is matched after so many intentions: each name may repeat all that there are.
+#define MATCHED_MAX 32768
+#define LOOKUP_TEXT "Intention lookup failed: "
 
 static const char *const selectors[] = {"ID",
                                         "Description",
@@ -110,6 +112,7 @@ static bool list(struct mesh_run *run)
 static bool match(struct mesh_run *run)
 {
         const json_t *query = json_object_get(run->args, "Match"), *entry;
+        size_t matched = 0;
 
         if (!mesh_is(query, "Type", "source destination"))
                 return mesh_fail(&run->error, "invalid intention match type: %s",
@@ -120,15 +123,20 @@ static bool match(struct mesh_run *run)
         json_object_set_new(run->reply, "Matches", json_array());
         for (size_t i = 0; (entry = mesh_at(query, "Entries", i)) != NULL; i++) {
                 const char *name = json_text(entry, "Name");
+                json_t *found;
 
+                if (matched > MATCHED_MAX)
+                        return mesh_fail(&run->error,
+                                         "more than %d intentions match, ask for fewer names",
+                                         MATCHED_MAX);
                 if (!check_scope(entry, "Namespace", "match entry namespace", &run->error) ||
                     !check_scope(entry, "Partition", "match entry partition", &run->error) ||
                     !mesh_require(run, ACL_INTENTION, ACL_READ, name))
                         return false;
-                json_array_append_new(
-                    json_object_get(run->reply, "Matches"),
-                    json_pack("{so}", "Intentions",
-                              intention_match(&run->view, mesh_is(query, "Type", "source"), name)));
+                found = intention_match(&run->view, mesh_is(query, "Type", "source"), name);
+                matched += json_array_size(found);
+                json_array_append_new(json_object_get(run->reply, "Matches"),
+                                      json_pack("{so}", "Intentions", found));
         }
         return true;
 }

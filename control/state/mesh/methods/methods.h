@@ -24,7 +24,8 @@ struct mesh_run {
         const char *trust_domain; /* "" while there is none */
         const char *now, *new_id; /* for changes: RFC 3339, and a UUID */
         bool connect_enabled;
-        json_t *reply; /* an empty object at first */
+        json_t *reply;       /* an empty object at first */
+        bool reads_services; /* set by a method whose reply depends on the catalog */
         struct mesh_error error;
 };
 
@@ -62,7 +63,7 @@ struct mesh_method {
 extern const struct mesh_method mesh_entry_apply, mesh_entry_delete, mesh_entry_get,
     mesh_entry_list, mesh_entry_list_all, mesh_intention_apply, mesh_intention_get,
     mesh_intention_list, mesh_intention_match, mesh_intention_check, mesh_chain_get,
-    mesh_service_config, mesh_virtual_ip, mesh_virtual_ip_assign;
+    mesh_service_config, mesh_virtual_ip, mesh_virtual_ip_assign, mesh_gateway_services;
 
 /* Only for the leader itself: brings the entries closer to the primary's Entries. Value tells
    whether more is left. */

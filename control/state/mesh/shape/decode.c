@@ -172,12 +172,6 @@ static bool decode_members(struct decoder *d, struct job job)
         return true;
 }
 
-static bool is_zero(const json_t *value)
-{
-        return !json_is_true(value) && json_number_value(value) == 0 &&
-               json_string_length(value) + json_array_size(value) + json_object_size(value) == 0;
-}
-
 static void drop_zeroes(const struct job *job)
 {
         for (const struct shape_field *field = job->shape; field->name != NULL; field++) {
@@ -186,7 +180,7 @@ static void drop_zeroes(const struct job *job)
                     (field->flags & SHAPE_OPTIONAL) ||
                     ((field->flags & SHAPE_SHOWN) && (field->flags & (SHAPE_LIST | SHAPE_MAP)));
 
-                if (keeps_zero || !is_zero(json_object_get(job->out, field->name)))
+                if (keeps_zero || !mesh_is_zero(json_object_get(job->out, field->name)))
                         continue;
                 if (field->fallback != NULL)
                         mesh_put_text(job->out, field->name, field->fallback);
