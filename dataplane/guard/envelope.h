@@ -19,6 +19,7 @@ struct envelope envelope_read(const struct dns_message *message);
 /** returns  the offset of the first option with this code, or 0. */
 unsigned envelope_find_option(const struct dns_message *message, unsigned opt, uint16_t code);
 
+/** Take out the option at an offset that envelope_find_option gave. */
 void envelope_remove_option(struct dns_message *message, unsigned opt, unsigned option);
 
 /** Add an option, for which the message has room. */

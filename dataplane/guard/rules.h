@@ -62,6 +62,7 @@ struct guard_rules {
         struct guard_range ranges[]; /* ascending from address 0 */
 };
 
+/** Whether any setting is on. */
 bool guard_is_wanted(const struct guard_settings *settings);
 
 /** returns  NULL without memory; to be freed with free(). */

@@ -42,6 +42,7 @@ struct document_record {
 struct document_record *document_record_create(const struct document *in, uint64_t create_index,
                                                uint64_t modify_index);
 
+/** Equality of the texts, letter case included. */
 bool document_equal(const struct document *a, const struct document *b);
 
 /** Append one value's only encoding; read one back. returns  0 or -EBADMSG. */

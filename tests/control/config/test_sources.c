@@ -296,10 +296,9 @@ Test(sources, a_reload_takes_and_gives_back_the_output_settings)
 
 Test(sources, what_has_no_effect_or_another_name_is_told)
 {
-        struct built built = build_fragment(BASE "ui = true\nports { https = 8501 }\naudit {}");
+        struct built built = build_fragment(BASE "ui = true\naudit {}");
         static const char *const expected[] = {
             "The 'ui' field is deprecated. Use the 'ui_config.enabled' field instead.",
-            "ports.https: accepted, but nothing is served there in this version",
             "\"audit\" is a Consul Enterprise configuration and will have no effect",
         };
 

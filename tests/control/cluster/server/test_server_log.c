@@ -118,7 +118,7 @@ static void reap_tombstones(struct fixture *f)
 
 Test(server_log, an_entry_of_a_newer_version_stops_the_server_before_anything_behind_it)
 {
-        static const uint8_t newer[] = "\x02\x06\x80";
+        static const uint8_t newer[] = "\x7f\x06\x80";
         struct fixture f = {0};
         uint64_t applied;
 
@@ -135,7 +135,7 @@ Test(server_log, an_entry_of_a_newer_version_stops_the_server_before_anything_be
         reap_tombstones(&f);
         while (f.failure[0] == '\0')
                 uv_run(&f.loop, UV_RUN_ONCE);
-        cr_expect_not_null(strstr(f.failure, "command version 2 and type 6"), "%s", f.failure);
+        cr_expect_not_null(strstr(f.failure, "command version 127 and type 6"), "%s", f.failure);
         for (int i = 0; i < 10; i++)
                 uv_run(&f.loop, UV_RUN_NOWAIT);
         cr_expect_eq(f.answers, 1);
@@ -299,7 +299,7 @@ Test(server_log, a_recovery_stops_at_an_entry_of_a_newer_version_too)
         cr_assert_eq(wal_open(folder, &options, &wal, &log, error), 0, "%s", error);
         newer.index = log.entries[log.entry_count - 1].index + 1;
         newer.term = log.hard_state.term;
-        newer.data = raft_buffer_create("\x02\x06\x80", 3);
+        newer.data = raft_buffer_create("\x7f\x06\x80", 3);
         cr_assert_eq(wal_append(wal, NULL, &newer, 1), 0);
         cr_assert_eq(wal_sync(wal), 0);
         raft_buffer_unref(newer.data);

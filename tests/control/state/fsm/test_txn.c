@@ -330,7 +330,7 @@ Test(propose, unknown_types_are_refused_before_the_log)
         machine_init(&m);
         p = local_log_proposer(m.log);
         cr_expect_eq(p->propose(p, (const uint8_t *)"\x01\x99\x80", 3, NULL, NULL), -ENOTSUP);
-        cr_expect_eq(p->propose(p, (const uint8_t *)"\x02\x00\x80", 3, NULL, NULL), -ENOTSUP);
+        cr_expect_eq(p->propose(p, (const uint8_t *)"\x7f\x00\x80", 3, NULL, NULL), -ENOTSUP);
         cr_expect_eq(p->propose(p, (const uint8_t *)"\x01", 1, NULL, NULL), -ENOTSUP);
         cr_expect_eq(store_applied_index(m.store), 0);
         cr_expect_eq(p->propose(p, (const uint8_t *)"\x01\x00\x80", 3, NULL, NULL), 0);
