@@ -19,6 +19,10 @@ target_link_libraries(raft-sim PRIVATE raft_sim_parts raft_core)
 add_test(NAME raft_simulation COMMAND raft-sim --seeds 2000 --events 25000)
 set_tests_properties(raft_simulation PROPERTIES LABELS slow TIMEOUT 1800)
 
+if(LICTOR_SANITIZE)
+  return()
+endif()
+
 # The same simulator over cores with one deliberate fault each must fail: README.md lists them.
 get_target_property(core_sources raft_core SOURCES)
 list(TRANSFORM core_sources PREPEND ${PROJECT_SOURCE_DIR}/raft/)
