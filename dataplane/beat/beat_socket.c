@@ -6,12 +6,12 @@
 #include <netinet/in.h>
 #include <poll.h>
 #include <pthread.h>
-#include <signal.h>
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <unistd.h>
 
 #include "dataplane/beat/beat_io.h"
+#include "dataplane/port/thread.h"
 
 #define TURN_MS      5
 #define BURST_MAX    32u
@@ -139,17 +139,13 @@ static void *serve(void *arg)
 
 int beat_sockets_serve(struct beat_sockets *sockets, struct beat_lane *lane)
 {
-        sigset_t all, before;
-        int error;
+        int ret;
 
         sockets->lane = lane;
-        sigfillset(&all);
-        pthread_sigmask(SIG_SETMASK, &all, &before);
-        error = pthread_create(&sockets->thread, NULL, serve, sockets);
-        pthread_sigmask(SIG_SETMASK, &before, NULL);
-        if (error != 0)
+        ret = thread_start(&sockets->thread, NULL, "heartbeats", serve, sockets);
+        if (ret < 0)
                 sockets->lane = NULL;
-        return -error;
+        return ret;
 }
 
 void beat_sockets_close(struct beat_sockets *take_sockets)

@@ -4,12 +4,12 @@
 #include <linux/rtnetlink.h>
 #include <poll.h>
 #include <pthread.h>
-#include <signal.h>
 #include <stdlib.h>
 #include <sys/eventfd.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "dataplane/port/thread.h"
 #include "lictor/bytes.h"
 
 #define RETRY_MS 1000
@@ -69,20 +69,6 @@ static int open_descriptors(struct interface_monitor *m)
         return m->stop_fd < 0 ? -errno : 0;
 }
 
-static int start_thread(struct interface_monitor *m)
-{
-        sigset_t all, before;
-        int ret;
-
-        sigfillset(&all);
-        pthread_sigmask(SIG_BLOCK, &all, &before);
-        ret = pthread_create(&m->thread, NULL, monitor_main, m);
-        pthread_sigmask(SIG_SETMASK, &before, NULL);
-        if (ret == 0)
-                pthread_setname_np(m->thread, "link-monitor");
-        return -ret;
-}
-
 static void destroy(struct interface_monitor *take_monitor)
 {
         if (take_monitor->netlink_fd >= 0)
@@ -103,7 +89,7 @@ int interface_monitor_start(interface_monitor_fn *on_change, void *context,
         *m = (struct interface_monitor){.on_change = on_change, .context = context, .stop_fd = -1};
         ret = open_descriptors(m);
         if (ret == 0)
-                ret = start_thread(m);
+                ret = thread_start(&m->thread, NULL, "link-monitor", monitor_main, m);
         if (ret < 0) {
                 destroy(m);
                 return ret;

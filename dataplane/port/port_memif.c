@@ -4,7 +4,6 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <pthread.h>
-#include <signal.h>
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <sys/eventfd.h>
@@ -15,6 +14,7 @@
 
 #include "dataplane/port/memif_queue.h"
 #include "dataplane/port/socket_path.h"
+#include "dataplane/port/thread.h"
 #include "dataplane/table/svc_reader.h"
 
 #define ACCEPT_PAUSE_MS 100
@@ -206,20 +206,6 @@ static void *serve(void *argument)
         }
 }
 
-static int start_thread(struct memif_port *port)
-{
-        sigset_t all, before;
-        int ret;
-
-        sigfillset(&all);
-        pthread_sigmask(SIG_BLOCK, &all, &before);
-        ret = pthread_create(&port->thread, NULL, serve, port);
-        pthread_sigmask(SIG_SETMASK, &before, NULL);
-        if (ret == 0)
-                pthread_setname_np(port->thread, "memif");
-        return -ret;
-}
-
 static int start(struct memif_port *port)
 {
         struct sockaddr_un address = {.sun_family = AF_UNIX};
@@ -234,7 +220,9 @@ static int start(struct memif_port *port)
         if (port->stop_fd < 0 || port->listener < 0 ||
             bind(port->listener, (const struct sockaddr *)&address, sizeof(address)) < 0)
                 return -errno;
-        ret = listen(port->listener, 1) < 0 ? -errno : start_thread(port);
+        ret = listen(port->listener, 1) < 0
+                  ? -errno
+                  : thread_start(&port->thread, NULL, "memif", serve, port);
         if (ret < 0)
                 unlink(port->device.path);
         return ret;

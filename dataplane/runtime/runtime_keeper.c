@@ -1,10 +1,10 @@
 #include <arpa/inet.h>
 #include <errno.h>
-#include <signal.h>
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
 
+#include "dataplane/port/thread.h"
 #include "dataplane/runtime/dpdk_port.h"
 #include "dataplane/runtime/runtime_internal.h"
 
@@ -170,7 +170,6 @@ int runtime_keeper_start(struct runtime *rt, const struct port_error *error)
 {
         struct runtime_keeper *k = &rt->keeper;
         pthread_condattr_t monotonic;
-        sigset_t all, before;
         int ret;
 
         pthread_mutex_init(&k->lock, NULL);
@@ -178,15 +177,11 @@ int runtime_keeper_start(struct runtime *rt, const struct port_error *error)
         pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
         pthread_cond_init(&k->wake, &monotonic);
         pthread_condattr_destroy(&monotonic);
-        sigfillset(&all);
-        pthread_sigmask(SIG_BLOCK, &all, &before);
-        ret = pthread_create(&k->thread, NULL, keep, rt);
-        pthread_sigmask(SIG_SETMASK, &before, NULL);
-        if (ret != 0)
-                return port_fail(error, -ret, "dataplane: no thread to keep the ports: %s",
-                                 strerror(ret));
+        ret = thread_start(&k->thread, NULL, "port-keeper", keep, rt);
+        if (ret < 0)
+                return port_fail(error, ret, "dataplane: no thread to keep the ports: %s",
+                                 strerror(-ret));
         k->is_running = true;
-        pthread_setname_np(k->thread, "port-keeper");
         return 0;
 }
 

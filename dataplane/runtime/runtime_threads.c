@@ -1,12 +1,12 @@
 #include <dirent.h>
 #include <errno.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/random.h>
 
 #include "dataplane/port/port_socket.h"
+#include "dataplane/port/thread.h"
 #include "dataplane/runtime/runtime_internal.h"
 
 static struct worker *worker_create(const struct runtime *rt, const struct runtime_config *config)
@@ -81,7 +81,6 @@ static void *thread_main(void *argument)
 static int thread_create(struct runtime_worker *rw)
 {
         pthread_attr_t attributes;
-        sigset_t all, before;
         cpu_set_t cpu;
         int ret;
 
@@ -93,13 +92,9 @@ static int thread_create(struct runtime_worker *rw)
                 CPU_SET((size_t)rw->cpu, &cpu);
                 pthread_attr_setaffinity_np(&attributes, sizeof(cpu), &cpu);
         }
-        // Signals are the control thread's business; workers inherit a full mask.
-        sigfillset(&all);
-        pthread_sigmask(SIG_BLOCK, &all, &before);
-        ret = pthread_create(&rw->thread, &attributes, thread_main, rw);
-        pthread_sigmask(SIG_SETMASK, &before, NULL);
+        ret = thread_start(&rw->thread, &attributes, NULL, thread_main, rw);
         pthread_attr_destroy(&attributes);
-        return -ret;
+        return ret;
 }
 
 int runtime_threads_start(struct runtime *rt, const struct port_error *error)
