@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """An agent with -follow. Servers of ours stand in for Consul; test_follow_consul.py has the real one."""
+import itertools
 import json
 import os
 import ssl
@@ -130,6 +131,21 @@ class Follow(TestCase):
         self.assertEqual([front.get("/v1/agent/follow")[0] for front in (patient, strict)], [200, 503])
         self.proxy.fault = "", None
         self.expect(strict, "web.service.consul", "10.0.0.1")
+
+    def test_the_age_includes_the_pause_after_a_long_list(self):
+        nodes = json.dumps([{"Node": "w1", "Address": "10.0.0.1"}] * 35000).encode()
+        self.proxy.fault = "/v1/catalog/nodes", lambda status, headers, _: (status, headers, nodes)
+        front = self.front().await_copy()
+        self.assertTrue(eventually(lambda: front.state()["AgeMilliseconds"] > 2000))
+
+    def test_nodes_are_watched_from_the_newest_index(self):
+        indexes = itertools.count(1000000)
+        self.proxy.fault = "/v1/catalog/nodes", lambda status, headers, body: (
+            status, {**headers, "X-Consul-Index": next(indexes)}, body)
+        self.front()
+        self.assertTrue(eventually(lambda: any(
+            path.startswith("/v1/catalog/nodes?dc=east&leader&index=") and "index=1000000&" not in path
+            for path, _ in self.proxy.requests[:])))
 
     def test_a_restore_and_another_cluster_replace_the_catalog(self):
         with Agent() as first, Agent() as second:

@@ -5,8 +5,8 @@ import subprocess
 import tempfile
 
 from consul_peer import Consul, needs_consul
-from followed import Front, exchange, put_instance, url_of
-from lictor_e2e import BINARY, Agent, TestCase, eventually, main
+from followed import Front, Proxy, exchange, put_instance, url_of
+from lictor_e2e import BINARY, Agent, TestCase, eventually, free_port, main
 
 DNS = {"alt_domain": "corp", "dns_config": {
     "node_ttl": "7s", "service_ttl": {"*": "5s", "we*": "9s"}, "udp_answer_limit": 8, "soa": {"min_ttl": 4}}}
@@ -75,6 +75,16 @@ class Real(TestCase):
         self.compare(consul, agents, QUESTIONS)
         self.change_and_restore(consul, agents + [self.enterContext(Front(url_of(consul), watches=0))])
 
+    def test_watches_avoid_the_views_that_miss_a_restore(self):
+        consul, backends = self.enterContext(Consul()), set()
+        proxy = self.enterContext(Proxy(consul))
+        proxy.fault = "/v1/health/service/", lambda *answer: backends.add(answer[1]["X-Consul-Query-Backend"]) or answer
+        front = self.enterContext(Front(proxy.url))
+        for port in (1, 2, 3):
+            put_instance(consul, "web", "n1", "10.0.0.1", Port=port)
+            self.compare(consul, [front], [("web.service.consul", "SRV")])
+        self.assertEqual(backends, {"blocking-query"})
+
     def expect_stream(self, consul, agent):
         def streamed():
             rows = agent.get("/v1/agent/metrics")[1]["Counters"]
@@ -88,13 +98,52 @@ class Real(TestCase):
         self.assertTrue(eventually(change_is_streamed, pause_s=0.2), agent.log())
         self.compare(consul, [agent], [("web.service.consul", "SRV")])
 
-    def test_streams_use_tls_and_come_back_with_the_server(self):
+    def certificates(self):
         folder = self.enterContext(tempfile.TemporaryDirectory())
         for words in (["ca", "create"], ["cert", "create", "-server"]):
             subprocess.run([BINARY, "tls", *words], cwd=folder, check=True, capture_output=True)
-        tls = {"tls": {"internal_rpc": {
-            "verify_incoming": True, "verify_outgoing": True, "ca_file": f"{folder}/consul-agent-ca.pem",
-            "cert_file": f"{folder}/dc1-server-consul-0.pem", "key_file": f"{folder}/dc1-server-consul-0-key.pem"}}}
+        return {"ca_file": f"{folder}/consul-agent-ca.pem", "cert_file": f"{folder}/dc1-server-consul-0.pem",
+                "key_file": f"{folder}/dc1-server-consul-0-key.pem"}
+
+    def test_https_watches_more_services_than_consul_allows_connections(self):
+        files, port = self.certificates(), free_port()
+        consul = Consul({"tls": {"https": files}})
+        consul.config["ports"]["https"] = port
+        self.enterContext(consul)
+        for i in range(300):
+            put_instance(consul, f"s{i}", "many", "10.0.3.1")
+        front = self.enterContext(Front(f"https://127.0.0.1:{port}", ca_file=files["ca_file"])).await_copy()
+        self.assertGreaterEqual(front.state()["WatchedServices"], 300)
+        questions = [(f"s{i}.service.consul", "SRV") for i in range(0, 300, 60)]
+        put_instance(consul, "s0", "many", "10.0.3.2")
+        self.compare(consul, [front], questions)
+        consul.kill()
+        put_instance(consul.start(), "s60", "many", "10.0.3.3", Port=81)
+        self.compare(consul, [front], questions)
+        self.change_and_restore(consul, [front])
+
+    def test_another_server_takes_the_lead(self):
+        config, servers = {"bootstrap": False, "retry_interval": "100ms"}, [self.enterContext(Consul())]
+        config["retry_join"] = [f"127.0.0.1:{servers[0].config['ports']['serf_lan']}"]
+        servers[0].put("/v1/operator/autopilot/configuration", {
+            "ServerStabilizationTime": "0s", "LastContactThreshold": "10s", "MaxTrailingLogs": 250})
+        servers += [self.enterContext(Consul({**config, "node_name": name})) for name in ("second", "third")]
+        agents = [self.joined(servers[0], {}), self.enterContext(Front(url_of(servers[1])))]
+        self.expect_stream(servers[1], agents[0])
+        self.assertTrue(eventually(lambda: sum(
+            server["Voter"] for server in servers[0].get("/v1/operator/raft/configuration")[1]["Servers"]) == 3))
+        self.compare(servers[1], agents, [("web.service.consul", "SRV")])
+        servers[0].process.terminate()  # without leaving
+        servers[0].wait()
+        for agent in agents:
+            self.assertEqual(agent.dig("web.service.consul").data, ["10.0.0.1"])
+        self.expect_stream(servers[1], agents[0])
+        put_instance(servers[1], "new", "n2", "10.0.0.2")
+        servers[1].dig_until(["10.0.0.2"], "new.service.consul")
+        self.compare(servers[1], agents, [("web.service.consul", "SRV"), ("new.service.consul", "A")])
+
+    def test_streams_use_tls_and_come_back_with_the_server(self):
+        tls = {"tls": {"internal_rpc": {"verify_incoming": True, "verify_outgoing": True, **self.certificates()}}}
         consul = self.enterContext(Consul(tls))
         agent = self.joined(consul, tls)
         self.expect_stream(consul, agent)

@@ -126,6 +126,17 @@ static void reload_copies(struct front *front)
         }
 }
 
+void front_fit_watches(struct front *front, bool is_multiplexed)
+{
+        // Behind an address with both protocols, every change would have the catalog read again.
+        front->has_seen_http1 |= !is_multiplexed;
+        if (front->is_multiplexed == !front->has_seen_http1)
+                return;
+        front->is_multiplexed = !front->has_seen_http1;
+        reload_copies(front);
+        front->watches_left = front->watches * (front->is_multiplexed ? CONSUL_HTTP_STREAMS : 1);
+}
+
 int front_configure(struct agent *agent, char *error, size_t error_size)
 {
         struct config *config = agent->config;
@@ -146,8 +157,10 @@ int front_configure(struct agent *agent, char *error, size_t error_size)
                         return ret;
                 front_apply(front);
         }
-        if (!json_equal(block, front->block))
+        if (!json_equal(block, front->block)) {
+                front->has_seen_http1 = false;
                 reload_copies(front);
+        }
         json_decref(front->block);
         front->block = json_incref(block);
         front->survey_ms = 0;

@@ -30,6 +30,8 @@ struct front {
         struct log_proposer proposer;
         json_t *block; // "follow" as the mirrors were last loaded with
         size_t watches, watches_left;
+        bool is_multiplexed; // each of the watches' connections carries several queries
+        bool has_seen_http1; // with these settings
         struct front_copy home;
         struct other *others[CONFIG_FOLLOW_DATACENTERS_MAX];
         struct question_queue refused; // for lack of room; they fail in the next turn
@@ -51,6 +53,8 @@ void front_copy_start(struct front_copy *copy, const char *datacenter, void (*sy
 void front_copy_describe(const struct front_copy *copy, struct front_state *out);
 /** Have the ticks below called in the loop's next turn. */
 void front_tick_soon(struct front *front);
+/** Fit the number of watched services to the protocol that Consul has answered in. */
+void front_fit_watches(struct front *front, bool is_multiplexed);
 /** Give the settings in agent->config to all that answers DNS. */
 void front_apply(struct front *front);
 

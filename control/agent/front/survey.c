@@ -85,6 +85,9 @@ static void on_datacenters(void *arg, const struct consul_reply *reply)
         struct front *front = arg;
 
         front->survey = NULL;
+        // Consul answers 429 to connections beyond its limit, which too many watches would cause.
+        if (reply->status == 200 || (reply->status == 429 && front->is_multiplexed))
+                front_fit_watches(front, reply->is_multiplexed);
         if (!are_datacenters(reply->body)) {
                 finish(front,
                        reply->error != NULL ? reply->error : "the answer lists no datacenters");

@@ -1,5 +1,6 @@
 #include "control/cluster/mirror/http_client.h"
 
+#include <netinet/tcp.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -12,6 +13,8 @@
 
 #define BODY_MAX           ((size_t)256 << 20)
 #define CONNECT_TIMEOUT_MS 10000L
+#define KEEPALIVE_S        5L
+#define UNACKNOWLEDGED_MS  15000
 #define QUOTED_MAX         120u /* bytes of an error's body */
 
 struct consul_http {
@@ -64,7 +67,10 @@ static const char *header_of(CURL *easy, const char *name)
 static void read_head(CURL *easy, struct consul_reply *out)
 {
         const char *index = header_of(easy, "X-Consul-Index");
+        long version = 0;
 
+        curl_easy_getinfo(easy, CURLINFO_HTTP_VERSION, &version);
+        out->is_multiplexed = version == CURL_HTTP_VERSION_2_0;
         out->has_index = *index != '\0' && index[strspn(index, "0123456789")] == '\0';
         out->index = strtoull(index, NULL, 10);
         out->last_contact_ms = strtoull(header_of(easy, "X-Consul-LastContact"), NULL, 10);
@@ -130,6 +136,15 @@ static void set_tls(struct transfer *transfer, const struct config_follow *setti
         }
 }
 
+// A dead connection looks like a service without changes, and with HTTP/2 it outlasts the time-outs
+// of its requests.
+static int limit_silence(void *arg, curl_socket_t fd, curlsocktype purpose)
+{
+        (void)arg, (void)purpose;
+        (void)setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &(int){UNACKNOWLEDGED_MS}, sizeof(int));
+        return CURL_SOCKOPT_OK;
+}
+
 static void set_options(struct consul_get *get)
 {
         CURL *easy = transfer_handle(get->transfer);
@@ -137,7 +152,11 @@ static void set_options(struct consul_get *get)
         curl_easy_setopt(easy, CURLOPT_URL, get->url.url);
         curl_easy_setopt(easy, CURLOPT_CONNECT_TO, get->url.connect_to);
         curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "http,https");
-        curl_easy_setopt(easy, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
+        transfer_set_multiplexed(get->transfer, CONSUL_HTTP_STREAMS);
+        curl_easy_setopt(easy, CURLOPT_TCP_KEEPALIVE, 1L);
+        curl_easy_setopt(easy, CURLOPT_TCP_KEEPIDLE, KEEPALIVE_S);
+        curl_easy_setopt(easy, CURLOPT_TCP_KEEPINTVL, KEEPALIVE_S);
+        curl_easy_setopt(easy, CURLOPT_SOCKOPTFUNCTION, limit_silence);
         curl_easy_setopt(easy, CURLOPT_FRESH_CONNECT, 0L);
         curl_easy_setopt(easy, CURLOPT_FORBID_REUSE, 0L);
         curl_easy_setopt(easy, CURLOPT_CONNECTTIMEOUT_MS, CONNECT_TIMEOUT_MS);

@@ -13,6 +13,9 @@
 #include "control/cluster/mirror/source.h"
 #include "control/config/follow.h"
 
+/* Requests on one HTTP/2 connection. libcurl visits them all whenever one is answered. */
+#define CONSUL_HTTP_STREAMS 32u
+
 struct names;
 struct consul_http;
 struct consul_get;
@@ -22,6 +25,7 @@ struct consul_reply {
         const char *error; /* NULL for status 200 with JSON */
         json_t *body;      /* borrowed until return; NULL with an error */
         bool has_index, known_leader;
+        bool is_multiplexed; /* it came over HTTP/2 */
         uint64_t index, last_contact_ms;
 };
 

@@ -31,6 +31,20 @@ static void on_reply(void *arg, const struct consul_reply *reply)
         free(call);
 }
 
+static const char *parameters_of(const struct mirror_request *request)
+{
+        // Without "near" an agent answers from a streamed view, which can miss a restore and keep
+        // the former instances. A node that does not exist has nothing sorted.
+        if (request->kind == MIRROR_SERVICE && request->index > 0)
+                return "&near=" MIRROR_PROBE_KEY;
+        if (!request->is_probe)
+                return "";
+        // Consul filters by tag before it looks up each instance's node and checks.
+        return request->kind == MIRROR_SERVICE ? "&tag=" MIRROR_PROBE_KEY
+                                               : "&node-meta=" MIRROR_PROBE_KEY
+                                                 ":" MIRROR_PROBE_VALUE;
+}
+
 static void *ask(void *arg, const struct mirror_request *request)
 {
         static const char *const paths[] = {[MIRROR_NAMES] = "catalog/services",
@@ -52,8 +66,7 @@ static void *ask(void *arg, const struct mirror_request *request)
                 call->get = consul_get_start(
                     source->http, request->timeout_ms, on_reply, call, "/v1/%s%s?dc=%s&%s%s%s",
                     paths[request->kind], name, source->datacenter,
-                    request->stale ? "stale" : "leader", blocking,
-                    request->is_probe ? "&node-meta=" MIRROR_PROBE_KEY ":" MIRROR_PROBE_VALUE : "");
+                    request->stale ? "stale" : "leader", blocking, parameters_of(request));
         }
         free(name);
         if (call != NULL && call->get != NULL)

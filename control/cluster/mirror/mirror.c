@@ -11,12 +11,6 @@
 #define TICK_MS         250u /* between looks at the callers of mirror_wait */
 #define COMPLAINT_MS    10000u
 
-// @time_ms  0: never.
-static uint64_t earlier(uint64_t than_ms, uint64_t time_ms)
-{
-        return time_ms != 0 && time_ms < than_ms ? time_ms : than_ms;
-}
-
 uint64_t mirror_retry_ms(unsigned failures)
 {
         uint64_t delay_ms = earlier(RETRY_MAX_MS, failures < 16 ? RETRY_MS << failures : 0);
@@ -67,6 +61,7 @@ static void restart_part(struct part *part)
         if (part->is_streamed)
                 return;
         part_unwatch(part);
+        part_set_slot(part, false);
         part_demand(part, NEED_READ);
         part_rest(part, 0);
         part_set_missing(part, true);
@@ -87,6 +82,15 @@ void mirror_reload(struct mirror *mirror)
         mirror_run_soon(mirror);
 }
 
+// A watch that is still open after a heartbeat has found no change from the pause before it.
+static void trust_watches(struct mirror *mirror)
+{
+        for (unsigned i = 0; i < MIRROR_LIST_COUNT; i++) {
+                if (mirror->lists[i]->watch != NULL)
+                        mirror->lists[i]->unwatched_ms = 0;
+        }
+}
+
 static void on_beat(void *arg, const char *error, const struct mirror_answer *answer)
 {
         struct mirror *mirror = arg;
@@ -102,6 +106,7 @@ static void on_beat(void *arg, const char *error, const struct mirror_answer *an
                 // A proxy may change over to another cluster without any call failing.
                 if (answer->index < mirror->beat_index)
                         sweep_want(mirror, SWEEP_ALL);
+                trust_watches(mirror);
                 mirror->beat_index = answer->index;
                 mirror->reached_ms = mirror_now_ms(mirror);
                 mirror->is_reachable = true;
@@ -230,7 +235,8 @@ static uint64_t age_ms_of(const struct mirror *mirror)
                 return UINT64_MAX;
         since_ms = earlier(earlier(since_ms, mirror->sweep.wanted_ms), mirror->sweep.scope_ms);
         for (unsigned i = 0; i < MIRROR_LIST_COUNT; i++)
-                since_ms = earlier(since_ms, mirror->lists[i]->behind_since_ms);
+                since_ms = earlier(earlier(since_ms, mirror->lists[i]->behind_since_ms),
+                                   mirror->lists[i]->unwatched_ms);
         parts_begin(mirror, &cursor);
         while (mirror->missing_count + mirror->reader_count > 0 &&
                (part = parts_next(&cursor)) != NULL)

@@ -35,7 +35,7 @@ void mirror_destroy(struct mirror *take_mirror);
 /** Try the source now, unless it is known to answer. */
 void mirror_wake(struct mirror *mirror);
 
-/** Read everything again that is not streamed, as after a change of the token. */
+/** Give back all watches but streams and read their parts again, as for a new token. */
 void mirror_reload(struct mirror *mirror);
 
 /** Say whether a stream reports new services; their list is read seldom then. */

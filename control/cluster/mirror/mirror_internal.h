@@ -30,6 +30,7 @@ struct part {
         unsigned failures;    // in a row
 
         void *read;
+        uint64_t read_begin_ms;
         bool read_is_probe, read_is_stale;
         bool read_is_owed;      // it began during the sweep that waits for it
         bool read_is_overtaken; // the watch has answered since it began
@@ -42,6 +43,7 @@ struct part {
         bool is_owed;             // the sweep waits for it
         bool is_missing;          // never read, or its last call failed
         uint64_t behind_since_ms; // since when a change may be missing; 0: none is
+        uint64_t unwatched_ms;    // of a list: since when no watch vouches for it; 0: one does
         uint64_t read_ms;         // when it was last read whole
         bool is_listed;           // among the names of services
         uint64_t listed_index;    // at which a stream reported its name
@@ -61,11 +63,11 @@ struct sweep {
         enum { SWEEP_IDLE, SWEEP_LISTS, SWEEP_SERVICES } phase;
         unsigned wanted, scope;       // of the next and of this one
         uint64_t wanted_ms, scope_ms; // since when
-        uint64_t begin_ms, rest_until_ms;
+        uint64_t rest_until_ms;
+        uint64_t probing_ms; // the durations of its probes and lists, summed up
         size_t owed_count;
         bool has_failed;
-        bool is_loading; // most services are being read, not probed
-        uint64_t stamp;  // the sum of the lists' indexes when all services were last probed
+        uint64_t stamp; // the sum of the lists' indexes when all services were last probed
         struct sweep_waiter *waiting, *served; // by the next and by this one
 };
 
@@ -109,6 +111,12 @@ static inline size_t mirror_unwatched_count(const struct mirror *mirror)
         return ordered_index_count(mirror->services) - mirror->slot_count;
 }
 
+/** The earlier of two times. @time_ms  0: never. */
+static inline uint64_t earlier(uint64_t than_ms, uint64_t time_ms)
+{
+        return time_ms != 0 && time_ms < than_ms ? time_ms : than_ms;
+}
+
 /** Begin the calls that are due. Every entry from the loop ends with it. */
 void mirror_run(struct mirror *mirror);
 /** Do so in the loop's next turn, for callers that expect no callbacks. */
@@ -131,6 +139,8 @@ struct part *parts_next(struct ordered_cursor *cursor);
 void part_demand(struct part *part, enum part_need need);
 /** Look at a part again after a delay. */
 void part_rest(struct part *part, uint64_t delay_ms);
+/** Begin its watch, for changes after an index. */
+void part_watch(struct part *part, uint64_t index);
 /** Cancel its watch, if it has one. */
 void part_unwatch(struct part *part);
 /** Take a slot for a watch if one is left, or give it back. */

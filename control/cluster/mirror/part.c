@@ -156,6 +156,7 @@ static void begin_read(struct part *part)
         set_queue(part, NULL);
         part->need = NEED_NOTHING;
         part->read_is_probe = request.is_probe;
+        part->read_begin_ms = mirror_now_ms(part->mirror);
         part->read_is_stale = request.stale;
         part->read_is_owed = part->is_owed;
         part->read_is_overtaken = false;
@@ -166,16 +167,16 @@ static void begin_read(struct part *part)
                 part->mirror->reader_count += part->kind == MIRROR_SERVICE;
 }
 
-static void begin_watch(struct part *part)
+void part_watch(struct part *part, uint64_t index)
 {
         const struct mirror_options *options = &part->mirror->options;
         struct mirror_request request = request_of(part);
 
-        request.index = part->index;
+        request.index = index;
         request.wait_ms = options->wait_ms;
         request.timeout_ms += request.wait_ms + request.wait_ms / WAIT_JITTER;
         request.done = part_on_watch;
-        part->watch_index = part->index;
+        part->watch_index = index;
         part->watch_begin_ms = mirror_now_ms(part->mirror);
         part->watch = options->source.ask(options->source.arg, &request);
         if (part->watch == NULL)
@@ -200,6 +201,9 @@ static void advance(struct part *part)
 
         if (part->read != NULL)
                 return;
+        // take_nodes_probe begins their watch.
+        if (part->kind == MIRROR_NODES && part->watch == NULL && part->need == NEED_NOTHING)
+                part->need = NEED_PROBE;
         if (is_extinct(part) && (part->watch == NULL || part->is_streamed))
                 part_destroy(part);
         else if (part->need != NEED_NOTHING && is_list)
@@ -207,7 +211,7 @@ static void advance(struct part *part)
         else if (part->need != NEED_NOTHING)
                 set_queue(part, part->need == NEED_READ ? &mirror->reads : &mirror->probes);
         else if (part->watch == NULL && (is_list || part->has_slot))
-                begin_watch(part);
+                part_watch(part, part->index);
 }
 
 static struct part *next_to_read(const struct mirror *mirror)

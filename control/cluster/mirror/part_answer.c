@@ -9,10 +9,21 @@
 #define REST_ROW_US        300u   /* for each row of a list */
 #define REST_SCANNED_US    20u    /* for each instance that Consul visits to list the names */
 #define REST_CHECKS_MS     1000u  /* of failing checks, while all services are watched */
+#define REST_CHECK_MS      40u    /* and for each of those checks */
 #define REST_NAMES_MS      60000u /* of the names, while a stream reports new ones */
 #define REST_UNBLOCKED_MS  1000u  /* after a watch that did not wait */
 #define REST_OLDER_MS      100u   /* after a watch with an answer older than the copy */
 #define HOLD_ON_FAILURE_MS 20u
+
+// Whether other calls report all that DNS needs of a list.
+static bool is_redundant(const struct part *part)
+{
+        const struct mirror *mirror = part->mirror;
+
+        if (part->kind == MIRROR_CRITICAL || part->kind == MIRROR_WARNING)
+                return mirror_unwatched_count(mirror) <= *mirror->options.watches_left;
+        return part->kind == MIRROR_NAMES && mirror->names_are_streamed;
+}
 
 static uint64_t rest_ms_of(const struct part *part, const struct mirror_answer *answer)
 {
@@ -27,9 +38,8 @@ static uint64_t rest_ms_of(const struct part *part, const struct mirror_answer *
                 rest_us = answer->count * REST_INSTANCE_US;
         else if (part->kind == MIRROR_QUERIES)
                 rest_us = json_array_size(answer->queries) * REST_ROW_US;
-        else if (part->kind != MIRROR_NODES &&
-                 mirror_unwatched_count(mirror) <= *mirror->options.watches_left)
-                rest_ms = REST_CHECKS_MS;
+        else if (is_redundant(part) && mirror->lists[MIRROR_NAMES]->index != 0)
+                rest_ms = REST_CHECKS_MS + answer->count * REST_CHECK_MS;
         rest_ms += rest_us / 1000;
         return rest_ms < REST_MAX_MS ? rest_ms : REST_MAX_MS;
 }
@@ -50,6 +60,8 @@ void part_fail(struct part *part, const char *error)
         part_demand(part, NEED_READ);
         part_rest(part, mirror_retry_ms(part->failures++));
         mirror->readers_hold_ms = mirror_now_ms(mirror) + HOLD_ON_FAILURE_MS;
+        if (part->is_owed)
+                part->behind_since_ms = earlier(part->behind_since_ms, mirror->sweep.scope_ms);
         mirror->sweep.has_failed |= part->is_owed;
         sweep_release(part);
 }
@@ -130,10 +142,13 @@ static void apply(struct part *part, const struct mirror_answer *answer)
         // The index of a list says that some service may have changed, but not which.
         if (part->kind < MIRROR_QUERIES && mirror_unwatched_count(mirror) > 0 &&
             (index != part->index ||
-             mirror_now_ms(mirror) - part->read_ms > mirror->options.wait_ms / 2))
+             mirror_now_ms(mirror) - part->read_ms > mirror->options.wait_ms / 2)) {
                 sweep_want(mirror, SWEEP_UNWATCHED);
+                mirror->sweep.wanted_ms = earlier(mirror->sweep.wanted_ms, part->unwatched_ms);
+        }
         part->index = index;
         part->read_ms = mirror_now_ms(mirror);
+        part->unwatched_ms = is_redundant(part) ? 0 : part->read_ms;
         part->failures = 0;
         part->behind_since_ms = part->need == NEED_READ ? part->read_ms : 0;
         part_set_missing(part, false);
@@ -161,6 +176,17 @@ static void take_probe(struct part *part, const struct mirror_answer *answer)
         if (part->read_is_owed)
                 sweep_release(part);
         part_demand(part, NEED_NOTHING);
+}
+
+// Every change of an instance moves the nodes' index, but wakes no call that waits already. In a
+// busy catalog a watch from the copy's index would fetch the list without end. So it begins at the
+// newest index, and one read covers the time before.
+static void take_nodes_probe(struct part *part, const struct mirror_answer *answer)
+{
+        bool has_moved = answer->index > part->index;
+
+        part_demand(part, has_moved ? NEED_READ : NEED_NOTHING);
+        part_watch(part, has_moved ? answer->index : part->index);
 }
 
 static void take_read(struct part *part, const struct mirror_answer *answer)
@@ -199,10 +225,15 @@ static void on_read(struct part *part, const char *error, const struct mirror_an
                 part->watch = part->read;
                 part->is_streamed = true;
         }
+        if (error == NULL && part->read_is_owed &&
+            (part->read_is_probe || part->kind != MIRROR_SERVICE))
+                mirror->sweep.probing_ms += mirror_now_ms(mirror) - part->read_begin_ms;
         part->read = NULL;
         mirror->reader_count -= part->kind == MIRROR_SERVICE;
         if (error != NULL)
                 part_fail(part, error);
+        else if (part->read_is_probe && part->kind == MIRROR_NODES)
+                take_nodes_probe(part, answer);
         else if (part->read_is_probe)
                 take_probe(part, answer);
         else

@@ -20,7 +20,7 @@ enum mirror_kind {
 /* The kinds before MIRROR_SERVICE are the lists, of which a catalog has one each. */
 #define MIRROR_LIST_COUNT ((unsigned)MIRROR_SERVICE)
 
-/* Node metadata that no node has: filtering by it leaves an answer's index alone. */
+/* A tag or node metadata that nothing has: filtering by it leaves an answer's index alone. */
 #define MIRROR_PROBE_KEY   "lictor-probe"
 #define MIRROR_PROBE_VALUE "none"
 
@@ -55,7 +55,7 @@ struct mirror_request {
         uint64_t index;      /* answer once the index is above this; 0: at once */
         uint64_t wait_ms;    /* or after this time */
         uint64_t timeout_ms; /* for the first answer */
-        bool is_probe;       /* of a service: only its index is wanted */
+        bool is_probe;       /* of a service or the nodes: only its index is wanted */
         bool stale;          /* any server may answer */
         /**
          * Never called before ask returns. The call has ended unless the answer continues.

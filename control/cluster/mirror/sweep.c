@@ -6,8 +6,9 @@
 #include "control/base/bytes/memory.h"
 #include "control/cluster/mirror/mirror_internal.h"
 
-/* The pause after a sweep, as a multiple of its duration. */
-#define REST_FACTOR   4u
+/* The pause after a sweep, as a multiple of the time its probes took. Reads do not count: a longer
+   pause would leave more to read, and lengthen the next one. */
+#define REST_FACTOR   2u
 #define REST_MIN_MS   20u
 #define REST_LISTS_MS 500u /* at least, after one that read the lists */
 #define REST_MAX_MS   30000u
@@ -90,7 +91,6 @@ static void begin_lists(struct mirror *mirror)
         *sweep = (struct sweep){.phase = SWEEP_LISTS,
                                 .scope = sweep->wanted,
                                 .scope_ms = sweep->wanted_ms,
-                                .begin_ms = mirror_now_ms(mirror),
                                 .stamp = sweep->stamp,
                                 .served = sweep->waiting};
         for (unsigned i = 0; sweep->scope != SWEEP_UNWATCHED && i < MIRROR_LIST_COUNT; i++)
@@ -113,8 +113,6 @@ static void begin_services(struct mirror *mirror)
         if (takes_all)
                 sweep->stamp = stamp;
         sweep->phase = SWEEP_SERVICES;
-        sweep->is_loading = (sweep->scope & SWEEP_DEEP) != 0 ||
-                            mirror->missing_count > ordered_index_count(mirror->services) / 2;
         parts_begin(mirror, &cursor);
         while ((part = parts_next(&cursor)) != NULL) {
                 bool is_deep = (sweep->scope & SWEEP_DEEP) != 0 ||
@@ -133,12 +131,10 @@ static void begin_services(struct mirror *mirror)
 static void finish(struct mirror *mirror)
 {
         struct sweep *sweep = &mirror->sweep;
-        uint64_t now_ms = mirror_now_ms(mirror), took_ms = now_ms - sweep->begin_ms;
+        uint64_t now_ms = mirror_now_ms(mirror);
         uint64_t rest_ms = sweep->scope >= SWEEP_ALL ? REST_LISTS_MS : REST_MIN_MS;
 
-        // Reading everything is rare, and its duration says nothing about the cost of probes.
-        if (!sweep->is_loading)
-                rest_ms += took_ms * REST_FACTOR;
+        rest_ms += sweep->probing_ms * REST_FACTOR;
         sweep->rest_until_ms = now_ms + (rest_ms < REST_MAX_MS ? rest_ms : REST_MAX_MS);
         sweep->phase = SWEEP_IDLE;
         sweep->scope_ms = 0;

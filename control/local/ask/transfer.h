@@ -43,6 +43,9 @@ struct transfer *transfer_create(struct transfers *transfers, transfer_done_fn d
 /** Its libcurl handle, for options and results. */
 CURL *transfer_handle(struct transfer *transfer);
 
+/** Use HTTP/2 where TLS offers it. @streams_max  for each connection, of all transfers. */
+void transfer_set_multiplexed(struct transfer *transfer, unsigned streams_max);
+
 /** Accept any certificate of the server. */
 void transfer_trust_any(struct transfer *transfer);
 /** Accept only certificates of these authorities. @pem  borrowed until the transfer ends. */

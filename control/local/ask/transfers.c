@@ -179,6 +179,13 @@ bool transfers_start(struct transfers *transfers)
         return true;
 }
 
+void transfer_set_multiplexed(struct transfer *transfer, unsigned streams_max)
+{
+        curl_multi_setopt(transfer->transfers->multi, CURLMOPT_MAX_CONCURRENT_STREAMS,
+                          (long)streams_max);
+        curl_easy_setopt(transfer->easy, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_2TLS);
+}
+
 void transfers_destroy(struct transfers *take_transfers)
 {
         struct transfers *transfers = take_transfers;
