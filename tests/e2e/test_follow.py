@@ -143,9 +143,8 @@ class Follow(TestCase):
         self.proxy.fault = "/v1/catalog/nodes", lambda status, headers, body: (
             status, {**headers, "X-Consul-Index": next(indexes)}, body)
         self.front()
-        self.assertTrue(eventually(lambda: any(
-            path.startswith("/v1/catalog/nodes?dc=east&leader&index=") and "index=1000000&" not in path
-            for path, _ in self.proxy.requests[:])))
+        watches = eventually(lambda: [path for path, _ in self.proxy.requests[:] if "/nodes" in path and "index=" in path])
+        self.assertNotIn("index=1000000&", watches[0])
 
     def test_a_restore_and_another_cluster_replace_the_catalog(self):
         with Agent() as first, Agent() as second:
