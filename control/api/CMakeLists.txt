@@ -49,6 +49,7 @@ lictor_shell(ct_api
     reports/usage.c
     request_log.c
     rights/admit.c
+    rights/restore.c
     rights/local_rights.c
     rights/permission.c
     rights/rights.c

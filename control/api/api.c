@@ -13,9 +13,11 @@
 #include "control/api/handlers.h"
 #include "control/api/read.h"
 #include "control/api/request_log.h"
+#include "control/api/rights/restore.h"
 #include "control/api/routes.h"
 #include "control/config/settings.h"
 #include "control/wire/http/browser.h"
+#include "control/wire/http/screen.h"
 #include "lictor/address.h"
 
 #define COMPLAINT_INTERVAL_MS 10000
@@ -245,6 +247,7 @@ int api_create(struct api **out, struct agent *agent, char *error, size_t error_
                 return ret;
         }
         allow_hosts(api);
+        http_screen_set(api->http, api_restore_screen);
         api_read_start(api);
         *out = api;
         return 0;

@@ -5,6 +5,7 @@
 
 #include "control/api/handlers.h"
 #include "control/api/read.h"
+#include "control/api/rights/restore.h"
 #include "control/base/bytes/msgpack.h"
 #include "control/cluster/server/server.h"
 #include "control/cluster/snapshot/state.h"
@@ -228,7 +229,7 @@ void api_snapshot_restore(struct http_request *request, void *app)
         if (!api_check_datacenter(api, request))
                 return;
         if (http_request_param(request, "stale") != NULL) {
-                http_reply_text(request, 500, "stale not allowed for restore");
+                http_reply_text(request, 500, API_STALE_RESTORE_TEXT);
                 return;
         }
         restoring = calloc(1, sizeof(*restoring));

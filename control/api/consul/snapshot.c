@@ -6,6 +6,7 @@
 
 #include "control/api/api.h"
 #include "control/api/consul/consul_internal.h"
+#include "control/api/rights/restore.h"
 #include "control/cluster/server/server.h"
 #include "control/wire/consul/wire.h"
 #include "control/wire/http/http.h"
@@ -45,10 +46,11 @@ struct snapshot_link {
         uv_tcp_t *tcp;
         uv_timer_t timer;
         unsigned handles_open;
-        struct byte_buffer head; // the request while it is incomplete
-        bool is_asked;           // the request is complete
-        bool is_finished;        // the client has ended its side
-        bool is_answered;        // the answer has been written
+        struct byte_buffer head; // the request, and the first bytes of the archive
+        size_t request_len;
+        bool is_asked;    // the request is complete
+        bool is_finished; // the client has ended its side
+        bool is_answered; // the answer has been written
         bool is_restore;
         bool is_spooling;     // the archive is still being received or written
         bool is_paused;       // nothing is read until the disk has caught up
@@ -261,6 +263,47 @@ static void on_spooled(void *arg)
         }
 }
 
+static void take_archive(struct snapshot_link *link, const uint8_t *bytes, size_t len);
+
+static void begin_archive(struct snapshot_link *link)
+{
+        struct agent *agent = link->service->agent;
+
+        if (spool_open_async(&link->archive, &agent->loop, agent->config->data_dir, on_spooled,
+                             link) < 0) {
+                refuse(link, "failed to create snapshot file");
+                return;
+        }
+        link->is_spooling = true;
+        take_archive(link, link->head.bytes + link->request_len,
+                     link->head.len - link->request_len);
+}
+
+static void on_probed(void *arg, const struct http_injected_answer *from)
+{
+        struct snapshot_link *link = arg;
+
+        link->request = NULL;
+        // A refused archive is read too, and dropped, so that its sender gets to read the answer.
+        if (tls_stream_read_start((uv_stream_t *)link->tcp, on_alloc, on_read) < 0)
+                close_link(link);
+        else if (api_restore_is_admitted(from))
+                begin_archive(link);
+        else
+                on_answered(link, from);
+}
+
+static void probe(struct snapshot_link *link, const char *datacenter)
+{
+        const struct agent *agent = link->service->agent;
+        const struct http_injection caller = {
+            .origin = agent->config->node_name, .done = on_probed, .arg = link};
+
+        tls_stream_read_stop((uv_stream_t *)link->tcp);
+        if (api_restore_probe(agent, datacenter, link->token, &caller, &link->request) < 0)
+                close_link(link);
+}
+
 static void take_request(struct snapshot_link *link, const struct snapshot_request *request)
 {
         link->is_asked = true;
@@ -275,11 +318,10 @@ static void take_request(struct snapshot_link *link, const struct snapshot_reque
                 refuse(link, "No path to datacenter");
         else if (!link->is_restore)
                 ask(link);
-        else if (spool_open_async(&link->archive, &link->service->agent->loop,
-                                  link->service->agent->config->data_dir, on_spooled, link) < 0)
-                refuse(link, "failed to create snapshot file");
+        else if (api_restore_needs_probe(link->service->agent, link->token))
+                probe(link, request->datacenter);
         else
-                link->is_spooling = true;
+                begin_archive(link);
 }
 
 #define FIELD(member, name, kind) WIRE_FIELD(struct snapshot_request, member, name, kind)
@@ -322,25 +364,17 @@ static void take_bytes(struct snapshot_link *link, const uint8_t *bytes, size_t 
 {
         struct arena arena = ARENA_INIT;
         struct snapshot_request request;
-        struct byte_buffer head;
-        size_t used;
 
         if (link->is_asked) {
                 take_archive(link, bytes, len);
                 return;
         }
         byte_buffer_append(&link->head, bytes, len);
-        used = read_request(link, &arena, &request);
-        if (used > 0) {
-                head = link->head;
-                link->head = (struct byte_buffer)BYTE_BUFFER_INIT;
+        link->request_len = read_request(link, &arena, &request);
+        if (link->request_len > 0)
                 take_request(link, &request);
-                if (link->service != NULL)
-                        take_archive(link, head.bytes + used, head.len - used);
-                byte_buffer_fini(&head);
-        } else if (link->head.len > REQUEST_MAX) {
+        else if (link->head.len > REQUEST_MAX)
                 close_link(link);
-        }
         arena_fini(&arena);
 }
 

@@ -38,6 +38,13 @@ enum http_phase {
         HTTP_ENDED,
 };
 
+enum http_screening {
+        HTTP_SCREEN_NONE, // not needed, or over
+        HTTP_SCREEN_DUE,
+        HTTP_SCREEN_ASKED,
+        HTTP_SCREEN_PASSED,
+};
+
 struct http_connection {
         struct http_server *server;
         struct http_request *request;    // being read or answered
@@ -78,6 +85,7 @@ struct http_server {
         struct http_server_config config;
         struct http_router *router;
         struct http_prefix *writers;
+        http_handler screen;      // may be NULL
         struct byte_buffer hosts; // allowed names, each with its NUL
         unsigned connection_count;
         uint64_t spooled;                        // by all requests
@@ -139,6 +147,8 @@ struct http_request {
         bool is_cut_short; // it waited until its client had gone or the server stopped
         bool is_plain;
         bool takes_gzip;
+        bool expects_continue;
+        enum http_screening screening;
         enum http_method method;
         struct http_match match;
 

@@ -4,6 +4,7 @@
 #include <sys/socket.h>
 
 #include "control/wire/http/http_internal.h"
+#include "control/wire/http/screen.h"
 
 #define HEAD_ROOM 2048u
 #define BODY_ROOM 65536u
@@ -117,8 +118,13 @@ static bool begin_request(struct http_connection *connection, const char *text, 
         connection->dropped = 0;
         connection->has_unread = !http_request_begin(request, &head);
         connection->phase = connection->has_unread ? HTTP_WAITS : HTTP_READS_BODY;
-        if (!connection->has_unread && head.expects_continue &&
-            (head.is_chunked || head.body_len > 0))
+        if (connection->has_unread || (!head.is_chunked && head.body_len == 0))
+                return true;
+        request->expects_continue = head.expects_continue;
+        if (!request->is_answered && request->body_limit > HTTP_MEMORY_BODY_MAX &&
+            connection->server->screen != NULL)
+                request->screening = HTTP_SCREEN_DUE;
+        else if (head.expects_continue)
                 http_send_continue(connection);
         return true;
 }
@@ -146,6 +152,41 @@ bool http_receive_head(struct http_connection *connection)
         if (end > limit || (end == 0 && len > limit))
                 return refuse_long_head(connection, text, limit);
         return end > 0 ? begin_request(connection, text, end) : receive(connection);
+}
+
+void http_screen_set(struct http_server *server, http_handler screen)
+{
+        server->screen = screen;
+}
+
+void http_screen_pass(struct http_request *request)
+{
+        request->screening = HTTP_SCREEN_PASSED;
+        http_request_resume(request);
+}
+
+// returns  false while the application has not decided.
+static bool screen_request(struct http_connection *connection)
+{
+        struct http_request *request = connection->request;
+
+        if (request->screening == HTTP_SCREEN_DUE) {
+                request->screening = HTTP_SCREEN_ASKED;
+                connection->server->screen(request, connection->server->config.app);
+        }
+        if (request->screening == HTTP_SCREEN_ASKED && !request->is_answered) {
+                http_request_suspend(request);
+                return false;
+        }
+        request->screening = HTTP_SCREEN_NONE;
+        request->drain = request->is_answered;
+        connection->has_unread = request->is_answered && (request->expects_continue ||
+                                                          connection->body_left > HTTP_DRAIN_MAX);
+        if (connection->has_unread)
+                connection->phase = HTTP_WAITS;
+        else if (request->expects_continue)
+                http_send_continue(connection);
+        return true;
 }
 
 static void on_spooled(void *arg)
@@ -219,6 +260,8 @@ bool http_receive_body(struct http_connection *connection)
             connection->is_chunked ? connection->chunks.is_done : connection->body_left == 0;
         long used;
 
+        if (connection->request->screening != HTTP_SCREEN_NONE)
+                return screen_request(connection);
         if (connection->request->spool != NULL && waits_for_spool(connection->request, is_complete))
                 return false;
         if (is_complete) {
