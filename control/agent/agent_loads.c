@@ -81,10 +81,16 @@ bool agent_loads_is_server_token(const struct agent *agent, const char *token)
 static const char *token_for_parent(void *arg, char room[LOADS_TOKEN_SIZE])
 {
         const struct agent *agent = arg;
+        const char *reporter = rights_relay_secret(agent, OWN_TOKEN_AGENT);
+        // Loads weigh DNS answers, and the usual agent token cannot read other nodes.
+        const char *reader = rights_relay_secret(agent, OWN_TOKEN_DNS);
 
-        return agent->server != NULL && rights_enforced(agent)
-                   ? server_token(agent, room)
-                   : rights_relay_secret(agent, OWN_TOKEN_AGENT);
+        if (agent->server != NULL && rights_enforced(agent))
+                return server_token(agent, room);
+        if (strcmp(reporter, reader) == 0)
+                return reporter;
+        snprintf(room, LOADS_TOKEN_SIZE, "%s%c%s", reporter, AGENT_LOADS_SEPARATOR, reader);
+        return room;
 }
 
 static bool start(struct agent *agent)
@@ -123,30 +129,31 @@ bool agent_loads_hear(struct agent *agent, const struct event *event)
 
 struct child {
         const struct store *store;
-        const struct acl_identity *identity;
+        const struct acl_identity *reporter, *reader;
 };
 
-// A node identity, the usual agent token, writes its node and reads all services.
 static bool allows_child(const void *arg, bool is_write, const char *node, const char *service_id)
 {
         const struct child *child = arg;
         const struct service_record *record = store_service_get(child->store, node, service_id);
 
         if (is_write)
-                return acl_allows(child->identity, ACL_NODE, ACL_WRITE,
+                return acl_allows(child->reporter, ACL_NODE, ACL_WRITE,
                                   record != NULL ? record->service.node : node);
         return record != NULL &&
-               acl_allows(child->identity, ACL_SERVICE, ACL_READ, record->service.name);
+               acl_allows(child->reader, ACL_NODE, ACL_READ, record->service.node) &&
+               acl_allows(child->reader, ACL_SERVICE, ACL_READ, record->service.name);
 }
 
 void agent_loads_serve(struct agent *agent, struct relay_incoming *take_incoming,
-                       const uint8_t *bytes, size_t len, const struct acl_identity *identity)
+                       const uint8_t *bytes, size_t len, const struct acl_identity *reporter,
+                       const struct acl_identity *reader)
 {
-        const struct child child = {agent->store, identity};
+        const struct child child = {agent->store, reporter, reader};
         const struct load_guard guard = {allows_child, &child};
         struct byte_buffer answer = BYTE_BUFFER_INIT;
 
         if (start(agent))
-                loads_serve(agent->loads, bytes, len, identity != NULL ? &guard : NULL, &answer);
+                loads_serve(agent->loads, bytes, len, reporter != NULL ? &guard : NULL, &answer);
         relay_incoming_answer(take_incoming, &answer);
 }

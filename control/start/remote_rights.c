@@ -13,6 +13,8 @@ struct checked_call {
         struct relay_incoming *incoming; // NULL once the feed has it
         struct rights_hold hold;
         struct feed_reader reader;
+        struct rights_lookup lookup; // of the reader of loads
+        char *secrets;               // of their reporter and then the reader
         enum relay_kind kind;
         size_t len;
         uint8_t bytes[];
@@ -24,6 +26,8 @@ static void release(void *take_call)
 
         rights_hold_end(&call->hold);
         acl_identity_release(call->reader.identity);
+        rights_cancel(&call->lookup);
+        free(call->secrets);
         free(call);
 }
 
@@ -52,8 +56,30 @@ static void on_rights(void *arg, const char *error)
                 remote_dns_serve(call->agent, incoming, call->bytes, call->len, &call->hold);
         else
                 agent_loads_serve(call->agent, incoming, call->bytes, call->len,
-                                  call->hold.identity);
+                                  call->hold.identity, call->reader.identity);
         release(call);
+}
+
+// A reader whose token does not resolve learns nothing, but the report still counts.
+static void on_loads_reader(void *arg, const struct acl_identity *identity, const char *error)
+{
+        struct checked_call *call = arg;
+
+        (void)error;
+        call->reader.identity = acl_identity_hold(identity);
+        rights_hold_begin(&call->hold, call->agent, call->secrets, on_rights, call);
+}
+
+static void resolve_for_loads(struct checked_call *call, const char *token)
+{
+        char *separator;
+
+        call->secrets = rights_copy_secret(token);
+        separator = strchr(call->secrets, AGENT_LOADS_SEPARATOR);
+        if (separator != NULL)
+                *separator = '\0';
+        rights_resolve(&call->lookup, call->agent,
+                       separator != NULL ? separator + 1 : call->secrets, on_loads_reader, call);
 }
 
 void remote_serve_checked(struct agent *agent, struct feed *feed,
@@ -62,7 +88,7 @@ void remote_serve_checked(struct agent *agent, struct feed *feed,
         struct checked_call *checked;
 
         if (call->kind == RELAY_LOADS && agent_loads_is_server_token(agent, call->token)) {
-                agent_loads_serve(agent, take_incoming, call->bytes, call->len, NULL);
+                agent_loads_serve(agent, take_incoming, call->bytes, call->len, NULL, NULL);
                 return;
         }
         checked = memory_get(sizeof(*checked) + call->len);
@@ -74,5 +100,8 @@ void remote_serve_checked(struct agent *agent, struct feed *feed,
         if (call->len > 0)
                 memcpy(checked->bytes, call->bytes, call->len);
         relay_incoming_on_cancel(take_incoming, release, checked);
-        rights_hold_begin(&checked->hold, agent, call->token, on_rights, checked);
+        if (call->kind == RELAY_LOADS)
+                resolve_for_loads(checked, call->token);
+        else
+                rights_hold_begin(&checked->hold, agent, call->token, on_rights, checked);
 }

@@ -170,7 +170,7 @@ static void handle(void *arg, struct relay_incoming *incoming, enum relay_kind k
         else if (call.kind == RELAY_CALL)
                 consul_service_relayed(remote->agent->consul, incoming, call.bytes, call.len);
         else if (call.kind == RELAY_LOADS)
-                agent_loads_serve(remote->agent, incoming, call.bytes, call.len, NULL);
+                agent_loads_serve(remote->agent, incoming, call.bytes, call.len, NULL, NULL);
         else if (call.kind == RELAY_SUBSCRIBE)
                 consul_service_subscribe(remote->agent->consul, incoming, call.bytes, call.len);
         else

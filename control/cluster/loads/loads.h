@@ -11,7 +11,7 @@
 #include "control/cluster/loads/load_table.h"
 #include "control/wire/relay/relay.h"
 
-#define LOADS_TOKEN_SIZE 32
+#define LOADS_TOKEN_SIZE 1024
 
 struct loads;
 
