@@ -17,6 +17,15 @@ bool mesh_require(struct mesh_run *run, enum acl_resource resource, enum acl_acc
                mesh_fail(&run->error, "%s", refusal.text);
 }
 
+bool mesh_require_read(struct mesh_run *run, enum acl_resource resource, const char *kind,
+                       const char *name)
+{
+        const json_t *stored = mesh_view_get(&run->view, kind, name);
+
+        return mesh_require(run, resource, ACL_READ, name) &&
+               mesh_require(run, resource, ACL_READ, mesh_text_or(stored, "Name", name));
+}
+
 bool mesh_stage(struct mesh_run *run, const char *kind, const char *name, json_t *entry)
 {
         mesh_view_set(&run->view, kind, name, entry);

@@ -131,7 +131,7 @@ static bool match(struct mesh_run *run)
                                          MATCHED_MAX);
                 if (!check_scope(entry, "Namespace", "match entry namespace", &run->error) ||
                     !check_scope(entry, "Partition", "match entry partition", &run->error) ||
-                    !mesh_require(run, ACL_INTENTION, ACL_READ, name))
+                    !mesh_require_read(run, ACL_INTENTION, ENTRY_INTENTIONS, name))
                         return false;
                 found = intention_match(&run->view, mesh_is(query, "Type", "source"), name);
                 matched += json_array_size(found);
@@ -151,7 +151,8 @@ static bool check(struct mesh_run *run)
                 return mesh_fail(&run->error, "unsupported SourceType: \"%s\"",
                                  json_text(pair, "SourceType"));
         if (!check_scopes(pair, &run->error) ||
-            !mesh_require(run, ACL_SERVICE, ACL_READ, json_text(pair, "DestinationName")))
+            !mesh_require_read(run, ACL_SERVICE, ENTRY_INTENTIONS,
+                               json_text(pair, "DestinationName")))
                 return false;
         if (intention_decide(&run->view, json_text(pair, "SourceName"),
                              json_text(pair, "DestinationName"),

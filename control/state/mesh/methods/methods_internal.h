@@ -20,6 +20,10 @@ extern const struct shape_field mesh_text_reply[];
 // These return false with run->error.
 bool mesh_require(struct mesh_run *run, enum acl_resource resource, enum acl_access access,
                   const char *name);
+// Require the right to read a name, also as its document of @kind spells it: documents are found in
+// any letter case, while rules know only one.
+bool mesh_require_read(struct mesh_run *run, enum acl_resource resource, const char *kind,
+                       const char *name);
 // Sets a checked entry, or deletes one for NULL, if the other entries agree.
 bool mesh_stage(struct mesh_run *run, const char *kind, const char *name, json_t *entry);
 // Whether an entry differs from the stored one.

@@ -10,6 +10,18 @@
 #define MANUAL_ADDRESSES_MAX 8
 #define IPV4_KEY_LEN         5
 
+static bool require_chain(struct mesh_run *run, const char *service)
+{
+        static const char *const kinds[] = {ENTRY_SERVICE_DEFAULTS, ENTRY_ROUTER, ENTRY_SPLITTER,
+                                            ENTRY_RESOLVER, VIRTUAL_IP_KIND};
+
+        for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++) {
+                if (!mesh_require_read(run, ACL_SERVICE, kinds[i], service))
+                        return false;
+        }
+        return true;
+}
+
 static bool get_chain(struct mesh_run *run)
 {
         const struct chain_request request = {
@@ -19,7 +31,7 @@ static bool get_chain(struct mesh_run *run)
         const json_t *addresses = mesh_view_get(&run->view, VIRTUAL_IP_KIND, request.service);
         json_t *chain;
 
-        if (!mesh_require(run, ACL_SERVICE, ACL_READ, request.service))
+        if (!require_chain(run, request.service))
                 return false;
         if (*request.service == '\0')
                 return mesh_fail(&run->error, "Must provide service name");
@@ -40,7 +52,8 @@ static bool get_chain(struct mesh_run *run)
 
 static bool get_defaults(struct mesh_run *run)
 {
-        if (!mesh_require(run, ACL_SERVICE, ACL_READ, json_text(run->args, "Name")))
+        if (!mesh_require_read(run, ACL_SERVICE, ENTRY_SERVICE_DEFAULTS,
+                               json_text(run->args, "Name")))
                 return false;
         json_object_update_new(run->reply, central_resolve(&run->view, run->args));
         return true;
@@ -54,7 +67,7 @@ static bool get_address(struct mesh_run *run)
                 mesh_put_text(
                     run->reply, "Value",
                     json_text(mesh_view_get(&run->view, VIRTUAL_IP_KIND, name), "Address"));
-        return mesh_require(run, ACL_SERVICE, ACL_READ, name);
+        return mesh_require_read(run, ACL_SERVICE, VIRTUAL_IP_KIND, name);
 }
 
 static void set_manual(struct mesh_run *run, json_t *stored, json_t *take_addresses)
