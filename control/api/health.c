@@ -3,8 +3,10 @@
 
 #include "control/api/handlers.h"
 #include "control/api/near.h"
+#include "control/api/rights/admit.h"
 #include "control/base/text/json_key.h"
 #include "control/base/text/strconv.h"
+#include "control/config/settings.h"
 #include "control/state/query/query.h"
 
 static void write_checks(const struct api_read *read, struct json_writer *w, struct store_iter *it,
@@ -157,12 +159,31 @@ static void write_connect(const struct api_read *read, struct json_writer *w)
         write_entries(read, w, true);
 }
 
+// Consul answers these from a subscription, which drops unreadable instances without saying so and
+// needs no right for the destination of proxies.
+static bool is_cached_view(const struct api *api, const struct http_request *request)
+{
+        const struct config *config = api->agent->config;
+
+        return http_request_param(request, "cached") != NULL && config->http_use_cache &&
+               *api_param(request, "near") == '\0' &&
+               http_request_param(request, "merge-central-config") == NULL &&
+               setting_bool(config->merged, "use_streaming_backend", true);
+}
+
+static bool permits_connect(const struct api_read *read)
+{
+        return is_cached_view(read->api, read->request) || api_permits_destination(read);
+}
+
 static void read_service(struct http_request *request, void *app, const struct api_query *query)
 {
         const char *name = http_request_rest(request);
         const char *passing = http_request_param(request, "passing");
         bool flag;
 
+        if (is_cached_view(app, request))
+                api_filter_silently(request);
         if (name[0] == '\0')
                 http_reply_text(request, 400, "Missing service name");
         else if (passing != NULL && *passing != '\0' && !go_parse_bool(passing, &flag))
@@ -182,13 +203,11 @@ void api_health_service(struct http_request *request, void *app)
 
 void api_health_connect(struct http_request *request, void *app)
 {
-        static const struct api_query query = {api_index_health,
-                                               write_connect,
-                                               api_health_selectors,
-                                               .watch = api_watch_health,
-                                               .permits = api_permits_destination,
-                                               .shows_consistency = true,
-                                               .may_merge = true};
+        static const struct api_query query = {
+            api_index_health,           write_connect,
+            api_health_selectors,       .watch = api_watch_health,
+            .permits = permits_connect, .shows_consistency = true,
+            .may_merge = true};
 
         read_service(request, app, &query);
 }

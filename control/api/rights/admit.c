@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "control/api/context.h"
+#include "control/api/read.h"
 #include "control/api/rights/rights_internal.h"
 #include "control/api/routes.h"
 #include "control/base/bytes/memory.h"
@@ -48,6 +49,17 @@ static unsigned status_of(const char *error)
         return rights_is_busy(error) ? 429 : 500;
 }
 
+// Consul's agents parse the options of a read before its servers see the token.
+static void refuse(struct api *api, struct http_request *request, const char *error)
+{
+        const struct api_route *route = api_route_of(request);
+        bool has_options = route->permission == OPERATOR_READ && !(route->rules & HERE);
+
+        http_request_on_cancel(request, NULL, NULL);
+        if (!has_options || (api_check_consistency(request) && api_check_wait(api, request)))
+                http_reply_text(request, status_of(error), "%s", error);
+}
+
 static void on_resolved(void *request, const struct acl_identity *identity, const char *error)
 {
         struct api_caller *caller = http_request_attached(request);
@@ -58,10 +70,8 @@ static void on_resolved(void *request, const struct acl_identity *identity, cons
         acl_identity_release(before.identity);
         if (error == NULL && !has_permission(request, identity, &refusal))
                 error = refusal.text;
-        if (error != NULL) {
-                http_request_on_cancel(request, NULL, NULL);
-                http_reply_text(request, status_of(error), "%s", error);
-        }
+        if (error != NULL)
+                refuse(before.api, request, error);
         before.done(before.arg, error == NULL);
 }
 
@@ -130,6 +140,14 @@ bool api_has_assumed_token(const struct http_request *request)
         const struct api_caller *caller = http_request_attached(request);
 
         return caller != NULL && caller->has_assumed;
+}
+
+void api_filter_silently(struct http_request *request)
+{
+        struct api_caller *caller = http_request_attached(request);
+
+        if (caller != NULL)
+                caller->is_marked = true;
 }
 
 struct endless {

@@ -29,6 +29,9 @@ bool api_assume_token(struct api *api, struct http_request *request, const char 
 /** Whether the handler runs again because of it. */
 bool api_has_assumed_token(const struct http_request *request);
 
+/** Filter the answer without sending X-Consul-Results-Filtered-By-ACLs. */
+void api_filter_silently(struct http_request *request);
+
 /** http_reply_stream() with 200, for an endless body: it ends with the route's permission. */
 void api_reply_endless(struct http_request *request, const char *content_type, http_stream_fn read,
                        void (*end)(void *arg), void *arg);
