@@ -109,6 +109,14 @@ class Cluster(TestCase):
         client.reload(verify_server_hostname=True)
         self.assertLogged("certificate is not valid for server.dc1.consul", client)
 
+    @unittest.skipUnless(PREVIOUS, "LICTOR_PREVIOUS is not set")
+    def test_a_change_that_an_older_leader_cannot_read_asks_for_the_upgrade(self):
+        old = self.member("old", binary=PREVIOUS, bootstrap=True)
+        new = self.member("new", [old], acl={"enabled": True})
+        self.assertWrites(old, [new])
+        for change in (("/v1/acl/bootstrap",), ("/v1/config", {"Kind": "service-defaults", "Name": "web"})):
+            self.assertIn("upgrade all servers first", str(new.request("PUT", *change)[1]))
+
     @unittest.skipUnless(CONSUL, "LICTOR_CONSUL is not set")
     def test_consul_as_client_as_server_and_as_another_datacenter(self):
         ours = self.member("ours", bootstrap=True, tls=SERVER.strict())

@@ -112,6 +112,11 @@ static void on_forwarded(void *arg, const char *error, struct pack_slice body)
         json_t *answer = error == NULL ? acl_json_get(body) : NULL;
 
         call->remote = NULL;
+        // This server has ACLs on, so the leader is behind in its version or its configuration.
+        if (error != NULL && call->method->on_leader && call->tokens->agent->server != NULL &&
+            strstr(error, ACL_DISABLED_TEXT) != NULL)
+                error = ACL_DISABLED_TEXT
+                    " on the leader: upgrade all servers first, and enable ACLs on each";
         if (error == NULL && answer == NULL)
                 error = "the server's answer cannot be read";
         if (answer != NULL && call->tokens->model != NULL && !tokens_are_stored(call->tokens) &&

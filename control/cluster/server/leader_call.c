@@ -205,7 +205,11 @@ static void on_answer(void *arg, int error, enum forward_status status, const ui
         } else if (status != FORWARD_OK) {
                 snprintf(text, sizeof(text), "%.*s", (int)(len < 900 ? len : 900),
                          (const char *)payload);
-                fail(call, text);
+                // A leader that does not know a command's version or type says no more than this.
+                if (call->kind == FORWARD_PROPOSE && strcmp(text, strerror(ENOTSUP)) == 0)
+                        fail(call, raft_log_refusal(-EPROTONOSUPPORT));
+                else
+                        fail(call, text);
         } else if (call->kind == FORWARD_PROPOSE) {
                 answer_proposal(call, payload, len);
         } else if (call->kind == FORWARD_OPERATOR) {
