@@ -9,13 +9,16 @@ import json
 import os
 import pathlib
 import re
+import socket
 import struct
 import subprocess
 import uuid
 
 import grpc_client
 from consul_rpc import Connection, Plain, call, msgpack
+from heartbeats import PASSING, Sender
 from lictor_e2e import BINARY, PATIENCE_S, Agent, TestCase, eventually, free_port, main
+from test_edges import await_weights
 
 CONTROL = pathlib.Path(__file__).resolve().parents[2] / "control"
 ROOT, UNKNOWN = str(uuid.uuid4()), str(uuid.uuid4())
@@ -270,6 +273,66 @@ class Enforcement(TestCase):
                 answer = b"".join(iter(lambda: connection.socket.recv(65536), b""))
             self.assertEqual(b"lacks permission 'acl:write'" in answer, token != ROOT)
 
+    def test_a_restore_is_refused_before_its_archive(self):
+        head = "PUT /v1/snapshot HTTP/1.1\r\nHost: localhost\r\nX-Consul-Token: %s\r\nContent-Length: %d\r\n%s\r\n"
+        expect = "Expect: 100-continue\r\n"
+        for agent in self.agents:
+            for *fields, status in (("", 1 << 30, "", 403), (UNKNOWN, 9, expect, 403), (self.nobody, 9, expect, 403),
+                                    (ROOT, 9, expect, 100), (self.token('acl = "write"'), 9, expect, 100)):
+                with Connection(agent.http_port, (head % tuple(fields)).encode()) as connection:
+                    self.assertEqual(int(connection.receive(12)[9:]), status, fields)
+            self.assertIn("'acl:write'", ask(agent, self.nobody, "PUT", "/v1/snapshot", "x" * 300_000)[1])
+        for token, text in (("", b"'acl:write'"), (UNKNOWN, b"ACL not found"), (ROOT, b"gzip")):
+            with Connection(self.port, b"\5" + pack({"Token": token, "Op": 1}) + bytes(100)) as connection:
+                if token == ROOT:
+                    connection.socket.shutdown(socket.SHUT_WR)
+                self.assertIn(text, b"".join(iter(lambda: connection.socket.recv(65536), b"")))
+
+    def test_loads_need_the_right_to_read_their_node(self):
+        self.register("busy", "loaded", "10.6.0.1")
+        service = rule("service", "loaded", "read")
+        reporter, reader = self.token(rule("node", "busy", "write")), self.token(service + rule("node", "busy", "read"))
+        report = b"".join(map(pack, (0, 0, "busy", "loaded", 1, 7)))
+        self.assertNotIn(b"busy", self.relay("LOADS", f"{self.nobody}\n{ROOT}", report))
+        self.assertNotIn(b"busy", self.relay("LOADS", f"{reporter}\n{UNKNOWN}", report))
+        self.assertIn(b"busy", self.relay("LOADS", f"{self.nobody}\n{reader}", b"\0\0"))
+        self.assertNotIn(b"busy", self.relay("LOADS", self.token(service), b"\0\0"))
+
+    def test_a_client_reports_loads_as_agent_and_learns_them_as_dns(self):
+        nodes = rule("node_prefix", "", "read")
+        self.set_rules(self.dns, nodes + rule("service", "web", "read"))
+        self.addCleanup(self.set_rules, self.dns, nodes)
+        for port, agent in enumerate(self.agents, 80):
+            self.root("PUT", "/v1/agent/service/register", {
+                "Name": "web", "Port": port, "Weights": {"Passing": 8, "Warning": 1},
+                "Check": {"TTL": "1h", "Status": "passing"}}, agent)
+        await_weights(self.client, [8, 8])
+        for agent in self.agents:
+            grant = self.root("PUT", "/v1/agent/beat/host/all", {"Checks": ["service:web"]}, agent)
+            Sender(grant).beat([PASSING], load=150)
+        for agent in self.agents:
+            await_weights(agent, [4, 4])
+
+    def test_another_spelling_of_a_service_does_not_show_its_mesh_settings(self):
+        token = self.token(rule("service_prefix", "", "read") + rule("service", "hidden", "deny"))
+        for path in ("discovery-chain/", "connect/intentions/match?by=destination&name=",
+                     "connect/intentions/check?source=a&destination="):
+            self.assertEqual([ask(self.client, token, "GET", f"/v1/{path}{name}")[0] for name in ("HIDDEN", "OTHER")],
+                             [403, 200], path)
+        with Plain(self.port) as rpc:
+            for method in ("ConfigEntry.ResolveServiceConfig", "Catalog.VirtualIPForService"):
+                head, _ = rpc.ask(method, {"Name": "HIDDEN", "ServiceName": "HIDDEN", "Token": token})
+                self.assertIn("Permission denied", head["Error"], method)
+
+    def test_cached_and_malformed_reads_are_answered_as_by_consul(self):
+        for agent in self.agents:
+            for path, *expected in (("health/connect/hidden?cached", 200, "[]"),
+                                    ("health/service/hidden?cached", 200, "[]"),
+                                    ("health/connect/hidden?cached&near=leader", 403, "Permission denied"),
+                                    ("operator/usage?index=x", 400, "Invalid index")):
+                *answer, headers = ask(agent, self.nobody, "GET", "/v1/" + path)
+                self.assertEqual((answer, headers[FILTERED]), (expected, None), path)
+
     def assertResolves(self, name, addresses):
         for agent in self.agents:
             self.assertEqual(agent.dig_until(addresses, name).data, addresses, agent.config["node_name"])
@@ -290,6 +353,11 @@ class Enforcement(TestCase):
         self.assertEqual(other.dig_until(["10.4.0.1"], "afar.service.dc1.consul").data, ["10.4.0.1"])
         self.assertEqual(other.dig("private.node.dc1.consul").data, [])
         self.assertEqual(ask(other, "", "GET", "/v1/kv/hidden?dc=dc1")[0], 403)
+        local = self.root("PUT", "/v1/acl/token", {"Local": True, "Policies": [{"Name": "global-management"}]})
+        restore = pack({"Datacenter": "dc1", "Token": local["SecretID"], "Op": 1})
+        with Connection(other.config["ports"]["server"], b"\5" + restore + bytes(100)) as connection:
+            connection.socket.shutdown(socket.SHUT_WR)
+            self.assertIn(b"gzip", b"".join(iter(lambda: connection.socket.recv(65536), b"")))
         query = {"Name": "away", "Token": token, "Service": {"Service": "afar", "Failover": {"Datacenters": ["dc1"]}}}
         self.assertTrue(eventually(lambda: ask(other, ROOT, "POST", "/v1/query", query)[0] == 200))
         self.assertEqual(other.dig_until(["10.4.0.1"], "away.query.consul").data, ["10.4.0.1"])
