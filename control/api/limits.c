@@ -5,12 +5,11 @@
 #include "control/agent/limits/request_limits.h"
 #include "control/api/routes.h"
 #include "control/base/text/duration.h"
-#include "control/config/settings.h"
+#include "control/config/query_time.h"
 #include "lictor/address.h"
 #include "lictor/bytes.h"
 
-#define NS_PER_MS    INT64_C(1000000)
-#define MAX_QUERY_NS (600000 * NS_PER_MS)
+#define NS_PER_MS INT64_C(1000000)
 // Servers add up to this part of a wait to it.
 #define JITTER_DIVISOR 16
 
@@ -83,6 +82,6 @@ uint64_t api_call_timeout_ms(const struct api *api, const struct http_request *r
                 return timeout_ms;
         wait = http_request_param(request, "wait");
         if (wait == NULL || duration_parse(wait, &wait_ns) < 0 || wait_ns <= 0)
-                wait_ns = setting_duration_ns(config->merged, "max_query_time", MAX_QUERY_NS);
+                wait_ns = (int64_t)query_time_ms(config, INT64_MAX) * NS_PER_MS;
         return timeout_ms + (uint64_t)(wait_ns / NS_PER_MS + wait_ns / NS_PER_MS / JITTER_DIVISOR);
 }

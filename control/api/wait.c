@@ -11,13 +11,11 @@
 #include "control/base/text/duration.h"
 #include "control/base/text/filter.h"
 #include "control/base/text/strconv.h"
+#include "control/config/query_time.h"
 #include "control/local/services/local.h"
 #include "control/state/mesh/central.h"
 #include "lictor/random.h"
 
-// Consul's limits of ?wait.
-#define WAIT_DEFAULT_MS 300000
-#define WAIT_MAX_MS     600000
 // Up to a sixteenth is added to a wait, so that clients do not ask again all at once.
 #define WAIT_JITTER_DIVISOR 16
 
@@ -37,9 +35,7 @@ bool api_parse_wait(struct api *api, struct http_request *request, uint64_t *min
                 http_reply_text(request, 400, "Invalid index");
                 return false;
         }
-        *wait_ms = wait_ns > 0 ? (uint64_t)wait_ns / 1000000 : WAIT_DEFAULT_MS;
-        if (*wait_ms > WAIT_MAX_MS)
-                *wait_ms = WAIT_MAX_MS;
+        *wait_ms = query_time_ms(api->agent->config, wait_ns);
         *wait_ms += random_next(&api->random) % (*wait_ms / WAIT_JITTER_DIVISOR + 1);
         return true;
 }

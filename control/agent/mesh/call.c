@@ -12,12 +12,11 @@
 #include "control/base/text/timestamp.h"
 #include "control/cluster/server/server.h"
 #include "control/config/connect.h"
+#include "control/config/query_time.h"
 #include "control/state/mesh/entries/entry.h"
 #include "control/wire/consul/mesh_wire.h"
 
 #define NS_PER_MS           1000000
-#define WAIT_DEFAULT_MS     UINT64_C(300000)
-#define WAIT_MAX_MS         UINT64_C(600000)
 #define WAIT_JITTER_DIVISOR 16
 #define BOOTSTRAP_POLL_MS   10
 // Of a change whose conditions fail because others change the same entries.
@@ -73,14 +72,14 @@ static void clean_up(struct task *task)
         free(call);
 }
 
-static uint64_t wait_ms_of(const json_t *args)
+// @otherwise_ns  for a call without MaxQueryTime, as query_time_ms() takes it.
+static uint64_t wait_ms_of(const struct task *task, int64_t otherwise_ns)
 {
-        json_int_t ns = mesh_int(args, "MaxQueryTime");
-        uint64_t wait_ms = ns > 0 ? (uint64_t)ns / NS_PER_MS : WAIT_DEFAULT_MS;
+        json_int_t ns = mesh_int(task->vars, "MaxQueryTime");
 
-        if (mesh_int(args, "MinQueryIndex") == 0)
+        if (mesh_int(task->vars, "MinQueryIndex") == 0)
                 return 0;
-        return wait_ms < WAIT_MAX_MS ? wait_ms : WAIT_MAX_MS;
+        return query_time_ms(task->agent->config, ns > 0 ? ns : otherwise_ns);
 }
 
 // --- Changes.
@@ -319,7 +318,7 @@ static void pass_on(struct task *task, const char *datacenter)
         struct upstream_question question = {.method = call->method->name,
                                              .repeatable = !(call->method->flags & MESH_WRITES),
                                              .timeout_ms =
-                                                 wait_ms_of(task->vars) + UPSTREAM_ANSWER_MS,
+                                                 wait_ms_of(task, INT64_MAX) + UPSTREAM_ANSWER_MS,
                                              .done = on_answer,
                                              .arg = call};
 
@@ -351,7 +350,7 @@ static void route(struct task *task)
         if (call->method->flags & MESH_IN_PRIMARY)
                 datacenter =
                     authority_is_primary(agent) ? config->datacenter : config->primary_datacenter;
-        call->deadline_ms = uv_now(&agent->loop) + wait_ms_of(task->vars);
+        call->deadline_ms = uv_now(&agent->loop) + wait_ms_of(task, 0);
         call->restores = store_restore_count(agent->store);
         if (agent->server == NULL)
                 pass_on(task, asked);

@@ -7,11 +7,10 @@
 
 #include "control/agent/tokens/login.h"
 #include "control/agent/tokens/tokens_internal.h"
+#include "control/config/query_time.h"
 
-#define NS_PER_MS       1000000
-#define WAIT_DEFAULT_MS 300000
-#define WAIT_MAX_MS     600000
-#define WAIT_DUE_MS     5000 // for the initial management token
+#define NS_PER_MS   1000000
+#define WAIT_DUE_MS 5000 // for the initial management token
 
 static void run(void *arg);
 
@@ -246,7 +245,7 @@ static bool block(struct acl_call *call, const struct acl_request *request)
 {
         const char *source = json_text(call->args, "SourceDatacenter"); // of the caller's index
         json_int_t wait_ns = json_schema_int(call->args, "MaxQueryTime");
-        uint64_t wait_ms = wait_ns > 0 ? (uint64_t)wait_ns / NS_PER_MS : WAIT_DEFAULT_MS;
+        uint64_t wait_ms = query_time_ms(call->tokens->agent->config, wait_ns);
 
         if (!call->method->reads || call->has_waited)
                 return false;
@@ -262,8 +261,7 @@ static bool block(struct acl_call *call, const struct acl_request *request)
         if (call->listener.changed == NULL) {
                 call->listener.changed = run;
                 tokens_listen(call->tokens, &call->listener);
-                uv_timer_start(&call->timer, on_time_over,
-                               wait_ms < WAIT_MAX_MS ? wait_ms : WAIT_MAX_MS, 0);
+                uv_timer_start(&call->timer, on_time_over, wait_ms, 0);
         }
         return true;
 }

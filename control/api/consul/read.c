@@ -5,13 +5,12 @@
 
 #include "control/api/consul/consul_internal.h"
 #include "control/base/text/filter.h"
+#include "control/config/query_time.h"
 #include "control/state/mesh/central.h"
 #include "lictor/random.h"
 
-// Limits of MaxQueryTime, and the part of it that is added at random: watchers that were woken
+// The part of MaxQueryTime that is added at random: watchers that were woken
 // together do not time out together.
-#define WAIT_DEFAULT_MS     UINT64_C(300000)
-#define WAIT_MAX_MS         UINT64_C(600000)
 #define WAIT_JITTER_DIVISOR 16
 #define NS_PER_MS           1000000
 // Limits consul_service.kept.
@@ -158,16 +157,13 @@ static struct consul_waiting *begin_waiting(struct consul_call *call,
                                             const struct consul_read *read)
 {
         struct consul_waiting *waiting = calloc(1, sizeof(*waiting));
-        uint64_t wait_ms = WAIT_DEFAULT_MS;
+        uint64_t wait_ms = query_time_ms(read->service->agent->config, read->query.max_wait_ns);
 
         if (waiting == NULL)
                 return NULL;
         waiting->call = call;
         waiting->restores = store_restore_count(read->store);
         waiting->hub = store_watches(read->store);
-        if (read->query.max_wait_ns > 0)
-                wait_ms = (uint64_t)read->query.max_wait_ns / NS_PER_MS;
-        wait_ms = wait_ms > WAIT_MAX_MS ? WAIT_MAX_MS : wait_ms;
         wait_ms += random_next(&read->service->random) % (wait_ms / WAIT_JITTER_DIVISOR + 1);
         uv_timer_init(&read->service->agent->loop, &waiting->timer);
         waiting->timer.data = waiting;

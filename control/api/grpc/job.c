@@ -5,12 +5,10 @@
 #include "control/api/grpc/services.h"
 #include "control/base/bytes/memory.h"
 #include "control/base/text/duration.h"
+#include "control/config/query_time.h"
 #include "lictor/bytes.h"
 
-#define BACKLOG_MAX     ((size_t)1 << 20)
-#define WAIT_DEFAULT_MS 300000
-#define WAIT_MAX_MS     600000
-#define NS_PER_MS       1000000
+#define BACKLOG_MAX ((size_t)1 << 20)
 
 // --- The end.
 
@@ -153,15 +151,15 @@ static void on_rights(void *arg, const char *error)
                 begin(job);
 }
 
-static uint64_t wait_ms_of(const struct grpc_call *call)
+static uint64_t wait_ms_of(const struct config *config, const struct grpc_call *call)
 {
         int64_t ns;
 
         if (strtoull(grpc_call_metadata(call, "min-query-index"), NULL, 10) == 0)
                 return 0;
-        if (duration_parse(grpc_call_metadata(call, "max-query-time"), &ns) < 0 || ns <= 0)
-                return WAIT_DEFAULT_MS;
-        return ns / NS_PER_MS < WAIT_MAX_MS ? (uint64_t)(ns / NS_PER_MS) : WAIT_MAX_MS;
+        if (duration_parse(grpc_call_metadata(call, "max-query-time"), &ns) < 0)
+                ns = 0;
+        return query_time_ms(config, ns);
 }
 
 static bool is_message(const uint8_t *bytes, size_t len)
@@ -184,7 +182,7 @@ void grpc_job_serve(void *owner, struct grpc_call *call, const uint8_t *request,
         *job = (struct grpc_job){.agent = binding->agent,
                                  .endpoint = binding->endpoint,
                                  .call = call,
-                                 .wait_ms = wait_ms_of(call),
+                                 .wait_ms = wait_ms_of(binding->agent->config, call),
                                  .failure = GRPC_CODE_UNKNOWN,
                                  .request_len = request_len};
         memcpy(job->request, request, request_len);
