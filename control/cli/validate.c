@@ -6,6 +6,7 @@
 #include "control/agent/mesh/mesh.h"
 #include "control/cli/cli.h"
 #include "control/config/config.h"
+#include "control/local/services/definition.h"
 #include "lictor/bytes.h"
 
 struct options {
@@ -65,7 +66,9 @@ static int validate(const struct config_input *input, bool quiet)
         struct config *config;
         int ret = config_build(input, &config, &report);
 
-        if (ret == 0 && mesh_check_config(config, why, sizeof(why)) < 0) {
+        if (ret == 0 &&
+            (mesh_check_config(config, why, sizeof(why)) < 0 ||
+             definition_check_files(config->services, config->checks, why, sizeof(why)) < 0)) {
                 report.error = strdup(why);
                 ret = -EINVAL;
         }

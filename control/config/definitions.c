@@ -116,6 +116,14 @@ static int check_sidecar(struct build *build, const json_t *service)
         if (setting_get(sidecar, "connect.sidecar_service") != NULL)
                 return lines_add(&build->errors,
                                  "sidecar_service can't have a nested sidecar_service");
+        // Consul refuses this weight, but versions without sidecars started with it.
+        if (setting_int(sidecar, "weights.passing", 1) < 1) {
+                json_object_del(json_object_get(sidecar, "weights"), "passing");
+                if (lines_add(&build->warnings,
+                              "sidecar_service: weights.passing must be greater than 0; using 1") <
+                    0)
+                        return -ENOMEM;
+        }
         return check_service(build, sidecar);
 }
 

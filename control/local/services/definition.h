@@ -99,4 +99,9 @@ json_t *definition_service_check(const json_t *definition, size_t n);
 /** The number of checks in a service's definition. */
 size_t definition_check_count(const json_t *definition);
 
+// Checks the checks of a configuration by the rules that hold on every host.
+// returns  0, or -EINVAL with the error of Consul's `validate`.
+int definition_check_files(const json_t *services, const json_t *checks, char *error,
+                           size_t error_size);
+
 #endif

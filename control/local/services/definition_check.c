@@ -221,3 +221,49 @@ int definition_check_service(const json_t *definition, const struct definition_r
         }
         return check_tagged_addresses(json_object_get(definition, "TaggedAddresses"), refusal);
 }
+
+// @service  the check's, or NULL. Both are spelled as in files.
+static int check_in_file(const json_t *service, const json_t *check, char *error, size_t error_size)
+{
+        const char *name = json_schema_string(check, "name"), *fault;
+        char problem[JSON_SCHEMA_ERROR_MAX];
+        json_t *definition;
+
+        if (json_object_size(check) == 0 ||
+            json_schema_apply(&local_check_schema, JSON_SCHEMA_SNAKE_CASE, check, &definition,
+                              problem) < 0)
+                return 0;
+        fault = find_contradiction(definition);
+        json_decref(definition);
+        if (fault == NULL)
+                return 0;
+        if (service == NULL)
+                return error_set(error, error_size, "check \"%s\": %s", name, fault);
+        return error_set(error, error_size, "service \"%s\": check \"%s\": %s",
+                         json_schema_string(service, "name"), name, fault);
+}
+
+static int check_all_in_file(const json_t *service, const json_t *checks, char *error,
+                             size_t error_size)
+{
+        for (size_t i = 0; i < json_array_size(checks); i++) {
+                if (check_in_file(service, json_array_get(checks, i), error, error_size) < 0)
+                        return -EINVAL;
+        }
+        return 0;
+}
+
+int definition_check_files(const json_t *services, const json_t *checks, char *error,
+                           size_t error_size)
+{
+        for (size_t i = 0; i < json_array_size(services); i++) {
+                const json_t *service = json_array_get(services, i);
+
+                if (check_all_in_file(service, json_object_get(service, "checks"), error,
+                                      error_size) < 0 ||
+                    check_in_file(service, json_object_get(service, "check"), error, error_size) <
+                        0)
+                        return -EINVAL;
+        }
+        return check_all_in_file(NULL, checks, error, error_size);
+}

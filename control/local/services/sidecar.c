@@ -39,6 +39,7 @@ static void inherit(json_t *sidecar, const json_t *parent)
         fill(sidecar, "ID", json_pack("s+", id, SIDECAR_SUFFIX));
         fill(sidecar, "Name", json_pack("s+", name, SIDECAR_SUFFIX));
         fill(sidecar, "Kind", json_string("connect-proxy"));
+        fill(json_object_get(sidecar, "Weights"), "Passing", json_integer(1));
         fill(sidecar, "Proxy", json_object());
         proxy = json_object_get(sidecar, "Proxy");
         fill(proxy, "DestinationServiceName", json_string(name));
