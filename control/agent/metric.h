@@ -9,7 +9,7 @@
 
 enum metric_kind { METRIC_GAUGE, METRIC_COUNTER, METRIC_SAMPLE };
 
-#define METRIC_LABEL_MAX 2u
+#define METRIC_LABEL_MAX 9u
 
 struct metric_label {
         const char *name; /* static */

@@ -6,6 +6,7 @@
 #include <sys/random.h>
 #include <xxhash.h>
 
+#include "control/agent/metric.h"
 #include "control/agent/rights/rights.h"
 #include "control/api/context.h"
 #include "control/api/gate.h"
@@ -13,6 +14,7 @@
 #include "control/api/relay.h"
 #include "control/api/rights/rights.h"
 #include "control/api/routes.h"
+#include "lictor/bytes.h"
 
 // A kept answer holds the watches that a blocking query would, and the first that fires drops it.
 // So an answer is never older than the store.
@@ -28,6 +30,28 @@
 #define TOTAL_MAX  (32u << 20)
 // Estimated bytes of an answer's headers and watches.
 #define ANSWER_OVERHEAD 1536u
+
+enum outcome { HIT, MISS_NEW, MISS_BLOCK, OUTCOME_COUNT };
+
+#define COUNTERS(type)                                                                             \
+        {                                                                                          \
+                "consul.cache." type ".hit", "consul.cache." type ".miss_new",                     \
+                    "consul.cache." type ".miss_block"                                             \
+        }
+
+// The types of Consul's cache, by the beginnings of their routes.
+static const struct {
+        const char *counters[OUTCOME_COUNT], *routes[2];
+} types[] = {
+    {COUNTERS("catalog-datacenters"), {"/v1/catalog/datacenters"}},
+    {COUNTERS("catalog-list-services"), {"/v1/catalog/services"}},
+    {COUNTERS("catalog-services"), {"/v1/catalog/service/", "/v1/catalog/connect/"}},
+    {COUNTERS("compiled-discovery-chain"), {"/v1/discovery-chain/"}},
+    {COUNTERS("connect-ca-root"), {"/v1/agent/connect/ca/roots"}},
+    {COUNTERS("health-services"), {"/v1/health/"}},
+    {COUNTERS("intention-match"), {"/v1/connect/intentions/match", "/v1/agent/connect/authorize"}},
+    {COUNTERS("prepared-query"), {"/v1/query/"}},
+};
 
 struct kept {
         struct api_read read; // for its watches; has no request
@@ -50,6 +74,7 @@ struct api_cache {
         uint32_t seen[SET_COUNT][SEEN_WAYS]; // hashes of targets that came once
         uint8_t next_seen[SET_COUNT];
         uint32_t asked[ASKED_COUNT]; // hashes of requests with ?cached
+        uint64_t outcomes[ARRAY_LEN(types)][OUTCOME_COUNT];
 };
 
 int api_cache_create(struct api *api)
@@ -233,6 +258,39 @@ static bool was_asked(struct api_cache *cache, uint64_t hash)
         return was;
 }
 
+void api_reply_cache_outcome(const struct api *api, struct http_request *request, bool hit)
+{
+        const char *pattern = api_route_of(request)->pattern;
+        enum outcome miss = http_request_param(request, "index") != NULL ? MISS_BLOCK : MISS_NEW;
+
+        for (size_t i = 0; i < ARRAY_LEN(types); i++) {
+                for (size_t k = 0; k < ARRAY_LEN(types[i].routes); k++) {
+                        const char *route = types[i].routes[k];
+
+                        if (route != NULL && strncmp(pattern, route, strlen(route)) == 0)
+                                api->cache->outcomes[i][hit ? HIT : miss]++;
+                }
+        }
+        http_reply_header(request, "X-Cache", hit ? "HIT" : "MISS");
+        if (hit)
+                http_reply_header(request, "Age", "0");
+}
+
+void api_cache_report(const struct api *api, void (*add)(void *arg, const struct metric *metric),
+                      void *arg)
+{
+        struct metric metric = {.kind = METRIC_COUNTER, .help = "Answers with this X-Cache."};
+
+        for (size_t i = 0; api->cache != NULL && i < ARRAY_LEN(types); i++) {
+                for (size_t k = 0; k < OUTCOME_COUNT; k++) {
+                        metric.name = types[i].counters[k];
+                        metric.value = (double)api->cache->outcomes[i][k];
+                        if (metric.value > 0)
+                                add(arg, &metric);
+                }
+        }
+}
+
 void api_reply_cached(const struct api *api, struct http_request *request)
 {
         const struct api_route *route = api_route_of(request);
@@ -243,9 +301,7 @@ void api_reply_cached(const struct api *api, struct http_request *request)
         // The agent's own store takes the place of Consul's cache; its answers are never old.
         hit = was_asked(api->cache, hash_question(api, request, route->cache_key)) &&
               ((route->rules & RENEWED) || !wants_fresh(request));
-        http_reply_header(request, "X-Cache", hit ? "HIT" : "MISS");
-        if (hit)
-                http_reply_header(request, "Age", "0");
+        api_reply_cache_outcome(api, request, hit);
 }
 
 static struct kept **find_place(struct api_cache *cache, uint64_t hash)

@@ -11,6 +11,7 @@ struct api_cache;
 struct api_read;
 struct http_answer;
 struct http_request;
+struct metric;
 
 // Create api->cache. returns  0 or -ENOMEM.
 int api_cache_create(struct api *api);
@@ -24,5 +25,10 @@ struct http_answer *api_cache_recall(void *app, const char *target, bool gzip);
 // Add the headers of Consul's cache to the answer to a request with ?cached: a miss when the
 // question is new, a hit from then on.
 void api_reply_cached(const struct api *api, struct http_request *request);
+// Add those headers for a known outcome, and count it.
+void api_reply_cache_outcome(const struct api *api, struct http_request *request, bool hit);
+// Report the counts as consul.cache.*.
+void api_cache_report(const struct api *api, void (*add)(void *arg, const struct metric *metric),
+                      void *arg);
 
 #endif

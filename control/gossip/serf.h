@@ -179,7 +179,7 @@ const struct coordinate *serf_coordinate_of(const struct serf *s, struct pack_sl
 struct serf_statistics {
         uint64_t member_clock, event_clock, query_clock;
         size_t failed, left;
-        size_t intent_queue, event_queue, query_queue;
+        size_t intent_queue, event_queue, query_queue, swim_queue;
         unsigned health_score;
         unsigned coordinate_resets;
 };

@@ -388,6 +388,7 @@ void serf_statistics(const struct serf *s, struct serf_statistics *out)
             .intent_queue = s->intent_queue.count,
             .event_queue = s->event_queue.count,
             .query_queue = s->query_queue.count,
+            .swim_queue = swim_broadcast_count(s->swim),
             .health_score = swim_awareness(s->swim),
             .coordinate_resets = s->coordinates.resets,
         };

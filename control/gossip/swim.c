@@ -227,3 +227,8 @@ uint64_t swim_refused_count(const struct swim *s)
 {
         return s->refused_count;
 }
+
+size_t swim_broadcast_count(const struct swim *s)
+{
+        return s->broadcasts.count;
+}

@@ -150,6 +150,8 @@ const struct swim_node *swim_self(const struct swim *s);
 /** Nodes known, and those of them alive or suspect. */
 size_t swim_count(const struct swim *s);
 size_t swim_alive_count(const struct swim *s);
+/** How many messages about nodes wait to be gossiped. */
+size_t swim_broadcast_count(const struct swim *s);
 /** Lifeguard's local health: 0 is well. */
 unsigned swim_awareness(const struct swim *s);
 /** How often a node was not taken in because there were members_max. */

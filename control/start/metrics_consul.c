@@ -6,6 +6,7 @@
 #include "control/agent/agent.h"
 #include "control/agent/tokens/figures.h"
 #include "control/api/api.h"
+#include "control/api/cache.h"
 #include "control/api/consul/service.h"
 #include "control/cluster/server/server.h"
 #include "control/gossip/member/members.h"
@@ -204,6 +205,31 @@ static void add_requests(struct metric_list *list, const struct api *api)
         }
 }
 
+static void label_flag(struct metric *metric, const char *name, bool value)
+{
+        metric_label(metric, name, value ? "true" : "false");
+}
+
+static void label_call(struct metric *metric, const struct consul_call_labels *call)
+{
+        metric_label(metric, "method", call->method);
+        label_flag(metric, "errored", call->errored);
+        metric_label(metric, "request_type",
+                     call->reads    ? "read"
+                     : call->writes ? "write"
+                                    : "unreported");
+        metric_label(metric, "rpc_type", "net/rpc");
+        label_flag(metric, "leader", call->leader);
+        if (call->reads) {
+                label_flag(metric, "allow_stale", call->stale);
+                label_flag(metric, "blocking", call->blocking);
+        }
+        if (*call->datacenter != '\0') {
+                metric_label(metric, "target_datacenter", call->datacenter);
+                metric_label(metric, "locality", call->forwarded ? "forwarded" : "local");
+        }
+}
+
 static void add_calls(struct metric_list *list, const struct consul_service *service)
 {
         struct consul_call_time time;
@@ -214,8 +240,7 @@ static void add_calls(struct metric_list *list, const struct consul_service *ser
                                                   "Milliseconds to answer a call of Consul's RPC.",
                                                   time.count, time.sum_ms, time.max_ms);
 
-                metric_label(metric, "method", time.method);
-                metric_label(metric, "errored", time.errored ? "true" : "false");
+                label_call(metric, &time.labels);
         }
 }
 
@@ -245,8 +270,10 @@ void metrics_add_consul(struct metric_list *list, const struct agent *agent)
         }
         if (agent->runtime != NULL)
                 add_dns(list, agent);
-        if (agent->api != NULL)
+        if (agent->api != NULL) {
                 add_requests(list, agent->api);
+                api_cache_report(agent->api, add_copy, list);
+        }
         if (agent->consul != NULL)
                 add_calls(list, agent->consul);
         tokens_report(agent->tokens, add_copy, list);

@@ -84,7 +84,7 @@ const char *request_limits_take(const struct agent *agent, enum request_class ki
 }
 
 // Operators must be able to see and mend a cluster that is overloaded.
-static enum request_class class_of(const char *method)
+enum request_class request_class_of(const char *method)
 {
         static const char *const exempt[] = {"Status.", "Operator.Raft", "Operator.Autopilot",
                                              "Operator.ServerHealth", "/TransferLeader"};
@@ -110,8 +110,9 @@ const char *request_limits_take_call(void *agent, const char *method, const char
 {
         const struct agent *self = agent;
 
-        return self->limiter != NULL ? request_limits_take(self, class_of(method), method, source)
-                                     : NULL;
+        return self->limiter != NULL
+                   ? request_limits_take(self, request_class_of(method), method, source)
+                   : NULL;
 }
 
 unsigned request_limits_status(const char *error, unsigned otherwise)

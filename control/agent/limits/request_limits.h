@@ -40,4 +40,7 @@ const char *request_limits_take_call(void *agent, const char *method, const char
 /** The HTTP status for an error that tells of a rate limit, here or elsewhere; else @otherwise. */
 unsigned request_limits_status(const char *error, unsigned otherwise);
 
+/** The class of a method of RPC or gRPC, by its name. */
+enum request_class request_class_of(const char *method);
+
 #endif

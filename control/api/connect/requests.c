@@ -1,6 +1,7 @@
 #include <string.h>
 
 #include "control/agent/connect/connect.h"
+#include "control/api/cache.h"
 #include "control/api/connect/connect_internal.h"
 #include "control/base/text/duration.h"
 #include "control/cluster/authority/ca_state.h"
@@ -76,9 +77,5 @@ void connect_answer_by(struct api *api, struct http_request *request, task_step_
 
 void connect_reply_cache(const struct task *task)
 {
-        bool is_hit = json_schema_bool(task->vars, "Hit");
-
-        http_reply_header(task->data, "X-Cache", is_hit ? "HIT" : "MISS");
-        if (is_hit)
-                http_reply_header(task->data, "Age", "0");
+        api_reply_cache_outcome(task->agent->api, task->data, json_schema_bool(task->vars, "Hit"));
 }

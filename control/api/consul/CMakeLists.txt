@@ -23,5 +23,6 @@ lictor_shell(ct_consul
     snapshot.c
     status.c
     subscribe.c
+    times.c
     topology.c
   DEPENDS PkgConfig::JANSSON PkgConfig::UV PkgConfig::URCU PkgConfig::DPDK PkgConfig::XXHASH)

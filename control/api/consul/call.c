@@ -71,29 +71,12 @@ static void end_call(struct rpc_call *rpc, struct relay_incoming *incoming, cons
         byte_buffer_fini(take_body);
 }
 
-static void note_time(const struct consul_call *call, bool errored)
-{
-        size_t method =
-            ((uintptr_t)call->method - (uintptr_t)consul_methods) / sizeof(consul_methods[0]);
-        double took_ms = (double)(uv_hrtime() - call->began_ns) / 1e6;
-        struct consul_call_time *time;
-
-        if (method >= consul_method_count)
-                return;
-        time = &call->service->times[2 * method + errored];
-        time->method = call->method->rpc.name;
-        time->errored = errored;
-        time->count++;
-        time->sum_ms += took_ms;
-        time->max_ms = took_ms > time->max_ms ? took_ms : time->max_ms;
-}
-
 static void conclude(struct consul_call *take_call, const char *error,
                      struct byte_buffer *take_body)
 {
         const struct consul_call ended = *take_call;
 
-        note_time(take_call, error != NULL);
+        consul_times_end(take_call, error != NULL);
         release(take_call);
         if (ended.own_done == NULL) {
                 end_call(ended.rpc, ended.incoming, error, take_body);
@@ -243,8 +226,10 @@ static bool is_foreign(const struct consul_call *call, const char *datacenter)
 static void serve(struct consul_call *call)
 {
         const char *datacenter;
+        int ret = consul_datacenter_get(call->args, call->arena, &datacenter);
 
-        if (consul_datacenter_get(call->args, call->arena, &datacenter) < 0)
+        consul_times_begin(call, ret < 0 ? "" : datacenter);
+        if (ret < 0)
                 consul_call_refuse(call, CONSUL_UNREADABLE_TEXT);
         else if (is_foreign(call, datacenter))
                 consul_call_relay(call, datacenter);

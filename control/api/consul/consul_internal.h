@@ -37,7 +37,8 @@ struct consul_service {
         struct consul_followings followings; // calls of it, not ended yet
         struct consul_snapshots snapshots;   // connections
         unsigned snapshot_count;
-        struct consul_call_time times[]; // two for each method: answers, refusals
+        struct consul_call_time *times;
+        size_t time_count;
 };
 
 // --- call.c: a call, from a client's connection or from another datacenter. It ends when it is
@@ -72,6 +73,7 @@ struct consul_call {
         void (*cancelled)(void *arg);
         void *arg;
         uint64_t began_ns;
+        struct consul_call_labels labels;
         bool is_held;
         bool is_filtered;                        // ACLs hid instances of a prepared query
         void (*go_on)(struct consul_call *call); // see consul_call_when_readable()
@@ -112,6 +114,12 @@ size_t consul_kept_size(const struct consul_call *call);
 // Goes on, with the arguments, when the store is as fresh as asked for; refuses when it cannot be.
 void consul_call_when_readable(struct consul_call *call, enum server_consistency consistency,
                                void (*go_on)(struct consul_call *call));
+
+// --- times.c: the metric consul.rpc.server.call.
+
+// Sets the labels that a new call's arguments decide.
+void consul_times_begin(struct consul_call *call, const char *datacenter);
+void consul_times_end(const struct consul_call *call, bool errored);
 
 // --- rights.c: ACLs.
 

@@ -30,8 +30,7 @@ static int add_methods(const struct agent *agent, struct consul_service *service
 
 int consul_service_create(struct agent *agent, struct consul_service **out)
 {
-        struct consul_service *service =
-            calloc(1, sizeof(*service) + 2 * consul_method_count * sizeof(service->times[0]));
+        struct consul_service *service = calloc(1, sizeof(*service));
         int ret;
 
         if (service == NULL)
@@ -60,16 +59,6 @@ void consul_service_destroy(struct consul_service *take_service)
                 consul_rpc_close(take_service->anonymous, NULL, NULL);
         consul_subscribe_stop(take_service);
         consul_snapshot_stop(take_service);
+        free(take_service->times);
         free(take_service);
-}
-
-bool consul_service_next_time(const struct consul_service *service, size_t *cursor,
-                              struct consul_call_time *out)
-{
-        while (*cursor < 2 * consul_method_count) {
-                *out = service->times[(*cursor)++];
-                if (out->count > 0)
-                        return true;
-        }
-        return false;
 }

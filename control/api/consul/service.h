@@ -55,15 +55,21 @@ struct consul_service_stats {
 /** Figures of the gRPC server and its subscriptions since the start. */
 void consul_service_stats(const struct consul_service *service, struct consul_service_stats *out);
 
-/** How long the answers or the refusals of a method took. */
+/** What tells calls apart in the metrics. */
+struct consul_call_labels {
+        const char *method;  /* static */
+        char datacenter[48]; /* "": the call names none */
+        bool errored, leader, reads, writes, stale, blocking, forwarded;
+};
+
+/** How long the calls with the same labels took. */
 struct consul_call_time {
-        const char *method; /* static */
-        bool errored;
+        struct consul_call_labels labels;
         uint64_t count;
         double sum_ms, max_ms;
 };
 
-/** The next method that was called. @cursor  begins at 0. returns  false after the last. */
+/** The next kind of call made. @cursor  begins at 0. returns  false after the last. */
 bool consul_service_next_time(const struct consul_service *service, size_t *cursor,
                               struct consul_call_time *out);
 

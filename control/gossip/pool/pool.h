@@ -68,6 +68,7 @@ void pool_address_to(const struct swim_address *from, struct sockaddr_storage *o
 struct pool_counters {
         uint64_t packets_in, packets_out, bytes_in, bytes_out;
         uint64_t streams_in, streams_out;
+        uint64_t state_bytes_in, state_bytes_out; /* of the latest push/pull */
         uint64_t refused_encryption; /* plain where there are keys, the reverse, or no key fits */
         uint64_t refused_damaged;
         uint64_t refused_network; /* messages from, and members in, networks that are not allowed */

@@ -125,6 +125,7 @@ static int send_state(struct stream *t, bool join)
         int ret;
 
         serf_put_state(t->pool->serf, join, &message);
+        t->pool->counters.state_bytes_out = message.len;
         ret = send_message(t, &message);
         byte_buffer_fini(&message);
         return ret;
@@ -177,6 +178,7 @@ static int merge(struct stream *t, struct pack_slice body)
 {
         int ret = serf_merge_state(t->pool->serf, body, pool_now_us(t->pool));
 
+        t->pool->counters.state_bytes_in = body.length + 1u; // with its type
         if (ret != -EPERM)
                 return ret;
         if (t->purpose == PURPOSE_ANSWER)
