@@ -13,6 +13,12 @@
 #include "control/local/services/local.h"
 #include "lictor/version.h"
 
+static void begin_group(struct json_writer *w, const char *name)
+{
+        json_writer_key(w, name);
+        json_writer_begin_object(w);
+}
+
 static void put_number_text(struct json_writer *w, const char *key, uint64_t value)
 {
         char text[24];
@@ -84,6 +90,54 @@ static void put_acl_settings(const struct config_acl *acl, struct json_writer *w
         json_writer_end_object(w);
 }
 
+static void put_optional(struct json_writer *w, const char *key, const char *text)
+{
+        json_writer_put_string(w, key, text != NULL ? text : "");
+}
+
+static void put_tls_listener(struct json_writer *w, const char *key, const struct config_tls *tls,
+                             enum tls_listener which)
+{
+        static const char *const versions[] = {"TLS_AUTO", "TLSv1_0", "TLSv1_1", "TLSv1_2",
+                                               "TLSv1_3"};
+        const struct config_tls_listener *listener = &tls->listeners[which];
+
+        begin_group(w, key);
+        put_optional(w, "CAFile", listener->ca_file);
+        put_optional(w, "CAPath", listener->ca_path);
+        put_optional(w, "CertFile", listener->cert_file);
+        json_writer_key(w, "CipherSuites");
+        json_writer_begin_array(w);
+        for (unsigned i = 0; i < TLS_SUITE_COUNT; i++) {
+                if (listener->suites & 1u << i)
+                        json_writer_string(w, tls_suites[i].name);
+        }
+        json_writer_end_array(w);
+        json_writer_put_string(w, "KeyFile", "hidden");
+        json_writer_put_string(w, "TLSMinVersion", versions[listener->min_version]);
+        json_writer_put_bool(w, "UseAutoCert", which == TLS_GRPC && tls->grpc_uses_auto_cert);
+        json_writer_put_bool(w, "VerifyIncoming", listener->verify_incoming);
+        json_writer_put_bool(w, "VerifyOutgoing", listener->verify_outgoing);
+        json_writer_put_bool(w, "VerifyServerHostname",
+                             which == TLS_RPC && tls->verify_server_hostname);
+        json_writer_end_object(w);
+}
+
+static void put_tls_settings(const struct config *config, struct json_writer *w)
+{
+        begin_group(w, "TLS");
+        json_writer_put_bool(w, "AutoTLS", config->tls.is_automatic);
+        json_writer_put_string(w, "Domain", setting_string(config->merged, "domain", "consul."));
+        json_writer_put_bool(w, "EnableAgentTLSForChecks", config->tls.is_for_checks);
+        put_tls_listener(w, "GRPC", &config->tls, TLS_GRPC);
+        put_tls_listener(w, "HTTPS", &config->tls, TLS_HTTPS);
+        put_tls_listener(w, "InternalRPC", &config->tls, TLS_RPC);
+        json_writer_put_string(w, "NodeName", config->node_name);
+        json_writer_put_bool(w, "ServerMode", config->server);
+        json_writer_put_string(w, "ServerName", setting_string(config->merged, "server_name", ""));
+        json_writer_end_object(w);
+}
+
 static void write_debug_config(const struct api *api, struct json_writer *w)
 {
         const struct config *config = api->agent->config;
@@ -123,6 +177,7 @@ static void write_debug_config(const struct api *api, struct json_writer *w)
         json_writer_put_int(w, "SerfPortWAN", config->ports.serf_wan);
         json_writer_put_bool(w, "ServerMode", config->server);
         json_writer_put_int(w, "ServerPort", config->ports.server);
+        put_tls_settings(config, w);
         json_writer_end_object(w);
 }
 
@@ -133,12 +188,6 @@ static void write_coordinate(const struct api *api, struct json_writer *w)
         const struct coordinate origin = COORDINATE_ORIGIN;
 
         api_write_coordinate(w, serf != NULL ? serf_coordinate(serf) : &origin);
-}
-
-static void begin_group(struct json_writer *w, const char *name)
-{
-        json_writer_key(w, name);
-        json_writer_begin_object(w);
 }
 
 // Clients find the gRPC ports here. No version of Envoy is supported.

@@ -17,6 +17,7 @@
 #include "control/api/routes.h"
 #include "control/config/settings.h"
 #include "control/wire/http/browser.h"
+#include "control/wire/http/limit_link.h"
 #include "control/wire/http/screen.h"
 #include "lictor/address.h"
 
@@ -112,6 +113,17 @@ static int set_writers(const struct config *config, struct settings *settings, c
         settings->http.writers = settings->writers;
         settings->http.writer_count = count;
         return 0;
+}
+
+#define SETTINGS_URL "https://www.consul.io/docs/agent/config/config-files"
+
+static const char *limit_link(const struct http_route *route)
+{
+        enum api_body body = ((const struct api_route *)route->more)->body;
+
+        if (body == BODY_VALUE)
+                return SETTINGS_URL "#kv_max_value_size";
+        return body == BODY_TXN ? SETTINGS_URL "#txn_max_req_len" : NULL;
 }
 
 static int set_routes(struct api *api, const struct config *config, struct settings *settings)
@@ -248,6 +260,7 @@ int api_create(struct api **out, struct agent *agent, char *error, size_t error_
         }
         allow_hosts(api);
         http_screen_set(api->http, api_restore_screen);
+        http_server_set_limit_link(api->http, limit_link);
         api_read_start(api);
         *out = api;
         return 0;

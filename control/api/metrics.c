@@ -2,10 +2,12 @@
 #include <string.h>
 #include <strings.h>
 #include <time.h>
+#include <zlib.h>
 
 #include "control/agent/metric.h"
 #include "control/api/handlers.h"
 #include "control/api/rights/admit.h"
+#include "control/base/bytes/memory.h"
 
 static void write_labels(struct json_writer *w, const struct metric *metric)
 {
@@ -277,6 +279,8 @@ void api_agent_metrics(struct http_request *request, void *app)
 // --- The stream: a document now and one for each interval.
 
 #define STREAM_INTERVAL_MS 10000u
+#define GZIP_WINDOW        (15 + 16)
+#define FLUSH_BYTES        16 // that Z_SYNC_FLUSH may add to deflateBound()
 
 struct stream {
         const struct agent *agent;
@@ -284,7 +288,26 @@ struct stream {
         uv_timer_t timer;
         char *text; // the latest document
         size_t len, sent;
+        bool is_gzip;
+        z_stream deflater;
 };
+
+// Each document is flushed, so that the client can read it before the next one comes.
+static void compress_document(struct stream *stream)
+{
+        z_stream *z = &stream->deflater;
+        size_t bound = deflateBound(z, stream->len) + FLUSH_BYTES;
+        char *packed = memory_resize(NULL, bound);
+
+        z->next_in = (Bytef *)stream->text;
+        z->avail_in = (uInt)stream->len;
+        z->next_out = (Bytef *)packed;
+        z->avail_out = (uInt)bound;
+        (void)deflate(z, Z_SYNC_FLUSH);
+        free(stream->text);
+        stream->text = packed;
+        stream->len = bound - z->avail_out;
+}
 
 static void on_interval(uv_timer_t *timer)
 {
@@ -303,6 +326,8 @@ static void on_interval(uv_timer_t *timer)
         free(metrics);
         free(stream->text);
         stream->text = json_writer_take(&w, &stream->len);
+        if (stream->is_gzip && stream->text != NULL)
+                compress_document(stream);
         stream->sent = stream->text != NULL ? 0 : stream->len;
         http_reply_stream_continue(stream->request);
 }
@@ -323,6 +348,8 @@ static void free_stream(uv_handle_t *timer)
 {
         struct stream *stream = timer->data;
 
+        if (stream->is_gzip)
+                deflateEnd(&stream->deflater);
         free(stream->text);
         free(stream);
 }
@@ -343,6 +370,11 @@ void api_agent_metrics_stream(struct http_request *request, void *app)
         }
         stream->agent = api->agent;
         stream->request = request;
+        stream->is_gzip = http_request_takes_gzip(request) &&
+                          deflateInit2(&stream->deflater, Z_BEST_SPEED, Z_DEFLATED, GZIP_WINDOW, 8,
+                                       Z_DEFAULT_STRATEGY) == Z_OK;
+        if (stream->is_gzip)
+                http_reply_header(request, "Content-Encoding", "gzip");
         uv_timer_init(&api->agent->loop, &stream->timer);
         stream->timer.data = stream;
         uv_timer_start(&stream->timer, on_interval, 0, STREAM_INTERVAL_MS);

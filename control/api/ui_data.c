@@ -8,6 +8,7 @@
 #include "control/base/bytes/ascii.h"
 #include "control/base/bytes/memory.h"
 #include "control/base/text/json_schema.h"
+#include "control/gossip/member/members.h"
 #include "control/state/acl/visible.h"
 #include "control/state/mesh/topology.h"
 #include "control/state/query/query.h"
@@ -23,9 +24,51 @@ static bool shows(const struct ui_node *dump, const struct record *record)
                                      : acl_sees(dump->identity, record);
 }
 
-void ui_write_node(const struct api *api, struct json_writer *w, const void *item)
+#define VERSION_KEY "consul-version"
+
+// A node that gets its version from gossip if it has registered none.
+struct versioned_node {
+        struct ui_node dump;
+        json_t **versions; // by address; made when the first node needs it
+};
+
+static void add_versions(json_t *versions, const struct serf *serf)
 {
-        const struct ui_node *dump = item;
+        for (size_t i = 0; serf != NULL && i < serf_member_count(serf); i++) {
+                const struct serf_member *member = serf_member_at(serf, i);
+                char address[INET6_ADDRSTRLEN] = "", version[MEMBER_TEXT_MAX];
+                struct sockaddr_storage endpoint;
+                struct member_info info;
+
+                members_info(member, &info);
+                member_build_version(&info, version, sizeof(version));
+                pool_address_to(&member->address, &endpoint);
+                uv_ip_name((const struct sockaddr *)&endpoint, address, sizeof(address));
+                if (*version != '\0')
+                        json_object_set_new(versions, address, json_string(version));
+        }
+}
+
+// @version  added to the metadata; may be NULL.
+static void put_meta(const struct api *api, struct json_writer *w, const struct catalog_node *node,
+                     const char *version)
+{
+        if (version == NULL) {
+                api_put_map(w, "Meta", &node->meta,
+                            strcmp(node->name, api->agent->config->node_name) != 0);
+                return;
+        }
+        json_writer_key(w, "Meta");
+        json_writer_begin_object(w);
+        json_writer_put_string(w, VERSION_KEY, version);
+        for (uint32_t i = 0; i < node->meta.count; i++)
+                json_writer_put_string(w, node->meta.pairs[i].key, node->meta.pairs[i].value);
+        json_writer_end_object(w);
+}
+
+static void write_dump(const struct api *api, struct json_writer *w, const struct ui_node *dump,
+                       const char *version)
+{
         const struct catalog_node *node = &dump->record->node;
         const struct service_record *service;
         const struct check_record *check;
@@ -36,7 +79,7 @@ void ui_write_node(const struct api *api, struct json_writer *w, const void *ite
         json_writer_put_string(w, "Node", node->name);
         json_writer_put_string(w, "Address", node->address);
         api_put_map(w, "TaggedAddresses", &node->tagged_addresses, true);
-        api_put_map(w, "Meta", &node->meta, strcmp(node->name, api->agent->config->node_name) != 0);
+        put_meta(api, w, node, version);
         json_writer_key(w, "Services");
         json_writer_begin_array(w);
         store_services_of_node(api->agent->store, node->name, &it);
@@ -56,8 +99,32 @@ void ui_write_node(const struct api *api, struct json_writer *w, const void *ite
         json_writer_end_object(w);
 }
 
+void ui_write_node(const struct api *api, struct json_writer *w, const void *item)
+{
+        write_dump(api, w, item, NULL);
+}
+
+static void write_versioned(const struct api *api, struct json_writer *w, const void *item)
+{
+        const struct versioned_node *it = item;
+        const struct catalog_node *node = &it->dump.record->node;
+
+        if (text_map_get(&node->meta, VERSION_KEY) != NULL) {
+                write_dump(api, w, &it->dump, NULL);
+                return;
+        }
+        if (*it->versions == NULL) {
+                *it->versions = json_object();
+                add_versions(*it->versions, members_serf(api->agent->members, MEMBER_WAN));
+                add_versions(*it->versions, members_serf(api->agent->members, MEMBER_LAN));
+        }
+        write_dump(api, w, &it->dump,
+                   json_string_value(json_object_get(*it->versions, node->address)));
+}
+
 static void write_nodes(const struct api_read *read, struct json_writer *w)
 {
+        json_t *versions = NULL;
         const struct node_record *node;
         struct store_iter it;
 
@@ -65,9 +132,11 @@ static void write_nodes(const struct api_read *read, struct json_writer *w)
         store_nodes(read->api->agent->store, &it);
         while ((node = store_next_node(&it)) != NULL) {
                 if (api_sees(read->request, &node->head))
-                        api_write_item(read, w, NULL, ui_write_node,
-                                       &(struct ui_node){node, read->request, NULL});
+                        api_write_item(
+                            read, w, NULL, write_versioned,
+                            &(struct versioned_node){{node, read->request, NULL}, &versions});
         }
+        json_decref(versions);
         json_writer_end_array(w);
 }
 
@@ -98,8 +167,10 @@ static void write_node(const struct api_read *read, struct json_writer *w)
 {
         const struct ui_node dump = {store_node_get(read->api->agent->store, read->name),
                                      read->request, NULL};
+        json_t *versions = NULL;
 
-        ui_write_node(read->api, w, &dump);
+        write_versioned(read->api, w, &(struct versioned_node){dump, &versions});
+        json_decref(versions);
 }
 
 void api_ui_node(struct http_request *request, void *app)

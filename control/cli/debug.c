@@ -34,7 +34,7 @@ static const char *const targets[TARGET_COUNT] = {
 
 struct options {
         struct client_options client;
-        bool wanted[TARGET_COUNT], any_wanted, wants_profiles, no_archive;
+        bool wanted[TARGET_COUNT], any_wanted, wants_profiles, wants_past, no_archive;
         const char *unknown; // a target that does not exist
         int64_t duration_ns, interval_ns;
         const char *output;
@@ -61,6 +61,9 @@ static int set_option(void *context, const struct flag *flag, const char *value,
                 return duration_parse(value, &options->duration_ns);
         case 'i':
                 return duration_parse(value, &options->interval_ns);
+        case 's':
+                options->wants_past = *value != '\0';
+                break;
         default:
                 options->output = value;
         }
@@ -102,6 +105,8 @@ static const struct flag flags[] = {
      "The folder to write, and .tar.gz behind it the archive. Default: lictor-debug- and the time, "
      "where the command is run.",
      set_option, "output"},
+    {"since", FLAG_STRING, "<duration>", "Not supported: Consul runs hcdiag for it.", set_option,
+     "since"},
     CLIENT_FLAGS,
 };
 
@@ -349,6 +354,9 @@ static int check_options(struct options *options)
 {
         char duration[DURATION_TEXT_MAX], interval[DURATION_TEXT_MAX], text[160];
 
+        if (options->wants_past)
+                return refuse("-since is not supported, as it needs hcdiag. Use -duration to "
+                              "capture from now on");
         if (options->duration_ns < DURATION_MIN_NS)
                 return refuse("duration must be longer than 10s");
         if (options->interval_ns < INTERVAL_MIN_NS)

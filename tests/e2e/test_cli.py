@@ -296,6 +296,7 @@ class Debug(TestCase):
         for args, why in ((["-duration=9s"], "duration must be longer than 10s"),
                           (["-interval=1s"], "interval must be longer than 5s"),
                           (["-duration=20s", "-interval=25s"], "duration (20s) must be longer than interval (25s)"),
+                          (["-since=1h"], "-since is not supported"),
                           (["-capture=smoke"], "target not found: smoke"), (["x"], "Too many arguments"),
                           (["-http-addr=127.0.0.1:1"], "connection refused")):
             done = run("debug", *args)

@@ -4,7 +4,9 @@ import json
 import os
 import signal
 import time
+import zlib
 
+from consul_rpc import Plain
 from lictor_e2e import PATIENCE_S, Agent, TestCase, eventually, free_port, main
 from test_cli import run
 from test_cluster import Cluster
@@ -76,6 +78,60 @@ class OneServer(TestCase):
             lines.append(response.readline())
         self.assertIn("consul.host.cpu.idle", [g["Name"] for g in json.loads(b"".join(lines))["Gauges"]])
 
+    def test_the_stream_of_metrics_is_compressed_on_request(self):
+        connection = http.client.HTTPConnection("127.0.0.1", self.agent.http_port, timeout=PATIENCE_S)
+        self.addCleanup(connection.close)
+        connection.request("GET", "/v1/agent/metrics/stream", headers={"Accept-Encoding": "gzip"})
+        response, inflater, text = connection.getresponse(), zlib.decompressobj(31), b""
+        self.assertEqual(response.headers["Content-Encoding"], "gzip")
+        while not text.endswith(b"\n}\n") and (part := response.read1()):
+            text += inflater.decompress(part)
+        self.assertIn("Gauges", json.loads(text))
+
+    def test_cached_reads_and_calls_are_counted(self):
+        for _ in range(3):
+            self.agent.get("/v1/catalog/datacenters?cached")
+        with Plain(self.agent.config["ports"]["server"]) as plain:
+            plain.ask("KVS.Get", {"Datacenter": "dc1", "Key": "k", "AllowStale": True})
+        metrics = self.agent.get("/v1/agent/metrics")[1]
+        counts = {counter["Name"]: counter["Count"] for counter in metrics["Counters"]}
+        self.assertEqual([counts[f"consul.cache.catalog-datacenters.{end}"] for end in ("miss_new", "hit")], [1, 2])
+        self.assertIn({"method": "KVS.Get", "errored": "false", "request_type": "read", "rpc_type": "net/rpc",
+                       "leader": "true", "allow_stale": "true", "blocking": "false", "target_datacenter": "dc1",
+                       "locality": "local"}, [sample["Labels"] for sample in metrics["Samples"]])
+
+    def test_the_settings_of_tls_are_shown(self):
+        https = self.agent.get("/v1/agent/self")[1]["DebugConfig"]["TLS"]["HTTPS"]
+        self.assertEqual((https["KeyFile"], https["TLSMinVersion"]), ("hidden", "TLSv1_2"))
+
+    def test_a_large_body_is_refused_with_a_link(self):
+        for path, key in (("/v1/kv/large", "kv_max_value_size"), ("/v1/txn", "txn_max_req_len")):
+            self.assertIn(f"/config-files#{key}.", self.agent.request("PUT", path, "x" * 600000)[1])
+
+    def test_a_node_gets_the_version_of_the_member_at_its_address(self):
+        for name, address, meta in (("twin", "127.0.0.1", {"consul-version": "1.16.4"}), ("far", "10.0.0.9", None)):
+            self.agent.put("/v1/catalog/register", {"Node": name, "Address": address})
+            node = self.agent.get(f"/v1/internal/ui/node/{name}")[1]
+            self.assertEqual(node["Meta"], meta)
+            self.assertIn(node, self.agent.get("/v1/internal/ui/nodes")[1])
+
+    def test_a_sidecar_weighs_at_least_one(self):
+        self.agent.register("light", Port=80, Connect={"SidecarService": {
+            "Weights": {"Passing": 0}, "Check": {"TTL": "1h"}}})
+        self.assertEqual(self.agent.get("/v1/agent/service/light-sidecar-proxy")[1]["Weights"]["Passing"], 1)
+
+    def test_validate_refuses_only_what_cannot_start(self):
+        check, connect = {"name": "c", "tcp": "127.0.0.1:1"}, {"sidecar_service": {"weights": {"passing": 0}}}
+        for config, status, text in [
+                ({"check": check}, 1, 'failed: check "c": Interval must be > 0'),
+                ({"service": {"name": "s", "check": check}}, 1, 'service "s": check "c": Interval must be > 0'),
+                ({"check": {**check, "interval": "1s"}, "ports": {"server": 0}}, 0, "is valid"),
+                ({"service": {"name": "s", "connect": connect}}, 0, "using 1")]:
+            path = self.agent.write("other.json", {"data_dir": "data", "bind_addr": "127.0.0.1", **config})
+            result = cli(self.agent, "validate", path)
+            self.assertEqual(result[0], status, result)
+            self.assertIn(text, result[1])
+
     def test_a_file_that_comes_or_goes_is_reloaded(self):
         path = self.agent.write("parts/debug.json", {"enable_debug": True})
         self.assertTrue(eventually(lambda: self.agent.get("/debug/pprof/cmdline")[0] == 200))
@@ -90,6 +146,16 @@ class OneServer(TestCase):
         path = os.path.join(self.agent.folder, "a%s.snap")
         self.assertEqual(cli(self.agent, "snapshot", "save", "-append-filename=dc,version", path % "")[0], 0)
         self.assertEqual(os.stat(path % "-1.16.4-dc1").st_mode & 0o777, 0o600)
+
+
+class QueryTimes(TestCase):
+    def test_the_settings_end_reads_that_would_wait_for_minutes(self):
+        for key, wait_s in (("default_query_time", 0), ("max_query_time", 500)):
+            with Agent({key: "20ms"}) as agent, Plain(agent.config["ports"]["server"]) as plain:
+                for path in ("catalog/nodes", "config/service-defaults"):
+                    self.assertEqual(agent.get(f"/v1/{path}?index=999999&wait={wait_s}s")[0], 200)
+                args = {"Key": "k", "MinQueryIndex": 999999, "MaxQueryTime": wait_s * 10**9}
+                self.assertEqual(plain.ask("KVS.Get", args)[0]["Error"], "")
 
 
 class Rejoin(TestCase):
@@ -118,6 +184,9 @@ class Several(GossipCase):
         far = self.start(Member("far", {"datacenter": "dc2"}))
         near = self.start(Member("near", {"retry_join_wan": [far.wan]}))
         agent = self.start(client("client", {"start_join": [near.lan]}))
+        self.assertTrue(eventually(lambda: all(gauges(agent)[f"consul.memberlist.size.{side}"]
+                                               for side in ("local", "remote"))))
+        self.assertIn("consul.memberlist.queue.broadcasts", gauges(agent))
         far.register("web")
 
         def billable(query):
@@ -127,7 +196,8 @@ class Several(GossipCase):
                               ("?global&index=99999&wait=10ms", {"dc1": 0, "dc2": 1})]:
             self.until(lambda q=query, w=wanted: billable(q) == w)
         samples = far.get("/v1/agent/metrics")[1]["Samples"]
-        self.assertIn({"method": "Operator.Usage", "errored": "false"}, [s["Labels"] for s in samples])
+        self.assertIn(("Operator.Usage", "false"),
+                      [(s["Labels"].get("method"), s["Labels"].get("errored")) for s in samples])
 
     def test_followers_report_with_and_without_a_leader(self):
         with Cluster() as cluster:

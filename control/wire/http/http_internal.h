@@ -5,6 +5,7 @@
 #include "control/base/text/uri.h"
 #include "control/wire/http/head.h"
 #include "control/wire/http/http.h"
+#include "control/wire/http/limit_link.h"
 #include "control/wire/http/peers.h"
 #include "control/wire/http/spool.h"
 #include "control/wire/tls/context.h"
@@ -83,6 +84,7 @@ struct http_connection {
 struct http_server {
         uv_loop_t *loop;
         struct http_server_config config;
+        http_limit_link_fn *limit_link; // may be NULL
         struct http_router *router;
         struct http_prefix *writers;
         http_handler screen;      // may be NULL

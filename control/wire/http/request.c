@@ -216,15 +216,24 @@ static void drop_body(struct http_request *request)
         drop_spool(request);
 }
 
+void http_server_set_limit_link(struct http_server *server, http_limit_link_fn *link)
+{
+        server->limit_link = link;
+}
+
 static void refuse_body(struct http_request *request, unsigned long long size)
 {
+        const char *link = NULL;
+
+        if (request->server->limit_link != NULL && request->match.route != NULL)
+                link = request->server->limit_link(request->match.route);
         request->server->stats.bodies_too_large++;
         drop_body(request);
         if (!request->is_answered)
                 http_reply_text(request, 413,
-                                "Request body(%llu bytes) too large, max size: %zu bytes. "
-                                "See the limits section of the configuration.",
-                                size, request->body_limit);
+                                "Request body(%llu bytes) too large, max size: %zu bytes. See %s.",
+                                size, request->body_limit,
+                                link != NULL ? link : "the limits section of the configuration");
 }
 
 static bool is_gzip_accepted(const char *accepted)
