@@ -17,6 +17,7 @@ struct ui_node {
 };
 
 extern const char *const ui_node_selectors[];
+// Writes a struct ui_node as it is registered.
 void ui_write_node(const struct api *api, struct json_writer *w, const void *item);
 
 struct ui_services {
