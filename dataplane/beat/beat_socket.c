@@ -122,7 +122,6 @@ static void *serve(void *arg)
         struct beat_sockets *sockets = arg;
         bool has_work = false;
 
-        pthread_setname_np(pthread_self(), "lictor-beat");
         while (!atomic_load(&sockets->is_stopping)) {
                 (void)poll(sockets->fds, sockets->count, has_work ? 0 : TURN_MS);
                 beat_lane_set_time(sockets->lane, beat_time_now());
@@ -142,7 +141,7 @@ int beat_sockets_serve(struct beat_sockets *sockets, struct beat_lane *lane)
         int ret;
 
         sockets->lane = lane;
-        ret = thread_start(&sockets->thread, NULL, "heartbeats", serve, sockets);
+        ret = thread_start(&sockets->thread, NULL, "lictor-beat", serve, sockets);
         if (ret < 0)
                 sockets->lane = NULL;
         return ret;
