@@ -17,6 +17,7 @@ enum {
         ROUNDS = 1500,
         BUFFERS = 1024,
         SERVICES = 100000,
+        NETWORKS = 1000, // of clients
         IPV4_AT = 14,
         UDP_AT = 34,
         MESSAGE_AT = 42,
@@ -67,6 +68,7 @@ static uint16_t put_frame(uint8_t *frame, uint64_t drawn, uint64_t names)
                                         drawn >> 63 != 0 ? TYPE_SRV : TYPE_A, (uint16_t)drawn));
         store_be16(ip + 2, (uint16_t)(20 + length));
         store_be16(ip + 4, (uint16_t)(drawn >> 16));
+        store_be16(ip + 13, (uint16_t)((drawn >> 48) % NETWORKS));
         checksum_store(ip + 10, (uint16_t)~checksum_fold(checksum_ipv4_header(ip)));
         store_be16(udp, (uint16_t)(1024 + (drawn >> 32) % 60000));
         store_be16(udp + 4, length);

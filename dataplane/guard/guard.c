@@ -17,10 +17,15 @@ static uint64_t mix(uint64_t word, uint64_t factor)
         return (word ^ word >> 32) * factor;
 }
 
+static uint64_t hash_ipv4_network(const struct guard_rules *rules, struct guard_address client)
+{
+        return (client.low & rules->ipv4_mask.low) * rules->hash[1];
+}
+
 static uint64_t hash_network(const struct guard_rules *rules, struct guard_address client)
 {
         if (guard_address_is_ipv4(client))
-                return (client.low & rules->ipv4_mask.low) * rules->hash[1];
+                return hash_ipv4_network(rules, client);
         return mix(client.high & rules->ipv6_mask.high, rules->hash[0]) +
                mix(client.low & rules->ipv6_mask.low, rules->hash[1]);
 }
@@ -105,67 +110,50 @@ take_cookie(const struct guard *g, struct dns_message *message, struct guard_add
         return false;
 }
 
-// Whether a burst is of one client, as most are behind a resolver; it is then judged once.
-static bool is_one_client(const struct guard_address clients[], size_t n)
-{
-        uint64_t differing = 0;
-
-        for (size_t i = 1; i < n; i++)
-                differing |=
-                    (clients[i].high ^ clients[0].high) | (clients[i].low ^ clients[0].low);
-        return differing == 0;
-}
-
+// Clients mostly lie in one allowed range, which is looked up once a burst.
 // returns  the set of those that are denied.
-STAGE uint32_t issue_tickets(const struct guard_rules *restrict rules,
-                             const struct dns_message messages[],
-                             const struct guard_address clients[], size_t distinct,
-                             enum dns_transport transport, struct guard_ticket *restrict tickets,
-                             size_t n)
+STAGE uint32_t issue_tickets(struct guard *g, const struct dns_message messages[],
+                             const struct guard_address clients[], enum dns_transport transport,
+                             struct guard_ticket *restrict tickets, size_t n)
 {
+        const struct guard_rules *rules = g->rules;
+        const struct guard_span usual = guard_rules_allowed_span(rules, clients[0]);
+        const uint16_t forgeable = transport == DNS_UDP ? UINT16_MAX : 0;
         uint32_t denied = 0;
-        uint64_t network = 0;
-        bool allows = false;
 
         for (size_t i = 0; i < n; i++) {
-                if (i < distinct) {
-                        allows = guard_rules_allow(rules, clients[i]);
-                        network = hash_network(rules, clients[i]);
+                if (__builtin_expect(
+                        clients[i].high == 0 && clients[i].low - usual.first < usual.count, 1)) {
+                        tickets[i].network = hash_ipv4_network(rules, clients[i]);
+                } else {
+                        tickets[i].network = hash_network(rules, clients[i]);
+                        denied |= (uint32_t)!guard_rules_allow(rules, clients[i]) << i;
                 }
-                if (__builtin_expect(!allows, 0))
-                        denied |= 1u << i;
-                tickets[i].network = network;
+                __builtin_prefetch(buckets_pair(&g->clients, tickets[i].network));
                 // An empty datagram proves nothing.
                 tickets[i].forgeable_length =
-                    transport == DNS_UDP
-                        ? (uint16_t)(messages[i].length + (messages[i].length == 0))
-                        : 0;
+                    (uint16_t)(messages[i].length + (messages[i].length == 0)) & forgeable;
                 tickets[i].cookie_limit = 0;
         }
         return denied;
 }
 
 // Proven sources have a bucket of their own, which forged queries cannot empty.
-static bool take_tokens(struct guard *g, const struct guard_ticket *ticket, size_t count)
-{
-        const uint64_t cost_ns = count * g->rules->client_interval_ns;
-
-        return cost_ns <= BUCKET_DEPTH_NS &&
-               buckets_take(&g->clients,
-                            ticket->network +
-                                (ticket->forgeable_length == 0 ? g->rules->hash[3] : 0),
-                            cost_ns, g->now_ns);
-}
-
 // returns  the set of those above their rate.
 STAGE uint32_t count_clients(struct guard *restrict g, const struct guard_ticket tickets[],
                              uint32_t denied, size_t n)
 {
+        const uint64_t proven = g->rules->hash[3], interval_ns = g->rules->client_interval_ns,
+                       now_ns = g->now_ns;
         uint32_t limited = 0;
 
-        for (size_t i = 0; i < n; i++)
-                if ((denied >> i & 1) == 0 && !take_tokens(g, &tickets[i], 1))
+        for (size_t i = 0; i < n; i++) {
+                const uint64_t hash =
+                    tickets[i].network + (tickets[i].forgeable_length == 0 ? proven : 0);
+
+                if ((denied >> i & 1) == 0 && !buckets_take(&g->clients, hash, interval_ns, now_ns))
                         limited |= 1u << i;
+        }
         return limited;
 }
 
@@ -179,11 +167,9 @@ uint32_t guard_admit_burst(struct guard *g, struct dns_message messages[],
                            const struct guard_address clients[], enum dns_transport transport,
                            struct guard_ticket tickets[], unsigned n)
 {
-        const bool is_one = is_one_client(clients, n), cookies = g->rules->settings.cookies;
-        const uint32_t denied =
-            issue_tickets(g->rules, messages, clients, is_one ? 1 : n, transport, tickets, n);
+        const bool cookies = g->rules->settings.cookies;
+        const uint32_t denied = issue_tickets(g, messages, clients, transport, tickets, n);
         uint32_t answered = 0, limited = 0;
-        unsigned proven = 0;
 
         for (size_t i = 0; cookies && i < n; i++) {
                 if (messages[i].length <= DNS_HEADER_LENGTH || messages[i].data[11] == 0 ||
@@ -191,10 +177,8 @@ uint32_t guard_admit_burst(struct guard *g, struct dns_message messages[],
                         continue;
                 if (!take_cookie(g, &messages[i], clients[i], transport, &tickets[i]))
                         answered |= 1u << i;
-                proven += tickets[i].forgeable_length == 0;
         }
-        if (g->rules->client_interval_ns != 0 &&
-            !(is_one && denied == 0 && (proven == 0 || proven == n) && take_tokens(g, tickets, n)))
+        if (g->rules->client_interval_ns != 0)
                 limited = count_clients(g, tickets, denied, n);
         drop(messages, denied, DNS_DROP_DENIED);
         drop(messages, limited, DNS_DROP_CLIENT_RATE);

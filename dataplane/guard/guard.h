@@ -28,7 +28,7 @@ struct guard_ticket {
 };
 
 /**
- * Admit up to SVC_BURST_MAX queries. A cookie is taken out of its query, whose capacity is lowered
+ * Admit 1 to SVC_BURST_MAX queries. A cookie is taken out of its query, whose capacity is lowered
  * to leave room for the answer's.
  * returns  a bit for each that the responder is not to see: its verdict is set.
  */

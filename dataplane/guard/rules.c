@@ -127,9 +127,6 @@ struct guard_rules *guard_rules_compile(const struct guard_settings *settings,
         qsort(sorted, count, sizeof(*sorted), compare_prefixes);
         make_ranges(rules, sorted, count);
         free(sorted);
-        rules->ipv4_first = find_range(rules, guard_address_of("\0\0\0\0", true));
-        rules->ipv4_count =
-            find_range(rules, guard_address_of("\xff\xff\xff\xff", true)) - rules->ipv4_first + 1;
         rules->settings = *settings;
         rules->settings.prefixes = NULL;
         if (settings->secret_count == 0) {
@@ -147,12 +144,20 @@ struct guard_rules *guard_rules_compile(const struct guard_settings *settings,
 
 bool guard_rules_allow(const struct guard_rules *rules, struct guard_address address)
 {
-        const struct guard_range *range = &rules->ranges[rules->ipv4_first];
+        return rules->ranges[find_range(rules, address)].allows;
+}
 
-        if (!guard_address_is_ipv4(address))
-                return rules->ranges[find_range(rules, address)].allows;
-        for (size_t count = rules->ipv4_count; count > 1; count -= count / 2)
-                if (address.low >= range[count / 2].first.low)
-                        range += count / 2;
-        return range->allows;
+struct guard_span guard_rules_allowed_span(const struct guard_rules *rules,
+                                           struct guard_address address)
+{
+        const size_t at = find_range(rules, address);
+        uint64_t first = address.low >> 32 << 32, end = first + (UINT64_C(1) << 32);
+
+        if (!guard_address_is_ipv4(address) || !rules->ranges[at].allows)
+                return (struct guard_span){0};
+        if (guard_address_is_ipv4(rules->ranges[at].first))
+                first = rules->ranges[at].first.low;
+        if (at + 1 < rules->range_count && guard_address_is_ipv4(rules->ranges[at + 1].first))
+                end = rules->ranges[at + 1].first.low;
+        return (struct guard_span){first, end - first};
 }

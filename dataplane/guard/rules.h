@@ -57,7 +57,6 @@ struct guard_rules {
         uint64_t hash[4];
         uint64_t client_interval_ns, response_interval_ns; /* 0: no limit */
         struct guard_address ipv6_mask, ipv4_mask;         /* of networks */
-        size_t ipv4_first, ipv4_count;                     /* the ranges that hold IPv4 addresses */
         size_t range_count;
         struct guard_range ranges[]; /* ascending from address 0 */
 };
@@ -71,6 +70,15 @@ struct guard_rules *guard_rules_compile(const struct guard_settings *settings,
 
 /** Whether an address may ask; 17 steps at most. */
 bool guard_rules_allow(const struct guard_rules *rules, struct guard_address address);
+
+/* The IPv4 addresses whose low half is in [first, first + count). */
+struct guard_span {
+        uint64_t first, count;
+};
+
+/** The allowed IPv4 addresses around one; none if it is denied, or IPv6. */
+struct guard_span guard_rules_allowed_span(const struct guard_rules *rules,
+                                           struct guard_address address);
 
 static inline struct guard_address guard_address_of(const void *bytes, bool is_ipv4)
 {

@@ -48,6 +48,7 @@ Test(prefixes, the_longest_decides_as_in_a_naive_model)
                 struct guard_prefix prefixes[12];
                 struct guard_settings settings = {.prefixes = prefixes, .prefix_count = seed % 13};
                 struct guard_rules *rules;
+                struct guard_span span;
                 unsigned state = seed;
 
                 for (size_t i = 0; i < settings.prefix_count; i++) {
@@ -57,10 +58,15 @@ Test(prefixes, the_longest_decides_as_in_a_naive_model)
                             spread(r), lengths[(r >> 8) % sizeof(lengths)], r & 32};
                 }
                 rules = guard_rules_compile(&settings, &(struct guard_seed){0});
-                for (unsigned bits = 0; bits < 20; bits++)
-                        if (guard_rules_allow(rules, spread(bits)) !=
-                            model_allows(&settings, spread(bits)))
+                span = guard_rules_allowed_span(rules, spread(seed % 20));
+                for (unsigned bits = 0; bits < 20; bits++) {
+                        const struct guard_address address = spread(bits);
+                        const bool allows = model_allows(&settings, address);
+
+                        if (guard_rules_allow(rules, address) != allows ||
+                            (!allows && address.high == 0 && address.low - span.first < span.count))
                                 cr_assert_fail("seed %u, address %u", seed, bits);
+                }
                 free(rules);
         }
 }
