@@ -171,6 +171,11 @@ void acl_call_forward(struct acl_call *call, const char *datacenter)
                 send_to(call, datacenter);
 }
 
+void acl_call_forward_to_leader(struct acl_call *call)
+{
+        send_to(call, RELAY_LEADER);
+}
+
 static bool belongs_to_primary(const struct acl_call *call)
 {
         switch (place_of(call)) {
@@ -217,7 +222,7 @@ static void route(uv_timer_t *timer)
         } else if (call->method->on_leader && !server_leads(agent->server) &&
                    server_has_caught_up(agent->server) &&
                    *server_leader_address(agent->server) != '\0') {
-                send_to(call, RELAY_LEADER);
+                acl_call_forward_to_leader(call);
         } else {
                 call->served_ns = uv_hrtime();
                 acl_call_serve(call);

@@ -178,6 +178,11 @@ static void carry_out(struct acl_call *call, const struct acl_request *request,
                 acl_call_forward(call, agent->config->primary_datacenter);
                 break;
         case ACL_NEEDS_RESET_INDEX:
+                // The file is the leader's, who may have been unknown when the call was routed.
+                if (!server_leads(agent->server)) {
+                        acl_call_forward_to_leader(call);
+                        break;
+                }
                 call->is_held = true;
                 call->reset_index =
                     store_document_get(agent->store, ACL_BOOTSTRAP_MARK, ACL_BOOTSTRAP_MARK)

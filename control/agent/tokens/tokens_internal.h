@@ -143,6 +143,7 @@ void acl_call_finish(struct acl_call *take_call, json_t *answer, const char *err
 bool acl_call_resume(struct acl_call *call);
 // Sends the call to the servers of a datacenter.
 void acl_call_forward(struct acl_call *call, const char *datacenter);
+void acl_call_forward_to_leader(struct acl_call *call);
 // Runs the call again after its change was refused, when the changes before it have ended.
 void acl_call_retry(struct acl_call *call);
 
