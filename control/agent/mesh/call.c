@@ -73,13 +73,13 @@ static void clean_up(struct task *task)
 }
 
 // @otherwise_ns  for a call without MaxQueryTime, as query_time_ms() takes it.
-static uint64_t wait_ms_of(const struct task *task, int64_t otherwise_ns)
+static uint64_t wait_ms_of(const struct task *task)
 {
         json_int_t ns = mesh_int(task->vars, "MaxQueryTime");
 
         if (mesh_int(task->vars, "MinQueryIndex") == 0)
                 return 0;
-        return query_time_ms(task->agent->config, ns > 0 ? ns : otherwise_ns);
+        return query_time_ms(task->agent->config, ns);
 }
 
 // --- Changes.
@@ -315,10 +315,11 @@ static void pass_on(struct task *task, const char *datacenter)
 {
         struct mesh_call *call = task->data;
         struct byte_buffer args = BYTE_BUFFER_INIT;
+        const uint64_t wait_ms = wait_ms_of(task);
         struct upstream_question question = {.method = call->method->name,
                                              .repeatable = !(call->method->flags & MESH_WRITES),
-                                             .timeout_ms =
-                                                 wait_ms_of(task, INT64_MAX) + UPSTREAM_ANSWER_MS,
+                                             .timeout_ms = wait_ms + wait_ms / WAIT_JITTER_DIVISOR +
+                                                           UPSTREAM_ANSWER_MS,
                                              .done = on_answer,
                                              .arg = call};
 
@@ -330,6 +331,9 @@ static void pass_on(struct task *task, const char *datacenter)
                 return;
         }
         mesh_put_text(task->vars, "Datacenter", datacenter);
+        if (wait_ms > 0)
+                json_object_set_new(task->vars, "MaxQueryTime",
+                                    json_integer((json_int_t)wait_ms * 1000000));
         mesh_wire_put(&args, &call->method->args, task->vars);
         question.args = (struct pack_slice){args.bytes, (uint32_t)args.len};
         task_suspend(task, abandon_remote, task_return);
@@ -350,7 +354,7 @@ static void route(struct task *task)
         if (call->method->flags & MESH_IN_PRIMARY)
                 datacenter =
                     authority_is_primary(agent) ? config->datacenter : config->primary_datacenter;
-        call->deadline_ms = uv_now(&agent->loop) + wait_ms_of(task, 0);
+        call->deadline_ms = uv_now(&agent->loop) + wait_ms_of(task);
         call->restores = store_restore_count(agent->store);
         if (agent->server == NULL)
                 pass_on(task, asked);

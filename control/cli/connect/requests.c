@@ -35,6 +35,7 @@ void proxy_forget(struct proxy *proxy, struct proxy_request *request)
         calls_forget(proxy->calls, &request->pending);
         json_decref(request->path);
         free(request->body);
+        request->body = NULL;
         request->done = NULL;
 }
 
