@@ -160,6 +160,9 @@ int front_configure(struct agent *agent, char *error, size_t error_size)
         if (!json_equal(block, front->block)) {
                 front->has_seen_http1 = false;
                 reload_copies(front);
+                // Until the new address has shown that it speaks HTTP/2.
+                front->is_multiplexed = false;
+                front->watches_left = front->watches;
         }
         json_decref(front->block);
         front->block = json_incref(block);

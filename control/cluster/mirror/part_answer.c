@@ -189,6 +189,19 @@ static void take_nodes_probe(struct part *part, const struct mirror_answer *answ
         part_watch(part, has_moved ? answer->index : part->index);
 }
 
+// The lists of checks rest long while every service is watched.
+static void wake_check_lists(struct mirror *mirror)
+{
+        for (int kind = MIRROR_CRITICAL; kind <= MIRROR_WARNING; kind++) {
+                struct part *list = mirror->lists[kind];
+
+                if (list->watch != NULL || list->unwatched_ms != 0)
+                        continue;
+                list->unwatched_ms = list->read_ms;
+                part_demand(list, NEED_NOTHING);
+        }
+}
+
 static void take_read(struct part *part, const struct mirror_answer *answer)
 {
         struct mirror *mirror = part->mirror;
@@ -207,6 +220,8 @@ static void take_read(struct part *part, const struct mirror_answer *answer)
                 if (!part->has_slot && part->index != 0 && part->index != index_of(answer) &&
                     mirror->slots_wanted < mirror->slot_count)
                         mirror->slots_wanted++;
+                if (!part->has_slot)
+                        wake_check_lists(mirror);
         }
         // This watch waits for an index that the catalog may not reach again for long.
         if (is_older)
