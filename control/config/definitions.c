@@ -111,12 +111,13 @@ static int check_sidecar(struct build *build, const json_t *service)
 
         if (sidecar == NULL)
                 return 0;
-        if (*setting_string(sidecar, "id", "") != '\0')
-                return lines_add(&build->errors, "sidecar_service can't specify an ID");
-        if (setting_get(sidecar, "connect.sidecar_service") != NULL)
-                return lines_add(&build->errors,
-                                 "sidecar_service can't have a nested sidecar_service");
-        // Consul refuses this weight, but versions without sidecars started with it.
+        // Consul refuses what follows, but versions without sidecars started with it.
+        if (*setting_string(sidecar, "id", "") != '\0' ||
+            setting_get(sidecar, "connect.sidecar_service") != NULL) {
+                json_object_del(json_object_get(service, "connect"), "sidecar_service");
+                return lines_add(&build->warnings, "sidecar_service can't specify an ID or have a "
+                                                   "nested sidecar_service; it is left out");
+        }
         if (setting_int(sidecar, "weights.passing", 1) < 1) {
                 json_object_del(json_object_get(sidecar, "weights"), "passing");
                 if (lines_add(&build->warnings,

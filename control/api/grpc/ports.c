@@ -64,6 +64,7 @@ static int listen_all(struct grpc_ports *ports, const struct port *port, char *e
 }
 
 // Agents that share a host need not name a port that is open by default: the first one gets it.
+// They may also name the same plain port, which release 0.1.0 ignored.
 static int open_port(struct grpc_ports *ports, const struct port *port, char *error,
                      size_t error_size)
 {
@@ -71,7 +72,8 @@ static int open_port(struct grpc_ports *ports, const struct port *port, char *er
         size_t before = ports->listener_count;
         int ret = listen_all(ports, port, error, error_size);
 
-        if (ret == 0 || json_object_get(named, port->name) != NULL)
+        if (ret == 0 ||
+            (strcmp(port->name, "grpc") != 0 && json_object_get(named, port->name) != NULL))
                 return ret;
         log_warn(ports->agent->log, "agent", "going on without ports.%s: error=\"%s\"", port->name,
                  error);

@@ -296,9 +296,12 @@ Test(sources, a_reload_takes_and_gives_back_the_output_settings)
 
 Test(sources, what_has_no_effect_or_another_name_is_told)
 {
-        struct built built = build_fragment(BASE "ui = true\naudit {}");
+        struct built built = build_fragment(
+            BASE "ui = true\naudit {}\n"
+                 "service { name = \"a\", connect { sidecar_service { id = \"b\" } } }");
         static const char *const expected[] = {
             "The 'ui' field is deprecated. Use the 'ui_config.enabled' field instead.",
+            "sidecar_service can't specify an ID or have a nested sidecar_service; it is left out",
             "\"audit\" is a Consul Enterprise configuration and will have no effect",
         };
 
