@@ -5,7 +5,7 @@
 
 static struct machine m;
 
-static void start(void)
+static void begin(void)
 {
         machine_init(&m);
 }
@@ -15,7 +15,7 @@ static void stop(void)
         machine_fini(&m);
 }
 
-TestSuite(documents, .init = start, .fini = stop);
+TestSuite(documents, .init = begin, .fini = stop);
 
 static const char *run(struct document_op ops[], uint32_t count)
 {
@@ -26,7 +26,10 @@ static const char *run(struct document_op ops[], uint32_t count)
 
 static uint64_t change(enum document_verb verb, const char *kind, const char *name)
 {
-        cr_assert_str_empty(run(&(struct document_op){verb, {kind, name, "{}"}, 0}, 1));
+        struct document_op op = {verb, {kind, name, "{}"}, 0};
+        const char *error = run(&op, 1);
+
+        cr_assert_str_eq(error, "");
         return m.last.index;
 }
 
