@@ -12,6 +12,9 @@ Every write that was acknowledged is on every server after each of the next roun
 deleted, so that memory and descriptors at the end can be held to those after the first round; the first server is
 never killed, so that a leak adds up. Healthy checks have stayed passing. Prints the longest waits of DNS and HTTP
 while each outsider failed, at servers that were not themselves at fault.
+
+A server's memory rises by some 10 MiB in the first quarter of an hour, while bounded histories fill, above all the
+16,384 changes kept for client agents. Each round prints it.
 """
 import argparse
 import collections
