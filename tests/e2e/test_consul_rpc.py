@@ -231,7 +231,8 @@ class ConsulRpc(TestCase):
                 data[draw.randrange(len(data))] = draw.randrange(256)
             Connection(self.port, BYTE_YAMUX + bytes(data)).close()
             Connection(self.port, BYTE_PLAIN + draw.randbytes(draw.randrange(1, 200))).close()
-        self.still_answers()
+            # Each time, or unread connections would pile up to rpc_max_conns_per_client.
+            self.still_answers()
 
     def test_metrics_count_calls_and_what_was_refused(self):
         with Session(self.port) as session:

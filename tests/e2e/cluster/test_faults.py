@@ -163,11 +163,14 @@ class Faults(unittest.TestCase):
             undo.callback(run, "umount", victim.folder)
             undo.enter_context(cluster)
             filler = os.path.join(victim.folder, "filler")
+            # The workload's keys come and go.
+            self.assertTrue(eventually(lambda: victim.request("PUT", "/v1/kv/kept", "1")[0] == 200 and
+                                       victim.request("GET", "/v1/kv/kept?stale")[0] == 200))
             with Workload(cluster, SEED, pause_s=0, value_bytes=400000) as workload:
                 self.fill(filler)
                 self.assertTrue(eventually(lambda: "changes are refused until" in victim.log()))
                 self.assertGreater(self.first_write(workload, time.monotonic()), 0)
-                self.assertEqual(victim.request("GET", "/v1/kv/load/a?stale")[0], 200)
+                self.assertEqual(victim.request("GET", "/v1/kv/kept?stale")[0], 200)
             os.unlink(filler)
             self.assertTrue(eventually(lambda: self.serves(victim)), victim.log()[-2000:])
             self.assertTrue(victim.running)
