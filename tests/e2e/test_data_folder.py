@@ -1,4 +1,4 @@
-"""A data folder of format 2 (raft/README.md) opens whole. Its secrets and keys were made for this test alone.
+"""Data folders of each format (raft/README.md) open whole. Their secrets and keys were made for this test alone.
 
 A stored sample is never replaced. For a new format, `test_data_folder.py record PATH` writes PATH.tar.gz and PATH.json.
 """
@@ -54,7 +54,26 @@ def record(path):
     agent.clean()
 
 
+def as_in_0_1_0(value):
+    """An answer without indexes, order, and the members that Consul 1.16 always adds."""
+    added = [("PeerName", ""), ("ServiceLocality", None), ("Peer", ""), ("SamenessGroup", ""), ("Targets", None),
+             ("consul-network-segment", ""), ("consul-version", "1.16.4")]
+    if isinstance(value, dict):
+        return {key: as_in_0_1_0(item) for key, item in sorted(value.items())
+                if key not in ("CreateIndex", "ModifyIndex") and (key, item) not in added}
+    return sorted(map(as_in_0_1_0, value), key=json.dumps) if isinstance(value, list) else value
+
+
 class DataFolder(e2e.TestCase):
+    def test_format_1_opens_whole(self):
+        agent = e2e.Agent({"node_name": "old", "bind_addr": "127.0.15.91"})
+        subprocess.run(["tar", "-xf", os.path.join(STORED, "data-format-1.tar.gz"), "--no-same-owner",
+                        "-C", agent.folder], check=True)
+        with agent, open(os.path.join(agent.folder, "expected.json"), encoding="utf-8") as file:
+            for path, answer in as_in_0_1_0(json.load(file)).items():
+                e2e.eventually(lambda: as_in_0_1_0(agent.get(path)[1]) == answer)
+                self.assertEqual(as_in_0_1_0(agent.get(path)[1]), answer, path)
+
     def test_format_2_opens_whole(self):
         path = os.path.join(STORED, "data-format-2")
         with open(path + ".json", encoding="utf-8") as file:
