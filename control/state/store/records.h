@@ -210,6 +210,7 @@ struct service_record {
 struct check_record {
         struct record head;
         struct catalog_check check;
+        uint64_t since_ms;           /* Unix time of the change to its status; 0: not known */
         const uint8_t *check_key;    /* node NUL check id */
         const uint8_t *service_key;  /* service name NUL node NUL check id */
         const uint8_t *instance_key; /* node NUL service id NUL check id */
