@@ -189,7 +189,7 @@ static struct cycles measure_all(struct bench *b)
 static struct cycles measure_guarded(struct bench *b)
 {
         static struct guard guard;
-        struct guard_prefix allowed = {guard_address_of(host.ipv4[0], true), 96 + 8, true};
+        struct prefix allowed = {guard_address_of(host.ipv4[0], true), 96 + 8, true};
         const struct guard_settings settings = {.prefixes = &allowed,
                                                 .prefix_count = 1,
                                                 .client_rate = GUARD_RATE_MAX,

@@ -146,13 +146,13 @@ static int build_all(struct build *build)
         static const struct {
                 int (*run)(struct build *);
                 bool listed;
-        } steps[] = {{build_templates, true}, {build_general, true},    {build_definitions, true},
-                     {build_process, false},  {build_dns, false},       {build_follow, false},
-                     {build_tls, false},      {build_acl, false},       {build_addresses, false},
-                     {build_check, false},    {build_limits, false},    {build_cluster, false},
-                     {build_gossip, false},   {build_dataplane, false}, {build_features, false},
-                     {build_reflect, false},  {build_probes, false},    {build_connect, false},
-                     {build_guard, false},    {build_automatic, false}};
+        } steps[] = {{build_templates, true},  {build_general, true},  {build_definitions, true},
+                     {build_process, false},   {build_dns, false},     {build_dns_policy, false},
+                     {build_follow, false},    {build_tls, false},     {build_acl, false},
+                     {build_addresses, false}, {build_check, false},   {build_limits, false},
+                     {build_cluster, false},   {build_gossip, false},  {build_dataplane, false},
+                     {build_features, false},  {build_reflect, false}, {build_probes, false},
+                     {build_connect, false},   {build_guard, false},   {build_automatic, false}};
         int ret = schema_check_durations(config_schema, build->merged, &build->errors);
 
         build->listed = true;
@@ -284,6 +284,9 @@ void config_destroy(struct config *config)
         for (size_t i = 0; i < config->dns.service_ttl_count; i++)
                 free(config->dns.service_ttls[i].name);
         free(config->dns.service_ttls);
+        free(config->dns.policy.views);
+        free(config->dns.policy.subnets);
+        free(config->dns.policy.resolvers);
         free(config->recursors);
         free(config->dataplane.guard.prefixes);
         free(config->recursor_hosts);

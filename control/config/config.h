@@ -63,6 +63,7 @@ struct config_service_ttl {
 };
 
 struct config_dns {
+        struct dns_policy_settings policy;
         uint32_t node_ttl_s;
         struct config_service_ttl *service_ttls; /* in any order */
         size_t service_ttl_count;

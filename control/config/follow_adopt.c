@@ -109,6 +109,8 @@ static void take_name(char **running, char **fresh)
 static void take_zone(struct config *running, struct config *fresh)
 {
         fresh->dns.max_stale_ms = running->dns.max_stale_ms;
+        fresh->dns.policy = running->dns.policy;
+        running->dns.policy = (struct dns_policy_settings){0};
         config_swap_dns(running, fresh);
         running->translate_wan_addresses = fresh->translate_wan_addresses;
         take_name(&running->datacenter, &fresh->datacenter);

@@ -7,25 +7,23 @@
 
 #include "control/config/internal.h"
 
-#define LIMITS      "dataplane.limits."
-#define MAPPED_BITS 96u
+#define LIMITS "dataplane.limits."
 
-static int add_prefixes(struct build *build, const char *key, bool allows,
-                        struct guard_settings *guard)
+int prefixes_add(struct build *build, const char *key, const json_t *list, uint16_t value,
+                 struct prefix **prefixes, size_t *prefix_count)
 {
-        const json_t *list = setting_get(build->merged, key);
         const size_t count = json_array_size(list);
-        struct guard_prefix *grown;
+        struct prefix *grown;
 
         if (count == 0)
                 return 0;
-        if (guard->prefix_count + count > GUARD_PREFIX_MAX)
+        if (*prefix_count + count > PREFIX_MAP_MAX)
                 return lines_add(&build->errors, "%s: at most %u prefixes are supported", key,
-                                 GUARD_PREFIX_MAX);
-        grown = reallocarray(guard->prefixes, guard->prefix_count + count, sizeof(*grown));
+                                 PREFIX_MAP_MAX);
+        grown = reallocarray(*prefixes, *prefix_count + count, sizeof(*grown));
         if (grown == NULL)
                 return -ENOMEM;
-        guard->prefixes = grown;
+        *prefixes = grown;
         for (size_t i = 0; i < count; i++) {
                 const char *text = json_string_value(json_array_get(list, i));
                 struct net_address read;
@@ -35,13 +33,21 @@ static int add_prefixes(struct build *build, const char *key, bool allows,
                             &build->errors,
                             "%s[%zu]: invalid prefix: \"%s\"; write it as \"10.0.0.0/8\"", key, i,
                             text);
-                grown[guard->prefix_count++] = (struct guard_prefix){
+                grown[(*prefix_count)++] = (struct prefix){
                     .address = guard_address_of(read.bytes, read.family == 4),
-                    .length = (uint8_t)(read.prefix_length + (read.family == 4 ? MAPPED_BITS : 0)),
-                    .allows = allows,
+                    .length =
+                        (uint8_t)(read.prefix_length + (read.family == 4 ? PREFIX_MAPPED_BITS : 0)),
+                    .value = value,
                 };
         }
         return 0;
+}
+
+static int add_prefixes(struct build *build, const char *key, bool allows,
+                        struct guard_settings *guard)
+{
+        return prefixes_add(build, key, setting_get(build->merged, key), allows, &guard->prefixes,
+                            &guard->prefix_count);
 }
 
 static int set_numbers(struct build *build, struct guard_settings *guard)

@@ -147,6 +147,7 @@ int interfaces_list(struct sockaddr_entry **out, size_t *count);
 int build_templates(struct build *build); /* expands address templates in `merged` */
 int build_general(struct build *build);
 int build_dns(struct build *build);
+int build_dns_policy(struct build *build);
 int build_definitions(struct build *build);
 int build_limits(struct build *build);     /* bounds of single settings */
 int build_features(struct build *build);   /* settings that have no effect */
@@ -166,6 +167,10 @@ int build_probes(struct build *build);
 int build_connect(struct build *build);
 int build_automatic(struct build *build); /* last */
 int build_guard(struct build *build);
+
+/** Append a setting's prefixes, all with one value, to an array. returns  0 or -ENOMEM. */
+int prefixes_add(struct build *build, const char *key, const json_t *list, uint16_t value,
+                 struct prefix **prefixes, size_t *prefix_count);
 
 /** Checks of several settings together, the most important first. */
 int build_check(struct build *build);

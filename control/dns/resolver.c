@@ -53,6 +53,8 @@ static struct dns_env make_env(struct dns_job *job, bool answer_all)
         };
 
         plane_env_peers(dataplane, &env);
+        if (job->has_source)
+                env.client = dns_policy_client(env.policy, job->source, &job->query);
         return env;
 }
 

@@ -3,6 +3,8 @@
 #include <errno.h>
 #include <stdlib.h>
 
+#include "dataplane/port/port.h"
+
 // Bursts answered before other events get their turn.
 #define BURSTS_PER_TURN 16u
 
@@ -38,6 +40,8 @@ static void answer(struct dns_slow *slow, struct runtime_slow_query *query)
         }
         job->job.message = query->message;
         job->job.transport = DNS_UDP;
+        job->job.has_source = true;
+        job->job.source = port_socket_source((const struct sockaddr *)&query->client);
         job->job.done = on_resolved;
         job->query = query;
         job->slow = slow;

@@ -218,7 +218,10 @@ static int answer_burst(struct tcp_connection *c, struct dns_message messages[],
 
         tcp->stats.received += count;
         for (unsigned i = 0; i < count; i++) {
-                struct dns_job job = {.message = messages[i], .transport = DNS_TCP};
+                struct dns_job job = {.message = messages[i],
+                                      .transport = DNS_TCP,
+                                      .has_source = true,
+                                      .source = c->client};
                 struct guard_ticket ticket = {0};
 
                 if (!answer_at_once(c, &job, &ticket)) {

@@ -18,6 +18,7 @@
 #include "control/start/blocked_signals.h"
 #include "control/start/port_report.h"
 #include "control/start/start_internal.h"
+#include "dataplane/plane/plane.h"
 
 void agent_log_addresses(const struct agent *agent, const struct config_listen *listen,
                          const char *message, const char *network)
@@ -53,6 +54,8 @@ int agent_start_resolver(struct agent *agent, char *error, size_t error_size)
         agent->datacenters = datacenters_start(agent);
         if (agent->dns_freshness == NULL || agent->datacenters == NULL)
                 ret = -ENOMEM;
+        if (ret == 0)
+                ret = plane_set_policy(agent->dataplane, &agent->config->dns.policy);
         if (ret == 0)
                 ret = dns_resolver_start(&agent->loop, &settings, &agent->dns_resolver);
         if (ret < 0)

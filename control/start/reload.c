@@ -18,6 +18,7 @@
 #include "control/start/notify.h"
 #include "control/start/start_internal.h"
 #include "control/wire/tls/context.h"
+#include "dataplane/plane/plane.h"
 
 // Reads files, which may lie on a disk that hangs, and parses what may be thousands of services.
 static int build_again(const struct config_input *input, struct config **out, char *error,
@@ -69,6 +70,8 @@ static int apply_again(struct agent *agent, char *error, size_t error_size)
                 shared_failover_set_age(agent->shared_failover, agent->config->dns.cache_age_ms);
                 ret = dns_resolver_configure(agent->dns_resolver, &recursors);
         }
+        if (ret == 0)
+                ret = plane_set_policy(agent->dataplane, &agent->config->dns.policy);
         if (ret == 0 && agent->runtime != NULL)
                 ret = runtime_set_guard(agent->runtime, &agent->config->dataplane.guard);
         if (ret == 0 && agent->started)

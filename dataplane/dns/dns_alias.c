@@ -74,13 +74,13 @@ static void emit_all_addresses(struct dns_reply *reply, struct dns_alias *alias,
                                const struct dns_addresses *addresses)
 {
         uint32_t picks[DNS_CHOICE_WINDOW];
-        uint32_t total = addresses->a_count + addresses->aaaa_count;
+        uint32_t total = dns_subset_size(reply->env, addresses->a_count + addresses->aaaa_count);
         uint32_t limit = reply->env->zone->a_record_limit;
         uint32_t count = total < limit ? total : limit;
 
         if (count > DNS_CHOICE_WINDOW)
                 count = DNS_CHOICE_WINDOW;
-        dns_choose(reply->env->random, total, count, picks);
+        dns_choose_addresses(reply->env, addresses, count, picks);
         for (uint32_t i = 0; i < count; i++) {
                 uint32_t length;
                 const uint8_t *record = dns_address_record(addresses, picks[i], &length);
@@ -115,7 +115,6 @@ void dns_alias_follow(struct dns_reply *reply, struct dns_alias *alias, uint32_t
                 struct dns_addresses addresses;
                 struct dns_query target;
                 const uint8_t *wire;
-                uint32_t cname_count;
 
                 if (!dns_parse_target(reply->env->zone, name, name_length_at(name), &target))
                         return;
@@ -136,11 +135,9 @@ void dns_alias_follow(struct dns_reply *reply, struct dns_alias *alias, uint32_t
                         emit_all_addresses(reply, alias, target_at, &addresses);
                         return;
                 }
-                cname_count = dns_payload_cname_count(payload);
-                if (cname_count == 0)
+                if (dns_payload_cname_count(payload) == 0)
                         return;
-                block =
-                    dns_payload_cname(payload, dns_random_below(reply->env->random, cname_count));
+                block = dns_choose_cname(reply->env, payload);
                 wire = dns_block_wire(block);
                 enter_service(reply, alias, payload, load_be32(wire + DNS_RECORD_TTL));
                 target_at = emit_below(reply, alias, target_at, wire, block->record_length);

@@ -18,14 +18,14 @@ static void close_without_data(struct dns_reply *reply, struct dns_message *mess
 static void emit_many(struct dns_reply *reply, const struct dns_addresses *addresses)
 {
         uint32_t picks[DNS_CHOICE_WINDOW];
-        uint32_t total = addresses->a_count + addresses->aaaa_count;
+        uint32_t total = dns_subset_size(reply->env, addresses->a_count + addresses->aaaa_count);
         uint32_t wanted = least(total, reply->env->zone->a_record_limit);
         uint32_t count = least(wanted, least(reply->answer_max, DNS_CHOICE_WINDOW));
         uint32_t smallest = addresses->a_count > 0 ? DNS_RECORD_A_LENGTH : DNS_RECORD_AAAA_LENGTH;
         uint32_t length, emitted = 0;
 
         count = least(count, dns_reply_room(reply) / dns_reply_size(reply, smallest));
-        dns_choose(reply->env->random, total, count, picks);
+        dns_choose_addresses(reply->env, addresses, count, picks);
         for (; emitted < count; emitted++) {
                 const uint8_t *record = dns_address_record(addresses, picks[emitted], &length);
 
@@ -57,9 +57,7 @@ static inline void emit_addresses(struct dns_reply *reply, const struct dns_addr
 static bool emit_cname(struct dns_reply *reply, const struct dns_payload *payload)
 {
         const struct dns_env *env = reply->env;
-        uint32_t count = dns_payload_cname_count(payload);
-        uint32_t pick = count == 1 ? 0 : dns_random_below(env->random, count);
-        const struct dns_block *block = dns_payload_cname(payload, pick);
+        const struct dns_block *block = dns_choose_cname(env, payload);
         const uint8_t *wire = dns_block_wire(block);
         uint32_t at;
 
@@ -270,14 +268,15 @@ static void answer_bad_version(const struct dns_env *env, struct dns_message *me
         message->data[2] &= (uint8_t) ~(DNS_FLAG_AA >> 8);
 }
 
-// As in Consul, a refusal carries no EDNS record.
+// As in Consul, a refusal carries no EDNS record, unless there is something to tell in it.
 static void answer_refused(const struct dns_env *env, struct dns_message *message,
                            const struct dns_query *query)
 {
         struct dns_reply reply;
 
         dns_reply_open(&reply, env, message, query);
-        reply.edns_length = 0;
+        if (!dns_tells_errors(env) && (!query->has_edns || dns_reply_asked_length(env, query) == 0))
+                reply.edns_length = 0;
         dns_reply_close(&reply, message, DNS_REFUSED);
 }
 

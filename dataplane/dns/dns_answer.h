@@ -4,6 +4,7 @@
 /** Make an answer from a parsed question and the table entry found for it. */
 
 #include "dataplane/dns/dns_reply.h"
+#include "dataplane/dns/dns_subset.h"
 
 /**
  * Answer one message.
@@ -27,7 +28,7 @@ static inline void dns_address_write(uint8_t *to, const uint8_t *address, uint8_
         memcpy(to + 10, address, length);
 }
 
-/** The entry for a question in the environment's table; NULL without one, or without a table. */
+/** The entry for a question, in the client's view; NULL without one, or without a table. */
 const struct svc_entry *dns_find(const struct dns_env *env, const struct dns_query *query);
 
 /** Answer one message whose question is known, otherwise as dns_respond_burst. */
@@ -70,6 +71,18 @@ static inline const uint8_t *dns_address_record(const struct dns_addresses *addr
         return dns_list_record(addresses->aaaa, addresses->paged, i - addresses->a_count,
                                DNS_RECORD_AAAA_LENGTH);
 }
+
+/** Draw @count of the addresses that the client sees, as dns_choose does. */
+void dns_choose_addresses(const struct dns_env *env, const struct dns_addresses *addresses,
+                          uint32_t count, uint32_t picks[]);
+
+/** Likewise of a payload's blocks. */
+void dns_choose_blocks(const struct dns_env *env, const struct dns_payload *payload, uint32_t count,
+                       uint32_t picks[]);
+
+/** Likewise one CNAME of a payload that has some. */
+const struct dns_block *dns_choose_cname(const struct dns_env *env,
+                                         const struct dns_payload *payload);
 
 /** Answer SERVFAIL to a question whose answer is not known here. */
 void dns_answer_failed(const struct dns_env *env, struct dns_message *message,

@@ -223,7 +223,7 @@ static uint32_t reply_many(struct dns_reply *reply, const struct dns_payload *pa
         uint32_t emitted;
         bool lean = false;
 
-        dns_choose(reply->env->random, dns_payload_lists(payload)->block_count, count, picks);
+        dns_choose_blocks(reply->env, payload, count, picks);
         emitted = emit_drawn(reply, payload, section, owner, count, picks, lean, drawn);
         // Not all records fit: leave out the metadata beside them and emit them again.
         if (emitted < count && (payload->flags & DNS_PAYLOAD_META_GLUE) != 0) {
@@ -279,7 +279,7 @@ void dns_reply_blocks(struct dns_reply *reply, const struct dns_payload *payload
                       enum dns_section section, enum dns_block_owner owner, uint32_t max)
 {
         const uint32_t total = dns_payload_lists(payload)->block_count;
-        uint32_t wanted = total < max ? total : max;
+        uint32_t wanted = dns_subset_size(reply->env, total < max ? total : max);
         uint32_t count = wanted, fitting, emitted;
 
         if (section == DNS_ANSWER && count > reply->answer_max - reply->counts[DNS_ANSWER])

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "dataplane/dns/dns_subset.h"
 #include "dataplane/packet/checksum.h"
 #include "lictor/bytes.h"
 
@@ -145,21 +146,24 @@ static void write_payload(struct dns_build *build, uint8_t *payload)
         write_blocks(build, payload + lists->block_at, payload);
 }
 
-int dns_build_page(struct dns_build *build, struct svc_table *t, void **out)
+int dns_build_page(struct dns_build *build, uint32_t count, struct svc_table *t, void **out)
 {
         const size_t head = sizeof(build->head), blocks = build->blocks.length;
         const size_t records = build->records.length - head;
+        struct dns_page_hashes *hashes;
         uint8_t *page;
 
         if (build->error < 0)
                 return build->error;
-        page = svc_page_new(t, blocks + records + DNS_PAYLOAD_SLACK);
-        if (page == NULL)
+        hashes = svc_page_new(t, sizeof(*hashes) + blocks + records + DNS_PAYLOAD_SLACK);
+        if (hashes == NULL)
                 return -ENOMEM;
+        page = (uint8_t *)(hashes + 1);
         write_blocks(build, page, page + blocks - head);
         memcpy(page + blocks, build->records.data + head, records);
         memset(page + blocks + records, 0, DNS_PAYLOAD_SLACK);
-        *out = page;
+        dns_subset_hash(page, count, (uint32_t)((blocks > 0 ? blocks : records) / count), hashes);
+        *out = hashes;
         return 0;
 }
 

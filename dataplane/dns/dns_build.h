@@ -49,10 +49,10 @@ int dns_build_publish(struct dns_build *build, struct svc_table *t, const struct
                       struct svc_entry **apart);
 
 /**
- * Make a page (svc_page_new) of what was built: the blocks, or address records alone.
+ * Make a page (svc_page_new) of what was built: @count blocks, or address records alone.
  * returns  as dns_build_publish.
  */
-int dns_build_page(struct dns_build *build, struct svc_table *t, void **out);
+int dns_build_page(struct dns_build *build, uint32_t count, struct svc_table *t, void **out);
 
 /** Append addresses, all of one family, as records. returns  the offset of the first. */
 uint32_t dns_build_addresses(struct dns_build *build, const struct lictor_address *addresses,

@@ -23,15 +23,47 @@ struct question {
 static_assert(sizeof(struct question) == LICTOR_CACHE_LINE, "a plain question takes one line");
 static_assert(SVC_BURST_MAX <= 32, "sets of messages are bits of a word");
 
-const struct svc_entry *dns_find(const struct dns_env *env, const struct dns_query *query)
+static const struct svc_entry *find_key(const struct dns_env *env, const uint8_t *bytes,
+                                        uint16_t length)
 {
-        struct svc_key key = {.bytes = dns_query_key(query), .length = query->key_length};
+        const struct svc_key key = {bytes, length, svc_key_hash(bytes, length)};
         const struct svc_entry *entry = NULL;
 
-        key.hash = svc_key_hash(key.bytes, key.length);
         if (env->table != NULL)
                 svc_table_lookup_burst(env->table, &key, &entry, 1);
         return entry;
+}
+
+// The entry of TAG.SERVICE for the first of a view's tags that has one.
+static const struct svc_entry *find_tagged(const struct dns_env *env, const struct dns_view *view,
+                                           const struct dns_query *query)
+{
+        const size_t label_max = sizeof(view->tags[0]);
+        uint8_t key[1 + 2 * sizeof(view->tags[0])];
+        const struct svc_entry *entry = NULL;
+
+        key[0] = DNS_KIND_SERVICE;
+        for (unsigned i = 0; i < view->tag_count && entry == NULL; i++) {
+                const unsigned tag_length = view->tags[i][0] + 1u;
+
+                memcpy(key + 1, view->tags[i], label_max);
+                memcpy(key + 1 + tag_length, dns_query_key(query) + 1, label_max);
+                entry = find_key(env, key, (uint16_t)(tag_length + query->key_length));
+        }
+        return entry;
+}
+
+const struct svc_entry *dns_find(const struct dns_env *env, const struct dns_query *query)
+{
+        const struct dns_view *view = dns_policy_selector(env->policy, &env->client, query);
+
+        if (view != NULL) {
+                const struct svc_entry *entry = find_tagged(env, view, query);
+
+                if (entry != NULL || view->strict)
+                        return entry;
+        }
+        return find_key(env, dns_query_key(query), query->key_length);
 }
 
 // Answer as the other datacenter's servers would. Returns false when its table is not here.
@@ -45,6 +77,8 @@ static bool respond_as_peer(const struct dns_env *env, struct dns_message *messa
             !env->peer_of(env->peers, dns_query_datacenter(query), &theirs.zone, &theirs.table))
                 return false;
         theirs.peers = NULL;
+        theirs.client = (struct dns_client){0};
+        theirs.origin = (struct dns_origin){0};
         dns_parse(theirs.zone, message, &again);
         dns_answer(&theirs, message, &again,
                    again.action == DNS_LOOK_UP ? dns_find(&theirs, &again) : NULL);
@@ -68,7 +102,8 @@ void dns_respond(const struct dns_env *env, struct dns_message *message,
 
 static bool has_ready_answers(const struct dns_env *env)
 {
-        return env->transport == DNS_UDP && env->zone->ready_answers;
+        return env->transport == DNS_UDP && env->zone->ready_answers &&
+               (env->origin.age_s <= DNS_STALE_AGE_S || !dns_tells_errors(env));
 }
 
 // returns  the set of messages that are not plain questions with the usual suffix.
@@ -170,24 +205,24 @@ STAGE uint32_t answer_ready(const struct dns_zone *zone, struct dns_message *res
 
 static void answer_other(const struct dns_env *env, const struct svc_directory *directory,
                          struct dns_message *message, const struct question *q,
-                         struct dns_query *query)
+                         const struct dns_query *query)
 {
         struct svc_key key = {q->plain.key, q->plain.key_length, q->hash};
         const struct svc_entry *entry;
 
-        if (key.length != 0) {
-                dns_plain_to_query(env->zone, message, &q->plain, query);
-        } else if (query->action == DNS_LOOK_UP) {
-                key.bytes = dns_query_key(query);
-                key.length = query->key_length;
-        } else {
+        if (query->action != DNS_LOOK_UP) {
                 dns_respond(env, message, query);
                 return;
         }
-        entry = svc_lookup_entry(directory, q->candidate, &key);
+        if (key.length == 0) {
+                key.bytes = dns_query_key(query);
+                key.length = query->key_length;
+        }
+        entry = dns_policy_selector(env->policy, &env->client, query) != NULL
+                    ? dns_find(env, query)
+                    : svc_lookup_entry(directory, q->candidate, &key);
         // Long names, those with a tag and prepared queries have ready answers as well. The targets
-        // in them
-        // are under the main domain.
+        // in them are under the main domain.
         if (entry != NULL && q->plain.ready != DNS_NOT_READY && has_ready_answers(env) &&
             (q->plain.ready == DNS_READY_A || !query->alt_domain) &&
             dns_plain_has_envelope(message->data, query->end, message->length) &&
@@ -195,6 +230,41 @@ static void answer_other(const struct dns_env *env, const struct svc_directory *
                              dns_ready_flags(env->zone)))
                 return;
         dns_answer(env, message, query, entry);
+}
+
+static bool is_by_client(const struct dns_env *env)
+{
+        return env->sources != NULL && env->policy != NULL && env->policy->by_client;
+}
+
+STAGE void answer_others(struct dns_env env, const struct svc_directory *directory,
+                         struct dns_message messages[], const struct question questions[],
+                         struct dns_query queries[], uint32_t others)
+{
+        const bool by_client = is_by_client(&env);
+
+        for (; others != 0; others &= others - 1) {
+                const int i = __builtin_ctz(others);
+
+                if (questions[i].plain.key_length != 0)
+                        dns_plain_to_query(env.zone, &messages[i], &questions[i].plain,
+                                           &queries[i]);
+                if (by_client)
+                        env.client = dns_policy_client(env.policy, env.sources[i], &queries[i]);
+                answer_other(&env, directory, &messages[i], &questions[i], &queries[i]);
+        }
+}
+
+STAGE void respond_while_stale(struct dns_env env, struct dns_message messages[], unsigned n)
+{
+        for (unsigned i = 0; i < n; i++) {
+                struct dns_query query;
+
+                dns_parse(env.zone, &messages[i], &query);
+                if (is_by_client(&env))
+                        env.client = dns_policy_client(env.policy, env.sources[i], &query);
+                dns_respond(&env, &messages[i], &query);
+        }
 }
 
 void dns_respond_burst(const struct dns_env *env, struct dns_message messages[], unsigned n)
@@ -206,10 +276,7 @@ void dns_respond_burst(const struct dns_env *env, struct dns_message messages[],
 
         assert(n <= SVC_BURST_MAX);
         if (env->zone->stale && env->when_stale != DNS_STALE_ANSWER) {
-                for (unsigned i = 0; i < n; i++) {
-                        dns_parse(env->zone, &messages[i], &queries[i]);
-                        dns_respond(env, &messages[i], &queries[i]);
-                }
+                respond_while_stale(*env, messages, n);
                 return;
         }
         others = parse_plain(env->zone, messages, questions, n);
@@ -220,11 +287,10 @@ void dns_respond_burst(const struct dns_env *env, struct dns_message messages[],
                 for (size_t i = 0; i < n; i++)
                         env->key_hashes[i] = questions[i].hash;
         fetch_entries(directory, questions, n);
-        others = has_ready_answers(env) ? answer_ready(env->zone, messages, questions, n)
-                                        : (uint32_t)((UINT64_C(1) << n) - 1);
-        for (; others != 0; others &= others - 1) {
-                const int i = __builtin_ctz(others);
-
-                answer_other(env, directory, &messages[i], &questions[i], &queries[i]);
-        }
+        if (has_ready_answers(env) && !(is_by_client(env) && env->policy->has_tags))
+                others = answer_ready(env->zone, messages, questions, n);
+        else
+                others = (uint32_t)((UINT64_C(1) << n) - 1);
+        if (others != 0)
+                answer_others(*env, directory, messages, questions, queries, others);
 }

@@ -12,6 +12,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "dataplane/dns/dns_policy.h"
 #include "dataplane/dns/dns_zone.h"
 #include "dataplane/table/svc_table.h"
 
@@ -54,6 +55,15 @@ struct dns_random {
         uint64_t state;
 };
 
+/* Which state of the catalog a table holds. */
+struct dns_origin {
+        uint64_t index; /* all changes up to it are in the table; 0: not known */
+        uint32_t age_s; /* since it was last known to be current */
+};
+
+/* Above this age extended errors call answers stale. */
+#define DNS_STALE_AGE_S 15u
+
 struct dns_env {
         const struct dns_zone *zone; /* borrowed under the caller's RCU section */
         const struct svc_table *table;
@@ -66,6 +76,10 @@ struct dns_env {
         bool mesh_names;      /* the slow path knows connect and virtual names */
         uint64_t *key_hashes; /* NULL, or gets the hash by which each message is looked up */
         enum dns_when_stale when_stale;
+        const struct dns_policy *policy;     /* or NULL; borrowed as the zone */
+        const struct guard_address *sources; /* of a burst's messages; NULL: all are anybody's */
+        struct dns_client client;            /* of a message that is answered alone */
+        struct dns_origin origin;
         /*
          * Tables of other datacenters, or NULL. peer_of finds one by its datacenter's label,
          * lower-cased and with its length in front.

@@ -33,6 +33,17 @@
 /* Records of a list in one page. A list's offset leads to the addresses of its pages. */
 #define DNS_PAGE_RECORDS 32u
 
+/* What a page begins with: both halves of each record's hash (dns_subset.h). */
+struct dns_page_hashes {
+        uint16_t low[DNS_PAGE_RECORDS], high[DNS_PAGE_RECORDS];
+};
+
+/* The page with the i-th record of a list. */
+static inline const struct dns_page_hashes *dns_page_of(const uint8_t *list, uint32_t i)
+{
+        return ((const struct dns_page_hashes *const *)(const void *)list)[i / DNS_PAGE_RECORDS];
+}
+
 /*
  * Questions whose answer is ready: the same records every time, copied in one piece. Such a piece
  * is an A record, or an SRV record and then its target's address.

@@ -43,6 +43,10 @@ static bool parse_options(const uint8_t *data, unsigned length, struct dns_query
                         if (!parse_ecs(data + 4, size, &query->ecs))
                                 return false;
                 }
+                if (code == DNS_OPTION_NSID && size == 0)
+                        query->asked |= DNS_ASKED_NSID;
+                if (code == DNS_OPTION_ORIGIN && size == 0)
+                        query->asked |= DNS_ASKED_ORIGIN;
                 data += 4 + size;
                 length -= 4 + size;
         }
@@ -75,6 +79,7 @@ bool dns_parse_edns(const struct dns_message *message, struct dns_query *query)
                         if (data[owner] != 0 || query->has_edns)
                                 return false;
                         query->has_edns = true;
+                        query->asked = 0;
                         query->udp_size = load_be16(data + at - 8);
                         // Another version may have options of another form.
                         query->is_other_edns = data[at - 5] != 0;

@@ -41,7 +41,8 @@ static inline bool dns_plain_is_edns(const uint8_t *record, size_t length)
             record[DNS_OPT_VERSION] != 0 || load_be16(option - 2) != length - DNS_OPT_LENGTH)
                 return false;
         length -= DNS_OPT_LENGTH;
-        return length == 0 || (length >= 4 && load_be16(option) != DNS_OPTION_ECS &&
+        // An empty option may ask for something.
+        return length == 0 || (length > 4 && load_be16(option) != DNS_OPTION_ECS &&
                                load_be16(option + 2) == length - 4);
 }
 
@@ -150,6 +151,7 @@ static inline void dns_plain_to_query(const struct dns_zone *zone,
         query->udp_size =
             query->has_edns ? load_be16(message->data + plain->end + DNS_OPT_UDP_SIZE) : 0;
         query->has_ecs = false;
+        query->asked = 0;
         query->name_length = (uint8_t)(plain->end - DNS_HEADER_LENGTH - 4);
         query->domain_offset = (uint8_t)(query->name_length - dns_zone_main(zone)->length);
         query->main_domain = true;

@@ -33,6 +33,9 @@ struct dns_ecs {
         uint8_t address[16];
 };
 
+/* What a question asks for by an empty EDNS option. */
+enum dns_asked { DNS_ASKED_NSID = 1, DNS_ASKED_ORIGIN = 2 };
+
 struct dns_query {
         uint8_t action; /* enum dns_action */
         uint8_t kind;   /* enum dns_kind */
@@ -46,6 +49,7 @@ struct dns_query {
         bool has_edns;
         bool is_other_edns; /* of a version that is not known; for the parser alone */
         bool has_ecs;
+        uint8_t asked;         /* enum dns_asked; set with has_edns */
         bool main_domain;      /* asked under the main domain */
         bool alt_domain;       /* or under the alternative one */
         uint8_t datacenter_at; /* where the datacenter's label starts, inside the name */

@@ -2,32 +2,6 @@
 
 #include <string.h>
 
-void dns_reply_edns(struct dns_reply *reply, enum dns_rcode rcode)
-{
-        const struct dns_query *query = reply->query;
-        const struct dns_ecs *ecs = &query->ecs;
-        uint8_t *to = reply->data + reply->at;
-
-        memset(to, 0, DNS_OPT_LENGTH);
-        store_be16(to + 1, DNS_TYPE_OPT);
-        store_be16(to + 3, query->udp_size);
-        if (query->has_ecs) {
-                // Only a prepared query's answer may depend on the client's subnet.
-                bool local = query->action == DNS_LOOK_UP && query->kind == DNS_KIND_QUERY &&
-                             rcode == DNS_NOERROR;
-
-                store_be16(to + 9, (uint16_t)(DNS_ECS_HEADER + ecs->length));
-                store_be16(to + 11, DNS_OPTION_ECS);
-                store_be16(to + 13, (uint16_t)(4 + ecs->length));
-                store_be16(to + 15, ecs->family);
-                to[17] = ecs->prefix;
-                to[18] = local ? ecs->prefix : 0;
-                memcpy(to + 19, ecs->address, ecs->length);
-        }
-        reply->at += reply->edns_length;
-        reply->counts[DNS_ADDITIONAL]++;
-}
-
 void dns_reply_error(struct dns_message *message, enum dns_rcode rcode)
 {
         uint8_t *data = message->data;

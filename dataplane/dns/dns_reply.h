@@ -31,7 +31,15 @@ struct dns_reply {
 
 enum dns_section { DNS_ANSWER, DNS_AUTHORITY, DNS_ADDITIONAL };
 
-/** Write the EDNS record, for which room was kept. */
+/** Room for the options that a question with EDNS has asked for. */
+uint32_t dns_reply_asked_length(const struct dns_env *env, const struct dns_query *query);
+
+static inline bool dns_tells_errors(const struct dns_env *env)
+{
+        return env->policy != NULL && env->policy->extended_errors;
+}
+
+/** Write the EDNS record, for which room was kept, with an extended error if that fits too. */
 void dns_reply_edns(struct dns_reply *reply, enum dns_rcode rcode);
 
 /** A header without question or records. */
@@ -145,6 +153,9 @@ static inline void dns_reply_open(struct dns_reply *reply, const struct dns_env 
         // in its answer; that one then goes without EDNS.
         if (query->end + edns > limit)
                 edns = 0;
+        if (edns != 0 && query->asked != 0 &&
+            query->end + edns + dns_reply_asked_length(env, query) <= limit)
+                edns += dns_reply_asked_length(env, query);
         reply->edns_length = (uint16_t)edns;
         reply->limit = limit - edns;
 }

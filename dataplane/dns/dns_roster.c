@@ -26,9 +26,8 @@ static_assert(offsetof(struct paged_payload, more) ==
 
 const uint8_t *dns_paged_record(const uint8_t *list, uint32_t i, uint32_t length)
 {
-        const uint8_t *const *pages = (const uint8_t *const *)(const void *)list;
-
-        return pages[i / DNS_PAGE_RECORDS] + (size_t)(i % DNS_PAGE_RECORDS) * length;
+        return (const uint8_t *)(dns_page_of(list, i) + 1) +
+               (size_t)(i % DNS_PAGE_RECORDS) * length;
 }
 
 int dns_roster_create(struct svc_table *t, const struct dns_zone *zone,
@@ -177,7 +176,7 @@ static int make_page(struct dns_roster *r, const struct dns_zone *zone, enum dns
         else
                 put_blocks(&build, r, zone, list, &d->items[first], count);
         change->flags = build.head.flags;
-        ret = dns_build_page(&build, r->table, &change->fresh);
+        ret = dns_build_page(&build, count, r->table, &change->fresh);
         dns_build_fini(&build);
         return ret;
 }

@@ -52,6 +52,10 @@ enum dns_opcode { DNS_OPCODE_QUERY = 0, DNS_OPCODE_NOTIFY = 4 };
 #define DNS_OPT_UDP_SIZE   3u /* offset of the size that the sender takes */
 #define DNS_OPT_RCODE      5u /* offset of the response code's upper bits */
 #define DNS_OPT_VERSION    6u
+#define DNS_OPTION_HEADER  4u /* code and length */
+#define DNS_OPTION_NSID    3u
+#define DNS_OPTION_ERROR   15u
+#define DNS_OPTION_ORIGIN  65300u /* index and age; from the range for local use */
 #define DNS_OPTION_ECS     8u
 #define DNS_ECS_HEADER     8u /* code, length, family, prefix, scope */
 #define DNS_ECS_FAMILY_IP4 1u

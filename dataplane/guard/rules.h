@@ -3,31 +3,15 @@
 
 /** The guard's settings, and their compiled form. README.md says what they mean to clients. */
 
-#include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
+#include "dataplane/packet/prefix_map.h"
 
-#include "lictor/bytes.h"
-
-#define GUARD_PREFIX_MAX  65536u
 #define GUARD_RATE_MAX    1000000000u
 #define GUARD_SECRET_MAX  2u
 #define GUARD_SECRET_SIZE 16u
 
-/* An address as a number of 128 bits; IPv4 is mapped into ::ffff:0:0/96. */
-struct guard_address {
-        uint64_t high, low;
-};
-
-struct guard_prefix {
-        struct guard_address address;
-        uint8_t length; /* of the 128 bits */
-        bool allows;
-};
-
 /* All zero: there is no guard. */
 struct guard_settings {
-        struct guard_prefix *prefixes;
+        struct prefix *prefixes; /* value: whether they may ask */
         size_t prefix_count;
         uint32_t client_rate;   /* questions a second from one network; 0: any */
         uint32_t response_rate; /* like answers a second to one network; 0: any */
@@ -45,20 +29,14 @@ struct guard_seed {
         uint8_t secret[GUARD_SECRET_SIZE];
 };
 
-/* The addresses from `first` up to the next range. */
-struct guard_range {
-        struct guard_address first;
-        bool allows;
-};
-
 /* Immutable. */
 struct guard_rules {
         struct guard_settings settings; /* without prefixes, with a secret */
         uint64_t hash[4];
         uint64_t client_interval_ns, response_interval_ns; /* 0: no limit */
         struct guard_address ipv6_mask, ipv4_mask;         /* of networks */
-        size_t range_count;
-        struct guard_range ranges[]; /* ascending from address 0 */
+        struct prefix_map sources;
+        struct prefix_range ranges[]; /* of sources */
 };
 
 /** Whether any setting is on. */
@@ -68,7 +46,7 @@ bool guard_is_wanted(const struct guard_settings *settings);
 struct guard_rules *guard_rules_compile(const struct guard_settings *settings,
                                         const struct guard_seed *seed);
 
-/** Whether an address may ask; 17 steps at most. */
+/** Whether an address may ask. */
 bool guard_rules_allow(const struct guard_rules *rules, struct guard_address address);
 
 /* The IPv4 addresses whose low half is in [first, first + count). */
@@ -79,20 +57,5 @@ struct guard_span {
 /** The allowed IPv4 addresses around one; none if it is denied, or IPv6. */
 struct guard_span guard_rules_allowed_span(const struct guard_rules *rules,
                                            struct guard_address address);
-
-static inline struct guard_address guard_address_of(const void *bytes, bool is_ipv4)
-{
-        const uint8_t *at = bytes;
-
-        if (is_ipv4)
-                return (struct guard_address){0, UINT64_C(0xffff00000000) | load_be32(at)};
-        return (struct guard_address){(uint64_t)load_be32(at) << 32 | load_be32(at + 4),
-                                      (uint64_t)load_be32(at + 8) << 32 | load_be32(at + 12)};
-}
-
-static inline bool guard_address_is_ipv4(struct guard_address address)
-{
-        return (address.high | (address.low >> 32 ^ 0xffff)) == 0;
-}
 
 #endif

@@ -26,11 +26,19 @@ struct plane_peers {
         struct lictor_dataplane *planes[PLANE_PEERS_MAX];
 };
 
+struct retired_policy {
+        struct rcu_head head;
+        struct dns_policy *policy;
+};
+
 struct lictor_dataplane {
         struct svc_table *table;
         struct plane_peers *_Atomic peers;        // as published; NULL: none
         atomic_bool used;                         // as a peer; readers set it, the writer clears it
         struct published_zone *_Atomic published; // the writer replaces it, readers load it
+        struct dns_policy *_Atomic policy;        // likewise; NULL: none
+        _Atomic uint64_t index;
+        _Atomic uint32_t current_s;
 };
 
 // The writer's own view of the zone: only it changes the pointer, so a relaxed load will do.
@@ -100,6 +108,7 @@ void lictor_dataplane_destroy(struct lictor_dataplane *dp)
         svc_table_destroy(dp->table);
         published_zone_destroy(writers_zone(dp));
         free(atomic_load_explicit(&dp->peers, memory_order_relaxed));
+        free(atomic_load_explicit(&dp->policy, memory_order_relaxed));
         free(dp);
 }
 
@@ -161,10 +170,51 @@ static bool peer_of(const struct plane_peers *peers, const uint8_t *label,
         return false;
 }
 
+static void free_retired_policy(struct rcu_head *head)
+{
+        struct retired_policy *retired = caa_container_of(head, struct retired_policy, head);
+
+        TSAN_ACQUIRE(SVC_READER_SYNC);
+        TSAN_ACQUIRE(head);
+        free(retired->policy);
+        free(retired);
+}
+
+int plane_set_policy(struct lictor_dataplane *dp, const struct dns_policy_settings *settings)
+{
+        struct retired_policy *retired = malloc(sizeof(*retired));
+        struct dns_policy *policy = retired != NULL ? dns_policy_compile(settings) : NULL;
+
+        if (policy == NULL) {
+                free(retired);
+                return -ENOMEM;
+        }
+        retired->policy = atomic_exchange_explicit(&dp->policy, policy, memory_order_release);
+        TSAN_RELEASE(&retired->head);
+        call_rcu(&retired->head, free_retired_policy);
+        return 0;
+}
+
+void plane_set_origin(struct lictor_dataplane *dp, uint64_t index, uint32_t current_s)
+{
+        atomic_store_explicit(&dp->current_s, current_s, memory_order_relaxed);
+        atomic_store_explicit(&dp->index, index, memory_order_release);
+}
+
+static struct dns_origin origin_of(const struct lictor_dataplane *dp, uint32_t now_s)
+{
+        const uint64_t index = atomic_load_explicit(&dp->index, memory_order_acquire);
+        const uint32_t current_s = atomic_load_explicit(&dp->current_s, memory_order_relaxed);
+
+        return (struct dns_origin){index, index != 0 && now_s > current_s ? now_s - current_s : 0};
+}
+
 void plane_env_peers(const struct lictor_dataplane *dp, struct dns_env *env)
 {
         env->peers = atomic_load_explicit(&dp->peers, memory_order_acquire);
         env->peer_of = peer_of;
+        env->policy = atomic_load_explicit(&dp->policy, memory_order_acquire);
+        env->origin = origin_of(dp, env->now_s);
 }
 
 bool plane_take_used(struct lictor_dataplane *dp)

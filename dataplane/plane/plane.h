@@ -53,7 +53,16 @@ int plane_roster_publish(struct lictor_dataplane *dp, struct dns_roster *roster)
 int plane_set_peers(struct lictor_dataplane *dp, struct lictor_dataplane *const planes[],
                     unsigned count);
 
-/** Set the environment's peers. context  as plane_zone. */
+/** Replace views, subsets and EDNS settings. returns  0, or -ENOMEM. context  writer. */
+int plane_set_policy(struct lictor_dataplane *dp, const struct dns_policy_settings *settings);
+
+/**
+ * Say which index the table has reached, and until which Unix time it counts as current: so the age
+ * of answers grows even while the writer stands still. context  writer.
+ */
+void plane_set_origin(struct lictor_dataplane *dp, uint64_t index, uint32_t current_s);
+
+/** Set peers, policy and origin of an environment that has the time. context  as plane_zone. */
 void plane_env_peers(const struct lictor_dataplane *dp, struct dns_env *env);
 
 /** Whether a plane was asked as a peer since the last call. context  writer. */

@@ -112,9 +112,17 @@ STAGE bool classify_other(struct burst *b, unsigned i, const struct frame_host *
         return verdict == FRAME_DNS;
 }
 
-STAGE unsigned classify(struct burst *b, const struct frame_host *host,
-                        struct dns_message messages[], uint8_t owners[],
-                        struct leftovers *leftovers, struct runtime_counters *counters)
+// The DNS messages of a burst.
+struct queries {
+        struct dns_message messages[PORT_BURST_MAX];
+        struct guard_address sources[PORT_BURST_MAX]; // only for a guard or a policy
+        uint8_t owners[PORT_BURST_MAX];               // their packets
+        unsigned count;
+};
+
+static inline void classify_all(struct burst *b, const struct frame_host *host, struct queries *q,
+                                bool with_sources, struct leftovers *leftovers,
+                                struct runtime_counters *counters)
 {
         unsigned message_count = 0;
 
@@ -127,15 +135,28 @@ STAGE unsigned classify(struct burst *b, const struct frame_host *host,
                 if (__builtin_expect(!is_plain, 0) &&
                     !classify_other(b, i, host, leftovers, counters))
                         continue;
-                messages[message_count] = (struct dns_message){
+                if (with_sources)
+                        q->sources[message_count] = port_frame_source(p->data, info);
+                q->messages[message_count] = (struct dns_message){
                     .data = p->data + info->message_offset,
                     .length = info->message_length,
                     .capacity = info->message_max,
                 };
-                owners[message_count++] = (uint8_t)i;
+                q->owners[message_count++] = (uint8_t)i;
         }
         counter_add(&counters->frames[FRAME_DNS], message_count);
-        return message_count;
+        q->count = message_count;
+}
+
+// The loop is compiled twice, so that sources cost nothing where they are not needed.
+STAGE void classify(struct burst *b, const struct frame_host *host, struct queries *q,
+                    bool with_sources, struct leftovers *leftovers,
+                    struct runtime_counters *counters)
+{
+        if (with_sources)
+                classify_all(b, host, q, true, leftovers, counters);
+        else
+                classify_all(b, host, q, false, leftovers, counters);
 }
 
 #define SWAP(a, b)                                                                                 \
@@ -146,31 +167,25 @@ STAGE unsigned classify(struct burst *b, const struct frame_host *host,
         } while (0)
 
 // Those that the guard turns away are moved to the end, out of the responder's sight.
-// @datagrams  their port; NULL for frames.
-__attribute__((noinline)) static void
-respond_guarded(struct burst *b, const struct port_queue *datagrams, struct dns_env env,
-                struct guard *guard, struct dns_message messages[], uint8_t owners[], unsigned n,
-                struct runtime_counters *counters)
+__attribute__((noinline)) static void respond_guarded(struct burst *b, struct dns_env env,
+                                                      struct guard *guard, struct queries *q,
+                                                      struct runtime_counters *counters)
 {
-        struct guard_address clients[PORT_BURST_MAX];
+        struct dns_message *messages = q->messages;
         struct guard_ticket tickets[PORT_BURST_MAX];
         uint64_t hashes[PORT_BURST_MAX] = {0};
+        const unsigned n = q->count;
         unsigned admitted = n;
 
-        assert(n > 0);
-        for (size_t m = 0; m < n; m++)
-                clients[m] =
-                    datagrams != NULL
-                        ? port_operations(datagrams)->source(&b->packets[owners[m]])
-                        : port_frame_source(b->packets[owners[m]].data, &b->infos[owners[m]]);
-        for (uint32_t set = guard_admit_burst(guard, messages, clients, DNS_UDP, tickets, n);
+        for (uint32_t set = guard_admit_burst(guard, messages, q->sources, DNS_UDP, tickets, n);
              set != 0;) {
                 const int last = 31 - __builtin_clz(set);
 
                 set ^= 1u << last;
                 admitted--;
                 SWAP(messages[last], messages[admitted]);
-                SWAP(owners[last], owners[admitted]);
+                SWAP(q->owners[last], q->owners[admitted]);
+                SWAP(q->sources[last], q->sources[admitted]);
                 SWAP(tickets[last], tickets[admitted]);
         }
         env.key_hashes = hashes;
@@ -181,10 +196,32 @@ respond_guarded(struct burst *b, const struct port_queue *datagrams, struct dns_
                 if (__builtin_expect(messages[m].verdict != DNS_PUNT, 1))
                         continue;
                 // The slow path gets the query as the guard has left it.
-                b->infos[owners[m]].message_length = messages[m].length;
-                b->infos[owners[m]].message_max = messages[m].capacity;
-                b->tickets[owners[m]] = tickets[m];
+                b->infos[q->owners[m]].message_length = messages[m].length;
+                b->infos[q->owners[m]].message_max = messages[m].capacity;
+                b->tickets[q->owners[m]] = tickets[m];
         }
+}
+
+static bool needs_sources(const struct dns_env *env, const struct guard *guard)
+{
+        return guard != NULL || (env->policy != NULL && env->policy->by_client);
+}
+
+static void respond(struct burst *b, const struct dns_env *env, struct guard *guard,
+                    struct queries *q, struct runtime_counters *counters)
+{
+        struct dns_env sourced;
+
+        if (!needs_sources(env, guard)) {
+                dns_respond_burst(env, q->messages, q->count);
+                return;
+        }
+        sourced = *env;
+        sourced.sources = q->sources;
+        if (guard != NULL)
+                respond_guarded(b, sourced, guard, q, counters);
+        else
+                dns_respond_burst(&sourced, q->messages, q->count);
 }
 
 static enum burst_fate fate_of(const struct dns_message *message)
@@ -238,52 +275,46 @@ void burst_serve_frames(struct burst *b, const struct frame_host *host, const st
                         bool fills_checksums, struct handler *handlers, struct guard *guard,
                         struct runtime_counters *counters)
 {
-        struct dns_message messages[PORT_BURST_MAX];
-        uint8_t owners[PORT_BURST_MAX];
         struct leftovers leftovers = {.handlers = handlers};
-        unsigned n;
+        struct queries q;
 
         b->send_count = 0;
-        n = classify(b, host, messages, owners, &leftovers, counters);
+        classify(b, host, &q, needs_sources(env, guard), &leftovers, counters);
         settle_leftovers(b, host, &leftovers, counters);
-        if (n == 0)
+        if (q.count == 0)
                 return;
-        if (guard != NULL)
-                respond_guarded(b, NULL, *env, guard, messages, owners, n, counters);
-        else
-                dns_respond_burst(env, messages, n);
-        count_messages(messages, n, counters);
-        finish(b, host, messages, owners, n, fills_checksums);
+        respond(b, env, guard, &q, counters);
+        count_messages(q.messages, q.count, counters);
+        finish(b, host, q.messages, q.owners, q.count, fills_checksums);
 }
 
 void burst_answer_datagrams(struct burst *b, const struct port_queue *queue,
                             const struct dns_env *env, struct guard *guard,
                             struct runtime_counters *counters)
 {
-        struct dns_message messages[PORT_BURST_MAX];
-        uint8_t owners[PORT_BURST_MAX];
         const unsigned n = b->count;
+        struct queries q;
 
         b->send_count = 0;
         if (n == 0)
                 return;
+        q.count = n;
         for (unsigned i = 0; i < n; i++) {
-                messages[i] = (struct dns_message){
+                q.messages[i] = (struct dns_message){
                     .data = b->packets[i].data,
                     .length = b->packets[i].length,
                     .capacity = b->packets[i].capacity,
                 };
+                if (needs_sources(env, guard))
+                        q.sources[i] = port_operations(queue)->source(&b->packets[i]);
                 b->infos[i].message_max = b->packets[i].capacity;
-                owners[i] = (uint8_t)i;
+                q.owners[i] = (uint8_t)i;
         }
-        if (guard != NULL)
-                respond_guarded(b, queue, *env, guard, messages, owners, n, counters);
-        else
-                dns_respond_burst(env, messages, n);
-        count_messages(messages, n, counters);
+        respond(b, env, guard, &q, counters);
+        count_messages(q.messages, n, counters);
         for (unsigned m = 0; m < n; m++) {
-                b->fates[owners[m]] = (uint8_t)fate_of(&messages[m]);
-                b->packets[owners[m]].length = messages[m].length;
-                b->send_count += messages[m].verdict == DNS_ANSWERED;
+                b->fates[q.owners[m]] = (uint8_t)fate_of(&q.messages[m]);
+                b->packets[q.owners[m]].length = q.messages[m].length;
+                b->send_count += q.messages[m].verdict == DNS_ANSWERED;
         }
 }

@@ -1,1 +1,1 @@
-lictor_test(test_guard SOURCES test_guard.c test_prefixes.c LIBS dp_guard)
+lictor_test(test_guard SOURCES test_guard.c test_prefixes.c LIBS dp_guard dp_packet)

@@ -13,7 +13,7 @@ static struct guard_address spread(unsigned bits)
                                       (bits & 2 ? UINT64_MAX << 1 : 0) | (bits & 1)};
 }
 
-static bool covers(const struct guard_prefix *prefix, struct guard_address address)
+static bool covers(const struct prefix *prefix, struct guard_address address)
 {
         const uint64_t differing[] = {prefix->address.high ^ address.high,
                                       prefix->address.low ^ address.low};
@@ -30,10 +30,10 @@ static bool model_allows(const struct guard_settings *settings, struct guard_add
         int best = -1;
 
         for (size_t i = 0; i < settings->prefix_count; i++) {
-                const struct guard_prefix *prefix = &settings->prefixes[i];
-                const int rank = 2 * prefix->length + !prefix->allows;
+                const struct prefix *prefix = &settings->prefixes[i];
+                const int rank = 2 * prefix->length + !prefix->value;
 
-                has_allow |= prefix->allows;
+                has_allow |= prefix->value;
                 if (covers(prefix, address) && rank > best)
                         best = rank;
         }
@@ -45,7 +45,7 @@ Test(prefixes, the_longest_decides_as_in_a_naive_model)
         static const uint8_t lengths[] = {0, 1, 63, 64, 65, 96, 97, 127, 128};
 
         for (unsigned seed = 1; seed <= 5000; seed++) {
-                struct guard_prefix prefixes[12];
+                struct prefix prefixes[12];
                 struct guard_settings settings = {.prefixes = prefixes, .prefix_count = seed % 13};
                 struct guard_rules *rules;
                 struct guard_span span;
@@ -54,8 +54,8 @@ Test(prefixes, the_longest_decides_as_in_a_naive_model)
                 for (size_t i = 0; i < settings.prefix_count; i++) {
                         const unsigned r = (unsigned)rand_r(&state);
 
-                        prefixes[i] = (struct guard_prefix){
-                            spread(r), lengths[(r >> 8) % sizeof(lengths)], r & 32};
+                        prefixes[i] = (struct prefix){
+                            spread(r), lengths[(r >> 8) % sizeof(lengths)], r >> 5 & 1};
                 }
                 rules = guard_rules_compile(&settings, &(struct guard_seed){0});
                 span = guard_rules_allowed_span(rules, spread(seed % 20));

@@ -1,0 +1,128 @@
+#include "dataplane/dns/dns_subset.h"
+
+#include <string.h>
+
+#define XXH_INLINE_ALL
+#include <xxhash.h>
+
+#include "lictor/random.h"
+
+static_assert(sizeof(struct dns_block) != DNS_RECORD_A_LENGTH &&
+                  sizeof(struct dns_block) != DNS_RECORD_AAAA_LENGTH,
+              "the length tells blocks from addresses");
+
+// The lowest scores so far, ascending. A score is a coarse part of 16 bits, which vectors compute,
+// above 32 that break ties.
+struct ranking {
+        uint16_t low_factor, high_factor, offset;
+        int16_t bar; // records with a coarse score above it are out
+        uint32_t tie_factor;
+        uint32_t count, size;
+        int64_t scores[DNS_SUBSET_MAX + 1];
+        uint32_t indexes[DNS_SUBSET_MAX + 1];
+};
+
+static uint64_t hash_block(const struct dns_block *block)
+{
+        // An SRV record's port stands before its target.
+        const unsigned from =
+            block->target == DNS_SRV_TARGET ? DNS_SRV_TARGET - 2 : DNS_RECORD_DATA;
+
+        return XXH3_64bits(dns_block_wire(block) + from, block->record_length - from);
+}
+
+void dns_subset_hash(const uint8_t *first, uint32_t count, uint32_t length,
+                     struct dns_page_hashes *out)
+{
+        memset(out, 0, sizeof(*out));
+        for (uint32_t i = 0; i < count; i++, first += length) {
+                const uint64_t hash =
+                    length == sizeof(struct dns_block)
+                        ? hash_block((const void *)first)
+                        : XXH3_64bits(first + DNS_RECORD_DATA, length - DNS_RECORD_DATA);
+
+                out->low[i] = (uint16_t)hash;
+                out->high[i] = (uint16_t)(hash >> 16);
+        }
+}
+
+static void rank(struct ranking *r, int16_t coarse, uint32_t hash, uint32_t index)
+{
+        const uint32_t fine = hash * r->tie_factor;
+        const int64_t score = coarse * (INT64_C(1) << 32) + fine;
+        uint32_t at = r->count;
+
+        for (; at > 0 && r->scores[at - 1] > score; at--) {
+                r->scores[at] = r->scores[at - 1];
+                r->indexes[at] = r->indexes[at - 1];
+        }
+        r->scores[at] = score;
+        r->indexes[at] = index;
+        r->count += r->count < r->size;
+        if (r->count == r->size)
+                r->bar = (int16_t)(r->scores[r->size - 1] >> 32);
+}
+
+static void rank_page(struct ranking *r, const struct dns_page_hashes *hashes, uint32_t count,
+                      uint32_t first)
+{
+        int16_t coarse[DNS_PAGE_RECORDS], lowest = INT16_MAX;
+
+        for (unsigned i = 0; i < DNS_PAGE_RECORDS; i++) {
+                coarse[i] = (int16_t)((uint32_t)hashes->low[i] * r->low_factor +
+                                      (uint32_t)hashes->high[i] * r->high_factor + r->offset);
+                if (coarse[i] < lowest)
+                        lowest = coarse[i];
+        }
+        if (lowest > r->bar)
+                return;
+        for (uint32_t i = 0; i < count; i++)
+                if (coarse[i] <= r->bar)
+                        rank(r, coarse[i], (uint32_t)hashes->high[i] << 16 | hashes->low[i],
+                             first + i);
+}
+
+static void rank_list(struct ranking *r, const struct dns_subset_list *list, uint32_t first)
+{
+        for (uint32_t at = 0; at < list->count; at += DNS_PAGE_RECORDS) {
+                const uint32_t count =
+                    list->count - at < DNS_PAGE_RECORDS ? list->count - at : DNS_PAGE_RECORDS;
+                struct dns_page_hashes computed;
+
+                if (!list->paged)
+                        dns_subset_hash(list->at + (size_t)at * list->length, count, list->length,
+                                        &computed);
+                rank_page(r, list->paged ? dns_page_of(list->at, at) : &computed, count,
+                          first + at);
+        }
+}
+
+static void rank_all(struct ranking *r, const struct dns_subset_list lists[2], int32_t bar)
+{
+        r->count = 0;
+        r->bar = (int16_t)(bar < INT16_MAX ? bar : INT16_MAX);
+        rank_list(r, &lists[0], 0);
+        rank_list(r, &lists[1], lists[0].count);
+}
+
+void dns_subset_map(const struct dns_client *client, const struct dns_subset_list lists[2],
+                    uint32_t count, uint32_t picks[])
+{
+        uint64_t state = random_next(&(uint64_t){client->address.high}) ^ client->address.low;
+        const uint64_t drawn = random_next(&state);
+        const uint32_t expected = 2u * client->subset + 2;
+        struct ranking r = {.low_factor = (uint16_t)(drawn | 1),
+                            .high_factor = (uint16_t)(drawn >> 16 | 1),
+                            .offset = (uint16_t)(drawn >> 32),
+                            .tie_factor = (uint32_t)random_next(&state) | 1,
+                            .size = client->subset};
+
+        // Starting with a bar that twice the set is expected to pass saves most insertions. For two
+        // clients in a hundred at most it is too low.
+        rank_all(&r, lists,
+                 INT16_MIN + (int32_t)((expected << 16) / (lists[0].count + lists[1].count)));
+        if (r.count < r.size)
+                rank_all(&r, lists, INT16_MAX);
+        for (uint32_t i = 0; i < count; i++)
+                picks[i] = r.indexes[picks[i]];
+}
