@@ -1,11 +1,11 @@
 // dns_config's views, subset and EDNS options.
 
-#include <ctype.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "control/base/bytes/ascii.h"
 #include "control/config/internal.h"
 
 static int set_subset(struct build *build, const char *path, int64_t size, uint8_t *out)
@@ -36,8 +36,7 @@ static int set_tags(struct build *build, const char *path, const json_t *tags,
                                          "%s.tags[%zu] must have 1 to 63 characters and no dot",
                                          path, i);
                 label[0] = (uint8_t)length;
-                for (size_t k = 0; k < length; k++)
-                        label[k + 1] = (uint8_t)tolower((unsigned char)tag[k]);
+                text_put_lower(label + 1, tag);
         }
         return 0;
 }

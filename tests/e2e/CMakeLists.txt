@@ -2,6 +2,7 @@
 if(TARGET lictor)
   foreach(name
     dns
+    dns_clients
     dns_limits
     kv
     recursors

@@ -22,13 +22,15 @@ enum {
         OPTION_BARE = 2, // no compression, TC on, limits of one
         OPTION_RECURSION = 4,
         OPTION_ALIASES = 8,
-        OPTION_TIGHT = 16, // the buffer ends with the query
+        OPTION_TIGHT = 16,  // the buffer ends with the query
+        OPTION_POLICY = 32, // a view, a subset and all EDNS options
 };
 
 static struct {
         struct svc_table *table;
         struct dns_zone *zones[4]; // by OPTION_BARE and OPTION_RECURSION
         char *text;
+        struct dns_policy *policy;
 } fixture;
 
 #define CHECK(condition)                                                                           \
@@ -94,6 +96,22 @@ static void add_names(void)
         CHECK(dns_compile_nameservers(fixture.table, fixture.zones[0], nodes, 2) == 0);
 }
 
+static struct dns_policy *make_policy(void)
+{
+        struct dns_view view = {.tags = {"\2v2", "\2v1"}, .tag_count = 2, .subset = 2};
+        struct prefix lower_half = {.length = 1, .value = 1};
+
+        return dns_policy_compile(&(struct dns_policy_settings){.views = &view,
+                                                                .view_count = 1,
+                                                                .subnets = &lower_half,
+                                                                .subnet_count = 1,
+                                                                .resolvers = &lower_half,
+                                                                .resolver_count = 1,
+                                                                .subset = DNS_SUBSET_MAX,
+                                                                .extended_errors = true,
+                                                                .nsid = "fuzz"});
+}
+
 static void build_fixture(void)
 {
         rcu_register_thread();
@@ -121,6 +139,7 @@ static void build_fixture(void)
         add_service("b", "", 1, "a.service.consul");
         add_service("c", "", 3, "ext.node.alt.test");
         add_names();
+        fixture.policy = make_policy();
         fixture.text = malloc(DNS_TEXT_MAX);
         CHECK(fixture.text != NULL);
 }
@@ -190,6 +209,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
         struct dns_random random = {size};
+        const struct guard_address source = {0, size};
         struct dns_message message;
         struct dns_env env;
         size_t length;
@@ -207,6 +227,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
             .random = &random,
             .transport = (options & OPTION_TCP) != 0 ? DNS_TCP : DNS_UDP,
             .follow_aliases = (options & OPTION_ALIASES) != 0,
+            .policy = (options & OPTION_POLICY) != 0 ? fixture.policy : NULL,
+            .sources = &source,
+            .origin = {size, size % 32},
         };
         message = (struct dns_message){.length = (uint16_t)length, .capacity = UINT16_MAX};
         if ((options & OPTION_TIGHT) != 0)
