@@ -1,1 +1,1 @@
-lictor_core(dp_plane SOURCES plane.c DEPENDS PkgConfig::URCU)
+lictor_core(dp_plane SOURCES answer.c arguments.c plane.c DEPENDS PkgConfig::URCU)

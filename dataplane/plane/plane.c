@@ -8,6 +8,7 @@
 #include <urcu-qsbr.h>
 
 #include "dataplane/dns/dns_compile.h"
+#include "dataplane/plane/arguments.h"
 #include "dataplane/table/svc_reader.h"
 
 // Room for this many names before the table grows for the first time.
@@ -78,13 +79,14 @@ static void destroy_after_grace_period(struct rcu_head *head)
 
 int lictor_dataplane_create(const struct lictor_zone *zone, struct lictor_dataplane **out)
 {
+        const struct lictor_zone full = plane_zone_with_defaults(zone);
         struct lictor_dataplane *dp = calloc(1, sizeof(*dp));
         struct published_zone *published;
         int ret;
 
         if (dp == NULL)
                 return -ENOMEM;
-        ret = published_zone_create(zone, &published);
+        ret = out != NULL ? published_zone_create(&full, &published) : -EINVAL;
         if (ret < 0)
                 goto free_plane;
         atomic_init(&dp->published, published);
@@ -102,6 +104,8 @@ free_plane:
 
 void lictor_dataplane_destroy(struct lictor_dataplane *dp)
 {
+        if (dp == NULL)
+                return;
         // Waits until the zones and peers replaced before are freed.
         rcu_barrier();
         TSAN_ACQUIRE(SVC_READER_SYNC);
@@ -222,7 +226,7 @@ bool plane_take_used(struct lictor_dataplane *dp)
         return atomic_exchange_explicit(&dp->used, false, memory_order_relaxed);
 }
 
-int lictor_zone_set(struct lictor_dataplane *dp, const struct lictor_zone *zone)
+int plane_set_zone(struct lictor_dataplane *dp, const struct lictor_zone *zone)
 {
         struct published_zone *published, *old = writers_zone(dp);
         int ret;
@@ -236,13 +240,24 @@ int lictor_zone_set(struct lictor_dataplane *dp, const struct lictor_zone *zone)
         return 0;
 }
 
+int lictor_zone_set(struct lictor_dataplane *dp, const struct lictor_zone *zone)
+{
+        const struct lictor_zone full = plane_zone_with_defaults(zone);
+
+        return plane_set_zone(dp, &full);
+}
+
 int lictor_service_set(struct lictor_dataplane *dp, const struct lictor_service *service)
 {
+        if (!plane_service_is_complete(service))
+                return -EINVAL;
         return dns_compile_service(dp->table, writers_zone(dp)->zone, service);
 }
 
 int lictor_node_set(struct lictor_dataplane *dp, const struct lictor_node *node)
 {
+        if (!plane_nodes_are_complete(node, 1))
+                return -EINVAL;
         return dns_compile_node(dp->table, writers_zone(dp)->zone, node);
 }
 
@@ -298,28 +313,38 @@ int plane_roster_publish(struct lictor_dataplane *dp, struct dns_roster *roster)
 int lictor_reverse_set(struct lictor_dataplane *dp, const struct lictor_address *address,
                        const char *target)
 {
+        if (address == NULL || target == NULL)
+                return -EINVAL;
         return dns_compile_reverse(dp->table, writers_zone(dp)->zone, address, target);
 }
 
 int lictor_nameservers_set(struct lictor_dataplane *dp, const struct lictor_node *servers,
                            size_t server_count)
 {
+        if (!plane_nodes_are_complete(servers, server_count))
+                return -EINVAL;
         return dns_compile_nameservers(dp->table, writers_zone(dp)->zone, servers, server_count);
 }
 
 int lictor_service_remove(struct lictor_dataplane *dp, enum lictor_service_kind kind,
                           const char *name, const char *tag)
 {
+        if (name == NULL)
+                return -ENOENT;
         return dns_remove_service(dp->table, kind, name, tag);
 }
 
 int lictor_node_remove(struct lictor_dataplane *dp, const char *name)
 {
+        if (name == NULL)
+                return -ENOENT;
         return dns_remove_node(dp->table, name);
 }
 
 int lictor_reverse_remove(struct lictor_dataplane *dp, const struct lictor_address *address)
 {
+        if (address == NULL)
+                return -ENOENT;
         return dns_remove_reverse(dp->table, address);
 }
 

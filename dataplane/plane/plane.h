@@ -19,6 +19,9 @@ const struct svc_table *plane_table(const struct lictor_dataplane *dp);
  */
 const struct dns_zone *plane_zone(const struct lictor_dataplane *dp);
 
+/** As lictor_zone_set, but without defaults: in an agent's settings zero means zero. */
+int plane_set_zone(struct lictor_dataplane *dp, const struct lictor_zone *zone);
+
 /**
  * Compile an entry that no reader sees, for one answer.
  * returns  NULL when there is nothing to answer with, or no memory.

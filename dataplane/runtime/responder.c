@@ -39,7 +39,8 @@ int lictor_responder_create(const struct lictor_dataplane *dp,
 {
         struct lictor_responder *r;
 
-        if (identity->address_count == 0 || identity->mtu == 0 || identity->dns_port == 0)
+        if (dp == NULL || identity == NULL || out == NULL || identity->addresses == NULL ||
+            identity->address_count == 0 || identity->mtu == 0 || identity->dns_port == 0)
                 return -EINVAL;
         r = aligned_alloc(LICTOR_CACHE_LINE, sizeof(*r));
         if (r == NULL)

@@ -10,7 +10,8 @@
  * next quiescent state. Nothing here logs; errors are negative errno values.
  *
  * Text arguments are NUL-terminated, borrowed for the call, and may have any letter case; addresses
- * are in network byte order; times to live are in seconds.
+ * are in network byte order; times to live are in seconds. A NULL name, array or piece of metadata
+ * is refused with -EINVAL, unless its field gives NULL a meaning.
  */
 
 #include <stdbool.h>
@@ -43,7 +44,12 @@ struct lictor_soa {
         uint32_t min_ttl_s; /* RFC 2308 negative TTL, and the SOA record's own TTL */
 };
 
-/* What the whole zone shares; Consul's dns_config, domain and datacenter settings. */
+/*
+ * What the whole zone shares; Consul's dns_config, domain and datacenter settings. A zone of zeros,
+ * or NULL in its place, is valid. Fields that are left zero mean: domain "consul", datacenter
+ * "dc1", SOA timers of 3600, 600 and 86400 (if all three are zero), and a udp_answer_limit of 3.
+ * With enable_truncate that limit stays 0, which sends clients without EDNS to TCP.
+ */
 struct lictor_zone {
         const char *domain;     /* "consul"; a final dot is accepted, and one alone: the root */
         const char *alt_domain; /* NULL when there is none */
@@ -67,7 +73,7 @@ struct lictor_zone {
  * is the service's own name: then they are used, so give the node's with every host name.
  */
 struct lictor_instance {
-        const char *node;
+        const char *node;           /* NULL: the instance has no SRV record */
         struct lictor_address ipv4; /* answers A */
         struct lictor_address ipv6; /* answers AAAA */
         struct lictor_address any;  /* answers SRV (additional), ANY and TXT */
@@ -85,7 +91,7 @@ enum lictor_service_kind { LICTOR_SERVICE, LICTOR_QUERY };
 struct lictor_service {
         enum lictor_service_kind kind;
         const char *name;
-        const char *tag; /* "" for all instances; unused for queries */
+        const char *tag; /* "" or NULL for all instances; unused for queries */
         uint32_t ttl_s;
         const struct lictor_instance *instances;
         size_t instance_count;  /* 0 answers NXDOMAIN, as does a missing entry */
@@ -106,7 +112,7 @@ struct lictor_node {
 LICTOR_API int lictor_dataplane_create(const struct lictor_zone *zone,
                                        struct lictor_dataplane **out);
 
-/** Destroy it; all readers must have unregistered. */
+/** Destroy it, unless it is NULL; all readers must have unregistered. */
 LICTOR_API void lictor_dataplane_destroy(struct lictor_dataplane *dp);
 
 /**

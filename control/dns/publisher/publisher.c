@@ -5,6 +5,8 @@
 #include "lictor/bytes.h"
 #include <stdlib.h>
 
+#include "dataplane/plane/plane.h"
+
 // Records that a batch keeps at most: some megabytes.
 #define KEPT_MAX 16384u
 
@@ -81,7 +83,7 @@ int publisher_set_zone(const struct publisher *p, const struct lictor_zone *conf
 
         zone.query_templates |= p->open_count > 0 || p->rights.lacks_queries;
         zone.unready |= p->rights.identity == acl_nobody();
-        return lictor_zone_set(p->dp, &zone);
+        return plane_set_zone(p->dp, &zone);
 }
 
 static int set_zone(const struct publisher *p)

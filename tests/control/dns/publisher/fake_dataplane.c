@@ -107,7 +107,7 @@ static void service_key(char *key, size_t len, enum lictor_service_kind kind, co
 int lictor_dataplane_create(const struct lictor_zone *zone, struct lictor_dataplane **out)
 {
         *out = calloc(1, sizeof(**out));
-        return lictor_zone_set(*out, zone);
+        return plane_set_zone(*out, zone);
 }
 
 void lictor_dataplane_destroy(struct lictor_dataplane *dp)
@@ -119,7 +119,7 @@ void lictor_dataplane_destroy(struct lictor_dataplane *dp)
         free(dp);
 }
 
-int lictor_zone_set(struct lictor_dataplane *dp, const struct lictor_zone *zone)
+int plane_set_zone(struct lictor_dataplane *dp, const struct lictor_zone *zone)
 {
         if (strchr(zone->domain, ' '))
                 return -EINVAL;
