@@ -8,6 +8,7 @@
 #include "control/api/gate.h"
 #include "control/api/handlers.h"
 #include "control/api/read.h"
+#include "control/base/late/late.h"
 #include "control/cluster/server/server.h"
 #include "control/cluster/snapshot/consul.h"
 #include "control/wire/http/spool.h"
@@ -153,7 +154,8 @@ static void saved(uv_work_t *work, int status)
         if (saving->result < 0) {
                 http_reply_text(request, 500, "failed to %s snapshot file: %s",
                                 saving->file.fd < 0 ? "create" : "write",
-                                strerror(-saving->result));
+                                saving->result == -ENOMEM ? late_archive_error()
+                                                          : strerror(-saving->result));
                 end_saving(saving);
                 return;
         }

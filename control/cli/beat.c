@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "control/base/bytes/memory.h"
+#include "control/base/late/late.h"
 #include "control/base/text/duration.h"
 #include "control/cli/beat_sender.h"
 #include "control/cli/calls.h"
@@ -276,7 +277,7 @@ static int keep_beating(struct run *run, size_t argc, char *const argv[])
         }
         run->calls = calls_create();
         if (run->calls == NULL) {
-                fputs("Error: out of memory\n", stderr);
+                fprintf(stderr, "Error: %s\n", late_curl_error());
                 close(signals);
                 return 1;
         }

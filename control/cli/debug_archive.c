@@ -11,6 +11,8 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "control/base/late/late.h"
+
 int debug_make_folder(const char *path)
 {
         char part[PATH_MAX];
@@ -90,7 +92,7 @@ int debug_archive_write(const char *folder, const char *const names[], size_t co
 
         snprintf(path, sizeof(path), "%s.tar.gz", folder);
         snprintf(aside, sizeof(aside), "%s.tar.gz.tmp", folder);
-        snprintf(error, error_size, "out of memory");
+        snprintf(error, error_size, "%s", late_archive_error());
         if (archive == NULL)
                 return ret;
         archive_write_add_filter_gzip(archive);

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "control/base/late/late.h"
 #include "control/base/text/uri.h"
 #include "control/cli/environment.h"
 #include "lictor/bytes.h"
@@ -322,7 +323,7 @@ int exchange_open(struct exchange *x, const struct client_options *options,
 
         *x = (struct exchange){.curl = curl_easy_init(), .call = *call, .reply = reply};
         *reply = (struct client_reply){.body = calloc(1, 1)};
-        snprintf(error, error_size, "out of memory");
+        snprintf(error, error_size, "%s", late_curl_error());
         if (x->curl == NULL || reply->body == NULL)
                 return -ENOMEM;
         ret = make_headers(x, options, error, error_size);

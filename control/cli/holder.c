@@ -10,6 +10,8 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "control/base/late/late.h"
+
 #define TTL_MS            15000
 #define RENEW_PERIOD_MS   (TTL_MS / 3)
 #define RETRY_MS          1000
@@ -33,10 +35,15 @@ int holder_open(struct holder *h, const struct client_options *client, unsigned 
         sigaddset(&signals, SIGINT);
         sigaddset(&signals, SIGTERM);
         h->calls = calls_create();
+        snprintf(h->error, sizeof(h->error), "%s",
+                 h->calls == NULL ? late_curl_error() : "cannot watch signals");
         if (h->calls == NULL || sigprocmask(SIG_BLOCK, &signals, NULL) < 0)
                 return -ENOMEM;
         h->signal_fd = signalfd(-1, &signals, SFD_CLOEXEC | SFD_NONBLOCK);
-        return h->signal_fd < 0 ? -errno : 0;
+        if (h->signal_fd < 0)
+                return -errno;
+        h->error[0] = '\0';
+        return 0;
 }
 
 bool holder_is_valid(const struct holder *h)

@@ -342,7 +342,7 @@ static int run_lock(const struct options *options, const char *prefix, char *con
                                  .limit = options->limit,
                                  .try_ms = (uint64_t)(options->try_ns + 999999) / 1000000u};
         if (holder_open(&run.holder, &options->client, (unsigned)options->monitor_retry) < 0)
-                fputs("Lock setup failed: cannot watch signals\n", stderr);
+                fprintf(stderr, "Lock setup failed: %s\n", run.holder.error);
         else
                 status = acquire_and_run(&run, name, argv);
         calls_forget(run.holder.calls, &run.monitor);

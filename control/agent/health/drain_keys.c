@@ -9,6 +9,7 @@
 #include "control/agent/health/internal.h"
 #include "control/agent/rights/rights.h"
 #include "control/base/bytes/memory.h"
+#include "control/base/late/late.h"
 #include "dataplane/dns/dns_zone_fields.h"
 #include "dataplane/plane/plane.h"
 
@@ -120,7 +121,7 @@ static void ask_servers(struct drain_keys *keys)
                  "/v1/kv/" PREFIX "?keys&wait=" QUERY_WAIT "&index=%" PRIu64 "%s", keys->index,
                  allows_stale ? "&stale" : "");
         if (ask_begin(keys->agent->asker, &spec, &keys->ask) < 0)
-                note_failure(keys, 0, "out of memory");
+                note_failure(keys, 0, late_curl_error());
 }
 
 static void refresh(uv_timer_t *timer)

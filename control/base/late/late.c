@@ -19,7 +19,13 @@ void *late_find(struct late_library *library, const char *name)
         if (found == NULL && !library->told)
                 fprintf(stderr, "lictor: cannot load %s; install %s: %s\n", library->soname,
                         library->package, dlerror());
-        library->told |= found == NULL;
+        if (found == NULL)
+                __atomic_store_n(&library->told, true, __ATOMIC_RELAXED);
         pthread_mutex_unlock(&lock);
         return found;
+}
+
+bool late_is_missing(const struct late_library *library)
+{
+        return __atomic_load_n(&library->told, __ATOMIC_RELAXED);
 }

@@ -24,6 +24,26 @@ struct late_library {
  */
 void *late_find(struct late_library *library, const char *name);
 
+/** Whether a lookup in the library has failed. context  any thread. */
+bool late_is_missing(const struct late_library *library);
+
+/**
+ * Why a library could not make a handle: it is missing, and which package has it; or else "out of
+ * memory". returns  constant text. context  any thread.
+ */
+const char *late_archive_error(void);
+const char *late_cares_error(void);
+const char *late_curl_error(void);
+
+/** Define a library, and the function above that belongs to it. */
+#define LATE_LIBRARY(library, error, soname, package)                                              \
+        static struct late_library library = {soname, package, NULL, false};                       \
+        const char *error(void)                                                                    \
+        {                                                                                          \
+                return late_is_missing(&(library)) ? "cannot load " soname "; install " package    \
+                                                   : "out of memory";                              \
+        }
+
 // Parameters and arguments come in their own parentheses.
 // NOLINTBEGIN(bugprone-macro-parentheses)
 /**

@@ -5,7 +5,7 @@
 
 #include "control/base/late/late.h"
 
-static struct late_library lib = {LATE_ARCHIVE, "libarchive13", NULL, false};
+LATE_LIBRARY(lib, late_archive_error, LATE_ARCHIVE, "libarchive13")
 
 LATE(lib, struct archive *, archive_read_new, (void), (), NULL)
 LATE(lib, int, archive_read_free, (struct archive * a), (a), ARCHIVE_FATAL)

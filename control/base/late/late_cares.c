@@ -3,7 +3,7 @@
 
 #include "control/base/late/late.h"
 
-static struct late_library lib = {LATE_CARES, "libc-ares2", NULL, false};
+LATE_LIBRARY(lib, late_cares_error, LATE_CARES, "libc-ares2")
 
 LATE(lib, int, ares_init_options, (ares_channel * channel, struct ares_options *options, int which),
      (channel, options, which), ARES_ENOTINITIALIZED)

@@ -9,6 +9,7 @@
 #include <strings.h>
 #include <xxhash.h>
 
+#include "control/base/late/late.h"
 #include "control/base/names/cache.h"
 #include "control/base/names/resolver.h"
 
@@ -298,7 +299,7 @@ const char *names_failure(const char *host, int error, char out[NAMES_FAILURE_MA
         const char *why = error == -ENOENT      ? "no such host"
                           : error == -ETIMEDOUT ? "i/o timeout"
                           : error == -EBUSY     ? "too many other names are being looked up"
-                          : error == -ENOMEM    ? "out of memory"
+                          : error == -ENOMEM    ? late_cares_error()
                                                 : "server misbehaving";
 
         snprintf(out, NAMES_FAILURE_MAX, "lookup %.*s: %s", (int)NAME_MAX_LEN, host, why);

@@ -90,7 +90,7 @@ static void on_answer(void *arg, int status, int timeouts, struct ares_addrinfo 
 void resolver_ask(struct resolver *resolver, struct resolver_query *query)
 {
         static const struct ares_addrinfo_hints hints = {.ai_family = AF_UNSPEC};
-        static const struct name_answer no_resolver = {.error = -EIO};
+        static const struct name_answer no_resolver = {.error = -ENOMEM};
 
         query->resolver = resolver;
         if (resolver->channel == NULL) {

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "control/base/bytes/memory.h"
+#include "control/base/late/late.h"
 #include "control/cluster/mirror/mirror_internal.h"
 
 #define RETRY_MS        20u
@@ -135,7 +136,7 @@ static uint64_t run_beat(struct mirror *mirror)
         if (mirror->beat == NULL && mirror_now_ms(mirror) >= mirror->beat_ms) {
                 mirror->beat = mirror->options.source.ask(mirror->options.source.arg, &request);
                 if (mirror->beat == NULL)
-                        lose(mirror, "out of memory");
+                        lose(mirror, late_curl_error());
         }
         return mirror->beat == NULL ? mirror->beat_ms : UINT64_MAX;
 }

@@ -5,6 +5,7 @@
 
 #include "control/base/bytes/ascii.h"
 #include "control/base/bytes/memory.h"
+#include "control/base/late/late.h"
 #include "control/cluster/mirror/mirror_internal.h"
 
 #define READERS_MAX 4u /* services being read at a time */
@@ -162,7 +163,7 @@ static void begin_read(struct part *part)
         part->read_is_overtaken = false;
         part->read = source->ask(source->arg, &request);
         if (part->read == NULL)
-                part_fail(part, "out of memory");
+                part_fail(part, late_curl_error());
         else
                 part->mirror->reader_count += part->kind == MIRROR_SERVICE;
 }
@@ -180,7 +181,7 @@ void part_watch(struct part *part, uint64_t index)
         part->watch_begin_ms = mirror_now_ms(part->mirror);
         part->watch = options->source.ask(options->source.arg, &request);
         if (part->watch == NULL)
-                part_fail(part, "out of memory");
+                part_fail(part, late_curl_error());
 }
 
 // A list alone removes no instance: the service itself has to answer that it has none.

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "control/base/late/late.h"
 #include "control/cluster/snapshot/archive.h"
 #include "control/cluster/snapshot/gunzip.h"
 #include "control/cluster/snapshot/sums.h"
@@ -238,7 +239,7 @@ static int read_all(struct input *in)
         if (in->archive == NULL || archive_read_support_format_tar(in->archive) != ARCHIVE_OK ||
             archive_read_support_format_empty(in->archive) != ARCHIVE_OK) {
                 archive_read_free(in->archive);
-                return refuse(in->error, "out of memory");
+                return refuse(in->error, "%s", late_archive_error());
         }
         if (archive_read_open(in->archive, in, NULL, on_read, NULL) != ARCHIVE_OK) {
                 ret = refuse(in->error, "failed reading snapshot: %s", reason(in));

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "control/base/late/late.h"
 #include "control/base/text/uri.h"
 #include "control/local/ask/transfer.h"
 #include "control/local/checks/docker_stream.h"
@@ -108,7 +109,7 @@ static void send_request(struct probe *probe, enum stage stage, char *take_url, 
         if (probe->transfer == NULL || take_url == NULL ||
             (stage != STAGE_INSPECT && take_body == NULL)) {
                 free(take_url);
-                check_fail(drop(probe), "out of memory");
+                check_fail(drop(probe), "%s", late_curl_error());
                 return;
         }
         easy = transfer_handle(probe->transfer);

@@ -4,6 +4,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "control/base/late/late.h"
 #include "control/local/ask/transfer.h"
 #include "control/local/checks/grpc_message.h"
 #include "control/local/checks/http_text.h"
@@ -265,7 +266,7 @@ static void begin(struct check_runner *runner)
         probe->code = -1;
         probe->transfer = transfer_create(runner->engine->transfers, on_done, probe);
         if (probe->transfer == NULL) {
-                check_fail(drop(probe), "out of memory");
+                check_fail(drop(probe), "%s", late_curl_error());
                 return;
         }
         set_options(probe);

@@ -4,6 +4,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "control/base/late/late.h"
 #include "control/local/ask/route.h"
 #include "control/local/ask/transfer.h"
 #include "control/local/checks/http_request.h"
@@ -227,7 +228,7 @@ static void begin(struct check_runner *runner)
         probe->transfer = transfer_create(runner->engine->transfers, on_done, probe);
         if (probe->transfer == NULL) {
                 drop(probe);
-                check_fail(runner, "out of memory");
+                check_fail(runner, "%s", late_curl_error());
                 return;
         }
         set_options(probe);

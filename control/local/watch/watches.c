@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "control/base/late/late.h"
 #include "control/base/process/process.h"
 #include "control/local/watch/handler.h"
 
@@ -309,7 +310,7 @@ static void query(struct watched *watched)
                                       .arg = watched};
 
         if (path == NULL || ask_begin(options->asker, &spec, &watched->ask) < 0)
-                rest(watched, "out of memory");
+                rest(watched, late_curl_error());
         free(path);
 }
 
