@@ -45,6 +45,8 @@ lictor_shell(ct_cli
     exec_results.c
     fetch.c
     flags.c
+    hints/nearest_flag.c
+    hints/second_agent.c
     holder.c
     info.c
     input.c

@@ -6,6 +6,7 @@
 #include "control/base/log/log_file.h"
 #include "control/cli/agent_flags.h"
 #include "control/cli/cli.h"
+#include "control/cli/hints/hints.h"
 #include "control/start/privileges.h"
 #include "control/start/start.h"
 #include "lictor/version.h"
@@ -90,14 +91,25 @@ static void report_failure(const struct log *log, const char *error)
         log_print(log, true, line);
 }
 
+static void print_hint(const struct log *log, const struct config_ports *ports, const char *error)
+{
+        char *hint = hint_second_agent(ports, error);
+
+        if (hint != NULL)
+                log_print(log, true, hint);
+        free(hint);
+}
+
 static int run_agent(const struct agent_options *options, const struct config_report *report)
 {
+        const struct config_ports ports = options->config->ports;
         struct agent *agent = calloc(1, sizeof(*agent));
         char error[1024] = "out of memory";
         int status = 1;
 
         if (agent == NULL || agent_prepare(agent, options, error, sizeof(error)) < 0) {
                 report_failure(options->log, error);
+                print_hint(options->log, &ports, error);
                 free(agent);
                 return 1;
         }
@@ -105,6 +117,7 @@ static int run_agent(const struct agent_options *options, const struct config_re
         for (size_t i = 0; i < report->warning_count; i++)
                 log_warn(options->log, "agent", "%s", report->warnings[i]);
         if (agent_start(agent, error, sizeof(error)) == 0) {
+                error[0] = '\0';
                 status = agent_run(agent);
         } else {
                 report_failure(options->log, error);
@@ -113,6 +126,7 @@ static int run_agent(const struct agent_options *options, const struct config_re
                 log_stop(options->log, LAST_LINES_MS);
                 _exit(status);
         }
+        print_hint(options->log, &ports, error);
         free(agent);
         return status;
 }

@@ -5,6 +5,7 @@
 #include "control/base/text/duration.h"
 #include "control/base/text/strconv.h"
 #include "control/cli/cli.h"
+#include "control/cli/hints/hints.h"
 #include "lictor/bytes.h"
 
 #define HELP_WIDTH 76
@@ -79,9 +80,11 @@ static int set_flag(const struct flag *flag, const char *value, void *context, c
         return flag->set(context, flag, value, why);
 }
 
+// The whole help would scroll the mistake off the screen.
 static enum flags_outcome bad(const struct flag_set *set)
 {
-        flags_print_help(set, stderr);
+        fprintf(stderr, "%.*s (-help lists the options)\n", (int)strcspn(set->usage, "\n"),
+                set->usage);
         return FLAGS_BAD;
 }
 
@@ -105,7 +108,11 @@ static enum flags_outcome parse_one(const struct flag_set *set, int argc, char *
                 return FLAGS_HELP;
         }
         if (flag == NULL) {
+                const char *nearest = hint_nearest_flag(set, name, length);
+
                 fprintf(stderr, "flag provided but not defined: -%.*s\n", (int)length, name);
+                if (nearest != NULL)
+                        fprintf(stderr, "Did you mean -%s?\n", nearest);
                 return bad(set);
         }
         if (value == NULL && flag->kind == FLAG_BOOL)

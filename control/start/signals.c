@@ -60,7 +60,8 @@ static void on_signal(uv_signal_t *handle, int number)
                 log_info(agent->log, "agent", "Gracefully shutting down agent...");
                 (void)agent_leave(agent, NULL, NULL);
         } else {
-                agent_shutdown(agent, 1);
+                // Consul's status is 1, which a service manager would show as a failure.
+                agent_shutdown(agent, number == SIGTERM && agent->notifier != NULL ? 0 : 1);
         }
 }
 

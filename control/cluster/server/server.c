@@ -11,6 +11,7 @@
 #include "control/cluster/server/versions.h"
 #include "control/state/store/store.h"
 #include "lictor/version.h"
+#include "raft/wal/wal.h"
 
 #define SNAPSHOT_INTERVAL_MAX_MS 3600000u
 /* How long answers of a deposed leader are still waited for. */
@@ -211,8 +212,13 @@ static int create_log(struct server *server, struct raft_log_options *options, c
                          "recovered the cluster by peers.json: servers=%u", recovered.server_count);
                 ret = recovery_finish(options->node.dir, error, error_size);
         }
-        if (ret == 0 && options->node.dir != NULL)
+        if (ret == 0 && options->node.dir != NULL) {
                 recovery_explain(options->node.dir, server->options.log);
+                log_info(server->options.log, "server",
+                         "the Raft log reserves two files of %u MiB, however little it holds, so "
+                         "that no write fails halfway for lack of space: path=%s/log",
+                         WAL_SEGMENT_BYTES >> 20, options->node.dir);
+        }
         return ret;
 }
 
