@@ -169,7 +169,7 @@ static void open_copy(struct datacenter *datacenter)
         following.store = copy->store;
         following.datacenter = agent->server != NULL ? datacenter->name : "";
         following.followed = agent->server != NULL ? NULL : datacenter->name;
-        if (lictor_dataplane_create(&settings.zone, &copy->plane) == 0 &&
+        if (plane_create(&settings.zone, &copy->plane) == 0 &&
             publisher_create(copy->store, copy->plane, &settings, &copy->publisher) == 0)
                 copy->follower = follower_create(&following);
         if (copy->follower == NULL) {

@@ -10,6 +10,7 @@
 #include "control/start/start_internal.h"
 #include "control/state/fsm/propose.h"
 #include "control/state/store/store.h"
+#include "dataplane/plane/plane.h"
 
 #define CATCH_UP_MS 100u
 /* How long a server that is alone waits for the next step towards leading before it answers. */
@@ -36,7 +37,7 @@ int agent_start_publisher(struct agent *agent, char *error, size_t error_size)
 
         agent_publisher_settings(agent->config, &settings);
         settings.zone.unready = true;
-        ret = lictor_dataplane_create(&settings.zone, &agent->dataplane);
+        ret = plane_create(&settings.zone, &agent->dataplane);
         if (ret == 0)
                 ret =
                     publisher_create(agent->store, agent->dataplane, &settings, &agent->publisher);

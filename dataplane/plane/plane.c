@@ -77,16 +77,15 @@ static void destroy_after_grace_period(struct rcu_head *head)
         published_zone_destroy(caa_container_of(head, struct published_zone, head));
 }
 
-int lictor_dataplane_create(const struct lictor_zone *zone, struct lictor_dataplane **out)
+int plane_create(const struct lictor_zone *zone, struct lictor_dataplane **out)
 {
-        const struct lictor_zone full = plane_zone_with_defaults(zone);
         struct lictor_dataplane *dp = calloc(1, sizeof(*dp));
         struct published_zone *published;
         int ret;
 
         if (dp == NULL)
                 return -ENOMEM;
-        ret = out != NULL ? published_zone_create(&full, &published) : -EINVAL;
+        ret = published_zone_create(zone, &published);
         if (ret < 0)
                 goto free_plane;
         atomic_init(&dp->published, published);
@@ -100,6 +99,13 @@ destroy_zone:
 free_plane:
         free(dp);
         return ret;
+}
+
+int lictor_dataplane_create(const struct lictor_zone *zone, struct lictor_dataplane **out)
+{
+        const struct lictor_zone full = plane_zone_with_defaults(zone);
+
+        return out != NULL ? plane_create(&full, out) : -EINVAL;
 }
 
 void lictor_dataplane_destroy(struct lictor_dataplane *dp)

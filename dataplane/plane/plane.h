@@ -19,7 +19,8 @@ const struct svc_table *plane_table(const struct lictor_dataplane *dp);
  */
 const struct dns_zone *plane_zone(const struct lictor_dataplane *dp);
 
-/** As lictor_zone_set, but without defaults: in an agent's settings zero means zero. */
+/** As the public functions, but without defaults: in an agent's settings zero means zero. */
+int plane_create(const struct lictor_zone *zone, struct lictor_dataplane **out);
 int plane_set_zone(struct lictor_dataplane *dp, const struct lictor_zone *zone);
 
 /**

@@ -155,7 +155,7 @@ static void open_at(struct front *front, unsigned at, const char *name)
         STAILQ_INIT(&other->questions);
         front_copy_start(&other->copy, name, check_copy);
         get_settings(other, &settings, &resolving.recursors);
-        ret = lictor_dataplane_create(&settings.zone, &other->plane);
+        ret = plane_create(&settings.zone, &other->plane);
         if (ret == 0)
                 ret =
                     publisher_create(other->copy.store, other->plane, &settings, &other->publisher);
