@@ -54,7 +54,7 @@ class Clients(TestCase):
         with Agent({"dns_config": {"nsid": "ams-1", "extended_errors": True},
                     "dataplane": {"limits": {"cookies": True}}}) as agent:
             agent.put("/v1/catalog/register", {"Node": "n", "Address": "10.0.0.1", "Service": {"Service": "web"}})
-            written = agent.get("/v1/catalog/service/web")[0]["ModifyIndex"]
+            written = agent.get("/v1/catalog/service/web")[1][0]["ModifyIndex"]
             for transport in "+tcp", "+notcp":
                 text = dig(agent, "web.service.consul", "+nsid", "+ednsopt=65300", transport)
                 self.assertRegex(text, r'(?s)NSID: .*\("ams-1"\).*\(good\).*10\.0\.0\.1')
