@@ -201,3 +201,8 @@ bool memif_ring_wants_signal(const struct memif_ring *ring)
 {
         return (__atomic_load_n(&ring->shared->flags, __ATOMIC_RELAXED) & MEMIF_NO_INTERRUPT) == 0;
 }
+
+void memif_ring_want_kicks(struct memif_ring *ring, bool on)
+{
+        __atomic_store_n(&ring->shared->flags, on ? 0 : MEMIF_NO_INTERRUPT, __ATOMIC_RELAXED);
+}

@@ -73,4 +73,7 @@ unsigned memif_ring_send(struct memif_ring *ring, const uint8_t *const frames[],
 /** Whether the client wants an interrupt for frames that were sent. */
 bool memif_ring_wants_signal(const struct memif_ring *ring);
 
+/** The contract of virtqueue_want_kicks, for a ring from the client. */
+void memif_ring_want_kicks(struct memif_ring *ring, bool on);
+
 #endif

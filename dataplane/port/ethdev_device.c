@@ -26,9 +26,6 @@
 
 #define TX_CHECKSUMS (RTE_ETH_TX_OFFLOAD_IPV4_CKSUM | RTE_ETH_TX_OFFLOAD_UDP_CKSUM)
 #define RX_CHECKSUMS (RTE_ETH_RX_OFFLOAD_IPV4_CKSUM | RTE_ETH_RX_OFFLOAD_UDP_CKSUM)
-#define RSS_FIELDS                                                                                 \
-        (RTE_ETH_RSS_NONFRAG_IPV4_UDP | RTE_ETH_RSS_NONFRAG_IPV6_UDP | RTE_ETH_RSS_IPV4 |          \
-         RTE_ETH_RSS_IPV6)
 
 struct ethdev_setup {
         struct ethdev_port *port;
@@ -143,10 +140,12 @@ static void choose_configuration(struct ethdev_setup *s)
                     (s->info.tx_offload_capa & RTE_ETH_TX_OFFLOAD_MBUF_FAST_FREE);
         else
                 s->conf.txmode.offloads = s->info.tx_offload_capa & RTE_ETH_TX_OFFLOAD_MULTI_SEGS;
-        if (p->queue_count > 1 && (s->info.flow_type_rss_offloads & RSS_FIELDS) != 0) {
+        if (p->queue_count > 1 && ethdev_rss_fields(s->info.flow_type_rss_offloads) != 0) {
                 s->conf.rxmode.mq_mode = RTE_ETH_MQ_RX_RSS;
-                s->conf.rx_adv_conf.rss_conf.rss_hf = s->info.flow_type_rss_offloads & RSS_FIELDS;
+                s->conf.rx_adv_conf.rss_conf.rss_hf =
+                    ethdev_rss_fields(s->info.flow_type_rss_offloads);
         }
+        s->conf.intr_conf.rxq = p->config.interrupts;
         // Its driver connects to a peer that was away only when it is interrupted.
         s->conf.intr_conf.lsc =
             has_driver(s, "net_virtio_user") && (*s->info.dev_flags & RTE_ETH_DEV_INTR_LSC) != 0;
@@ -165,6 +164,21 @@ static void pool_name(const struct ethdev_port *p, uint16_t queue, uint16_t gene
         snprintf(name, RTE_MEMPOOL_NAMESIZE, "lictor_%u_%u_%u", p->pool_id, queue, generation);
 }
 
+// @node  becomes SOCKET_ID_ANY when it has no memory left: remote buffers are better than none.
+static struct rte_mempool *make_pool(const struct ethdev_setup *s, const char *name, uint16_t room,
+                                     int *node)
+{
+        struct rte_mempool *pool =
+            rte_pktmbuf_pool_create(name, pool_size(s), POOL_CACHE, 0, room, *node);
+
+        if (pool != NULL || *node == SOCKET_ID_ANY)
+                return pool;
+        if (s->port->openings == 0)
+                s->port->starved_node = *node;
+        *node = SOCKET_ID_ANY;
+        return rte_pktmbuf_pool_create(name, pool_size(s), POOL_CACHE, 0, room, *node);
+}
+
 // All queues get one, or none does: the port keeps what it had until then.
 static int make_pools(struct ethdev_port *p, const struct ethdev_setup *s)
 {
@@ -179,9 +193,8 @@ static int make_pools(struct ethdev_port *p, const struct ethdev_setup *s)
                 char name[RTE_MEMPOOL_NAMESIZE];
 
                 pool_name(p, i, p->pool_generations, name);
-                pools[i] = rte_pktmbuf_pool_create(name, pool_size(s), POOL_CACHE, 0,
-                                                   (uint16_t)(room + RTE_PKTMBUF_HEADROOM),
-                                                   rte_eth_dev_socket_id(p->id));
+                pools[i] =
+                    make_pool(s, name, (uint16_t)(room + RTE_PKTMBUF_HEADROOM), &p->nodes[i]);
                 if (pools[i] == NULL) {
                         const int ret = -rte_errno;
 
@@ -221,10 +234,11 @@ void ethdev_device_free_pools(struct ethdev_port *p)
 
 static int set_up_queues(struct ethdev_port *p, const struct ethdev_setup *s)
 {
-        unsigned socket = (unsigned)rte_eth_dev_socket_id(p->id);
         int ret = 0;
 
         for (uint16_t i = 0; i < p->queue_count && ret == 0; i++) {
+                const unsigned socket = (unsigned)p->nodes[i];
+
                 ret =
                     rte_eth_rx_queue_setup(p->id, i, s->rx_descriptors, socket, NULL, p->pools[i]);
                 if (ret == 0)
@@ -354,6 +368,17 @@ static void await_peer(struct ethdev_port *p)
                 p->patience_ms *= 2;
 }
 
+static int start(struct ethdev_setup *s, const struct port_error *error)
+{
+        int ret = configure(s, error);
+
+        if (ret < 0)
+                return ret;
+        ret = rte_eth_dev_start(s->port->id);
+        s->port->is_started = ret == 0;
+        return ret < 0 ? fail(error, s, ret, "does not start") : 0;
+}
+
 static int open_device(struct ethdev_port *p, const struct port_error *error)
 {
         struct ethdev_setup setup = {.port = p};
@@ -366,19 +391,22 @@ static int open_device(struct ethdev_port *p, const struct port_error *error)
         ret = rte_eth_dev_info_get(p->id, &setup.info);
         if (ret < 0)
                 return fail(error, &setup, ret, "tells nothing about itself");
-        ret = configure(&setup, error);
+        ret = start(&setup, error);
+        if (p->config.interrupts && p->openings == 0 &&
+            (ret < 0 || ethdev_interrupts_are_stuck(p))) {
+                p->config.interrupts = false;
+                (void)rte_eth_dev_stop(p->id);
+                ret = start(&setup, error);
+        }
         if (ret < 0)
                 return ret;
-        ret = rte_eth_dev_start(p->id);
-        if (ret < 0)
-                return fail(error, &setup, ret, "does not start");
-        p->is_started = true;
         ret = set_identity(&setup);
         if (ret < 0)
                 return fail(error, &setup, ret, "has no MAC address");
         watch_interface(p, &setup);
         await_peer(p);
         attach_queues(p);
+        ethdev_interrupts_connect(p);
         p->openings++;
         return 0;
 }

@@ -3,13 +3,20 @@
 
 /* What the files of an ethdev port share: the port, and the opening of its device. */
 
+#include <rte_spinlock.h>
+
 #include "dataplane/port/device_backing.h"
 #include "dataplane/port/ethdev_queue.h"
 #include "dataplane/port/interface_watch.h"
 #include "dataplane/port/port_ethdev.h"
+#include "dataplane/port/rx_interrupt.h"
 
-#define ETHDEV_QUEUE_MAX  64u
 #define ETHDEV_DEVICE_MAX 512u
+
+struct ethdev_interrupt {
+        struct rx_interrupt base;
+        rte_spinlock_t *lock; /* the port's */
+};
 
 struct ethdev_port {
         struct ethdev_config config; /* device and mac are the port's own */
@@ -27,6 +34,11 @@ struct ethdev_port {
         uint16_t pool_id;     /* in the names of its pools */
         uint16_t pool_generations;
         uint16_t queue_count;
+        enum ethdev_rss rss;
+        int starved_node;
+        int nodes[ETHDEV_QUEUE_MAX];
+        rte_spinlock_t interrupt_lock;
+        struct ethdev_interrupt interrupts[ETHDEV_QUEUE_MAX];
         struct rte_mempool *pools[ETHDEV_QUEUE_MAX];
         struct ethdev_queue queues[ETHDEV_QUEUE_MAX];
 };
@@ -42,5 +54,12 @@ void ethdev_device_close(struct ethdev_port *p);
 
 /** Free the buffers of all openings. */
 void ethdev_device_free_pools(struct ethdev_port *p);
+
+/** Whether a started device raises receive interrupts that cannot be switched off under load. */
+bool ethdev_interrupts_are_stuck(const struct ethdev_port *p);
+
+/** Give attached queues the interrupts of their device, if it has any. */
+void ethdev_interrupts_connect(struct ethdev_port *p);
+void ethdev_interrupts_free(struct ethdev_port *p);
 
 #endif

@@ -42,6 +42,17 @@ static unsigned memif_send(struct port_queue *q, const struct port_packet take_p
         return n;
 }
 
+// Without a ring nothing can come, and a new one wakes the worker.
+static bool set_kicks(struct port_queue *q, bool on)
+{
+        struct memif_ring *ring =
+            atomic_load(&((struct memif_queue *)q)->published[MEMIF_FROM_CLIENT]);
+
+        if (ring != NULL)
+                memif_ring_want_kicks(ring, on);
+        return ring == NULL || rx_interrupt_is_connected(q->interrupt);
+}
+
 static const struct port_operations memif_operations = {
     .receive = memif_receive,
     .send = memif_send,
@@ -57,14 +68,17 @@ int memif_queue_init(struct memif_queue *q)
         *q = (struct memif_queue){
             .base = {.operations = &memif_operations,
                      .receive_dropped = &q->dropped,
+                     .interrupt = &q->kicks,
                      .carries_frames = true},
             .interrupt_fd = -1,
+            .kick_fd = -1,
             .slots = slots_create(),
         };
-        return q->slots == NULL ? -ENOMEM : 0;
+        return q->slots == NULL ? -ENOMEM : rx_interrupt_init(&q->kicks, set_kicks);
 }
 
 void memif_queue_fini(struct memif_queue *q)
 {
+        rx_interrupt_fini(&q->kicks);
         free(q->slots);
 }

@@ -8,6 +8,7 @@
 
 #include "dataplane/memif/memif_ring.h"
 #include "dataplane/port/port.h"
+#include "dataplane/port/rx_interrupt.h"
 #include "lictor/bytes.h"
 
 struct memif_queue {
@@ -16,11 +17,13 @@ struct memif_queue {
         struct memif_ring *_Atomic published[MEMIF_DIRECTION_COUNT];
         struct memif_ring rings[MEMIF_DIRECTION_COUNT];
         int interrupt_fd; /* of the ring to the client; -1: none */
+        int kick_fd;      /* of the ring from the client; -1: none */
+        struct rx_interrupt kicks;
         uint64_t dropped; /* frames of the client that could not be read; the worker writes */
         uint8_t *slots;
 };
 
-/** Without rings: nothing is received and what is sent is dropped. returns 0 or -ENOMEM. */
+/** Without rings: nothing is received and what is sent is dropped. returns 0 or -errno. */
 int memif_queue_init(struct memif_queue *q);
 void memif_queue_fini(struct memif_queue *q);
 

@@ -26,6 +26,11 @@ int ethdev_port_open(const struct ethdev_config *config, struct ethdev_port **ou
         p->config.device = p->device;
         p->queue_count = (uint16_t)config->queue_count;
         device_backing_parse(config->device, &p->backing);
+        p->config.interrupts |= p->backing.kind == BACKING_TAP;
+        p->config.nodes = p->nodes;
+        p->starved_node = SOCKET_ID_ANY;
+        for (unsigned i = 0; i < ETHDEV_QUEUE_MAX; i++)
+                p->nodes[i] = config->nodes != NULL ? config->nodes[i] : SOCKET_ID_ANY;
         ret = xdp_queues_choose(config, p->device, sizeof(p->device), error);
         if (ret == 0)
                 ret = ethdev_device_open(p, error);
@@ -34,6 +39,7 @@ int ethdev_port_open(const struct ethdev_config *config, struct ethdev_port **ou
                 return ret;
         }
         p->config.mac = p->mac;
+        p->rss = ethdev_rss_check(p);
         *out = p;
         return 0;
 }
@@ -44,6 +50,7 @@ void ethdev_port_close(struct ethdev_port *take_port)
                 return;
         ethdev_device_close(take_port);
         ethdev_device_free_pools(take_port);
+        ethdev_interrupts_free(take_port);
         free(take_port);
 }
 
@@ -80,8 +87,10 @@ int ethdev_port_reopen(struct ethdev_port *port, const struct port_error *error)
         int ret;
 
         if (port->is_open) {
-                for (unsigned i = 0; i < port->queue_count; i++)
+                for (unsigned i = 0; i < port->queue_count; i++) {
                         ethdev_queue_detach(&port->queues[i]);
+                        rx_interrupt_disconnect(&port->interrupts[i].base);
+                }
                 synchronize_rcu();
                 TSAN_ACQUIRE(SVC_READER_SYNC);
                 ethdev_device_close(port);
@@ -127,4 +136,14 @@ const char *ethdev_port_shared_interface(const struct ethdev_port *port)
 bool ethdev_port_has_neighbours(const struct ethdev_port *port)
 {
         return port->backing.kind != BACKING_CAPTURE;
+}
+
+enum ethdev_rss ethdev_port_rss(const struct ethdev_port *port)
+{
+        return port->rss;
+}
+
+int ethdev_port_starved_node(const struct ethdev_port *port)
+{
+        return port->starved_node;
 }

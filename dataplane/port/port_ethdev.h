@@ -7,8 +7,11 @@
 #include <stdint.h>
 
 #include "dataplane/packet/presence.h"
+#include "dataplane/port/ethdev_rss.h"
 #include "dataplane/port/port.h"
 #include "dataplane/port/port_error.h"
+
+#define ETHDEV_QUEUE_MAX 64u
 
 struct ethdev_port;
 
@@ -19,9 +22,11 @@ struct ethdev_config {
         unsigned queue_max;              /* at least queue_count: what can be served at most */
         unsigned spare_buffers;          /* a queue's buffers held outside the device's rings */
         const struct ethdev_port *pools; /* NULL, or the port whose buffers are used */
-        bool forwards;                   /* packets are sent as they came, chains included */
-        bool copies;                     /* packets come from and go to a port without mbufs */
-        bool shares_socket;              /* with other memif ports of this process */
+        const int *nodes;   /* NULL, or the NUMA node for each of ETHDEV_QUEUE_MAX queues */
+        bool interrupts;    /* on receiving, if the driver has them; net_tap's are always on */
+        bool forwards;      /* packets are sent as they came, chains included */
+        bool copies;        /* packets come from and go to a port without mbufs */
+        bool shares_socket; /* with other memif ports of this process */
 };
 
 /**
@@ -66,5 +71,11 @@ const char *ethdev_port_shared_interface(const struct ethdev_port *port);
 
 /** Whether other stations may be at its other end, which captures have none of. */
 bool ethdev_port_has_neighbours(const struct ethdev_port *port);
+
+/** How it spread packets over its queues when it was first opened. */
+enum ethdev_rss ethdev_port_rss(const struct ethdev_port *port);
+
+/** A NUMA node that had no memory for its buffers then, so that they lie on another; -1: none. */
+int ethdev_port_starved_node(const struct ethdev_port *port);
 
 #endif

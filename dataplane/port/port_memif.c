@@ -63,8 +63,11 @@ static void hang_up(struct memif_port *port)
                 synchronize_rcu();
                 TSAN_ACQUIRE(SVC_READER_SYNC);
         }
-        for (unsigned i = 0; i < port->queue_count; i++)
+        for (unsigned i = 0; i < port->queue_count; i++) {
+                rx_interrupt_disconnect(&port->queues[i].kicks);
+                close_if_open(&port->queues[i].kick_fd);
                 close_if_open(&port->queues[i].interrupt_fd);
+        }
         for (unsigned i = 0; i < MEMIF_REGION_MAX; i++)
                 if (port->regions[i].host != NULL)
                         munmap(port->regions[i].host, port->regions[i].size);
@@ -102,6 +105,7 @@ static bool publish_rings(struct memif_port *port)
                                 return false;
                         atomic_store(&q->published[d], &q->rings[d]);
                 }
+                rx_interrupt_connect(&q->kicks, q->kick_fd);
         }
         return true;
 }
@@ -117,6 +121,9 @@ static const char *carry_out(struct memif_port *port, const struct memif_step *s
                 // A worker writes to it, and must not wait.
                 (void)fcntl(*fd, F_SETFL, O_NONBLOCK);
                 port->queues[step->index].interrupt_fd = *fd;
+                *fd = -1;
+        } else if (step->kind == MEMIF_RING) {
+                port->queues[step->index].kick_fd = *fd;
                 *fd = -1;
         }
         return NULL;

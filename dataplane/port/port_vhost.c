@@ -105,6 +105,8 @@ static void withdraw(struct vhost_port *port)
                 was_published[i] = vhost_ring_withdraw(ring_at(port, i));
                 any |= was_published[i];
         }
+        for (unsigned i = 0; i < port->queue_count; i++)
+                rx_interrupt_disconnect(&port->queues[i].kicks);
         if (!any)
                 return;
         synchronize_rcu();
@@ -165,6 +167,8 @@ static void publish_ring(struct vhost_port *port, unsigned index)
                 return;
         ring->call_fd = vring.callfd;
         vhost_ring_publish(ring);
+        if (index % 2 == 1)
+                rx_interrupt_connect(&port->queues[index / 2].kicks, vring.kickfd);
 }
 
 static void publish(struct vhost_port *port)
@@ -320,7 +324,7 @@ int vhost_port_open(const struct vhost_device *device, struct vhost_port **out,
         for (unsigned i = 0; i < port->queue_count && ret == 0; i++)
                 ret = vhost_queue_init(&port->queues[i]);
         if (ret < 0)
-                ret = port_fail(error, ret, "dataplane: port %s: no memory", device->path);
+                ret = port_fail(error, ret, "dataplane: port %s: %s", device->path, strerror(-ret));
         else if (!registry_replace(NULL, port))
                 ret =
                     port_fail(error, -E2BIG, "dataplane: more than %u vhost-user ports", PORT_MAX);

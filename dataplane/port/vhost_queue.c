@@ -63,6 +63,16 @@ static unsigned vhost_send(struct port_queue *q, const struct port_packet take_p
         return sent;
 }
 
+// Without a ring nothing can come, and a new one wakes the worker.
+static bool set_kicks(struct port_queue *q, bool on)
+{
+        struct virtqueue *ring = published(&vhost_of(q)->from_guest);
+
+        if (ring != NULL)
+                virtqueue_want_kicks(ring, on);
+        return ring == NULL || rx_interrupt_is_connected(q->interrupt);
+}
+
 static const struct port_operations vhost_operations = {
     .receive = vhost_receive,
     .send = vhost_send,
@@ -80,17 +90,19 @@ int vhost_queue_init(struct vhost_queue *q)
                 {
                     .operations = &vhost_operations,
                     .receive_dropped = &q->dropped,
+                    .interrupt = &q->kicks,
                     .carries_frames = true,
                 },
             .from_guest.call_fd = -1,
             .to_guest.call_fd = -1,
             .slots = slots_create(),
         };
-        return q->slots == NULL ? -ENOMEM : 0;
+        return q->slots == NULL ? -ENOMEM : rx_interrupt_init(&q->kicks, set_kicks);
 }
 
 void vhost_queue_fini(struct vhost_queue *q)
 {
+        rx_interrupt_fini(&q->kicks);
         free(q->slots);
 }
 

@@ -8,6 +8,7 @@
  */
 
 #include "dataplane/port/port.h"
+#include "dataplane/port/rx_interrupt.h"
 #include "dataplane/virtio/virtqueue.h"
 
 struct vhost_ring {
@@ -20,11 +21,12 @@ struct vhost_queue {
         struct port_queue base;
         struct vhost_ring from_guest;
         struct vhost_ring to_guest;
+        struct rx_interrupt kicks; /* of from_guest */
         uint64_t dropped; /* frames of the guest that could not be read; the worker writes */
         uint8_t *slots;   /* PORT_BURST_MAX of VIRTQUEUE_SLOT_BYTES */
 };
 
-/** Without rings: nothing is received and what is sent is dropped. returns 0 or -ENOMEM. */
+/** Without rings: nothing is received and what is sent is dropped. returns 0 or -errno. */
 int vhost_queue_init(struct vhost_queue *q);
 void vhost_queue_fini(struct vhost_queue *q);
 

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "dataplane/port/device_backing.h"
+#include "dataplane/worker/idle.h"
 #include "dataplane/worker/slow_path.h"
 #include "lictor/bytes.h"
 
@@ -54,6 +55,8 @@ static int open_ethdev(struct dpdk_port *p, const struct runtime_port_config *co
             .queue_max = queue_max,
             .spare_buffers = SLOW_ITEM_COUNT,
             .shares_socket = p->shares_socket,
+            .nodes = p->nodes,
+            .interrupts = p->interrupts,
         };
         int ret = ethdev_port_open(&wire, &p->wire, error);
 
@@ -202,7 +205,8 @@ static int open_guard(struct dpdk_port *p, const struct port_error *error)
 }
 
 int dpdk_port_open(const struct runtime_config *all, size_t index, unsigned queue_max,
-                   struct dpdk_port **out, const struct port_error *error)
+                   const int nodes[ETHDEV_QUEUE_MAX], struct dpdk_port **out,
+                   const struct port_error *error)
 {
         const struct runtime_port_config *config = &all->ports[index];
         struct dpdk_port *p = calloc(1, sizeof(*p));
@@ -213,6 +217,9 @@ int dpdk_port_open(const struct runtime_config *all, size_t index, unsigned queu
         snprintf(p->status.name, sizeof(p->status.name), "%.*s", (int)strcspn(config->device, ","),
                  config->device);
         p->host.dns_port = all->dns_port;
+        memcpy(p->nodes, nodes, sizeof(p->nodes));
+        p->interrupts =
+            all->idle != RUNTIME_IDLE_POLL && all->max_idle_wake_us >= IDLE_BUDGET_SLEEP_US;
         p->shares_socket = shares_socket(all, config->device);
         p->host.has_exception = config->exception != NULL;
         ret = parse_addresses(p, config, error);

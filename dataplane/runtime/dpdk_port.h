@@ -23,6 +23,8 @@ struct dpdk_port {
         struct ethdev_port *kernel; /* NULL: no kernel interface */
         struct packet_guard *guard; /* of a wire that the kernel listens to as well */
         unsigned queue_count;
+        int nodes[ETHDEV_QUEUE_MAX];
+        bool interrupts;    /* are asked of DPDK's driver */
         bool shares_socket; /* with another memif port, which only DPDK's driver can */
         struct frame_host host;
         struct net_address addresses[2 * FRAME_ADDRESS_MAX];
@@ -43,10 +45,12 @@ struct dpdk_port {
 /**
  * Open the configuration's port with that index.
  * @queue_max  how many queues can be polled, at least those configured.
+ * @nodes      the NUMA node for each queue's buffers.
  * returns  0, or a negative errno with the error line written; then nothing is left open.
  */
 int dpdk_port_open(const struct runtime_config *all, size_t index, unsigned queue_max,
-                   struct dpdk_port **out, const struct port_error *error);
+                   const int nodes[ETHDEV_QUEUE_MAX], struct dpdk_port **out,
+                   const struct port_error *error);
 void dpdk_port_close(struct dpdk_port *take_port);
 
 /** Borrowed until the port is closed. @index  below its queue_count. */

@@ -100,6 +100,7 @@ static void destroy_workers(struct runtime *rt)
                 slow_path_destroy(rw->worker->slow);
                 socket_queue_destroy(rw->socket);
                 sem_destroy(&rw->ready);
+                worker_idle_fini(&rw->worker->idle);
                 free(rw->worker->guard);
                 free(rw->worker);
         }
@@ -157,6 +158,8 @@ int runtime_start(const struct runtime_config *config, struct lictor_dataplane *
                   struct runtime **out, char *error_text, size_t error_size)
 {
         struct port_error error = {.text = error_text, .size = error_size};
+        struct runtime_config resolved = *config;
+        struct placement placement;
         struct runtime *rt;
         cpu_set_t cpus;
         int ret;
@@ -164,13 +167,15 @@ int runtime_start(const struct runtime_config *config, struct lictor_dataplane *
         CPU_ZERO(&cpus);
         if (sched_getaffinity(0, sizeof(cpus), &cpus) < 0)
                 return port_fail(&error, -errno, "dataplane: cannot tell which CPUs there are");
-        ret = runtime_config_check(config, &cpus, &error);
+        placement_init(&placement, &resolved, &cpus);
+        ret = runtime_config_check(&resolved, &cpus, &error);
         if (ret < 0)
                 return ret;
         rt = calloc(1, sizeof(*rt));
         if (rt == NULL)
                 return port_fail(&error, -ENOMEM, "dataplane: no memory for the runtime");
         rt->dp = dp;
+        rt->placement = placement;
         rt->slow_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
         if (rt->slow_fd < 0) {
                 ret = port_fail(&error, -errno, "dataplane: no event descriptor: %s",
@@ -178,7 +183,7 @@ int runtime_start(const struct runtime_config *config, struct lictor_dataplane *
                 free(rt);
                 return ret;
         }
-        ret = open_everything(rt, config, &error);
+        ret = open_everything(rt, &resolved, &error);
         if (ret < 0) {
                 runtime_stop(rt);
                 return ret;

@@ -43,11 +43,13 @@ struct runtime_port_config {
 struct runtime_config {
         enum runtime_driver driver;
         enum runtime_idle idle;
+        unsigned max_idle_wake_us; /* 0: the default, and no interrupts from DPDK's drivers */
         uint16_t dns_port;
         const char *const *eal_arguments;
         size_t eal_argument_count;
         const unsigned *lcores; /* CPUs that poll */
         size_t lcore_count;
+        bool has_auto_lcores;   /* runtime_start chooses them instead */
         bool lcores_share_cpus; /* a CPU may be listed repeatedly, to test many lcores on few */
         const struct runtime_port_config *ports;
         size_t port_count;

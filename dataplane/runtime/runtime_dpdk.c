@@ -16,10 +16,24 @@ void runtime_eal_leave(void)
         eal_leave_thread();
 }
 
+// Buffers belong on the device's node. Those of a virtual device go to the node of the lcore that
+// will get their queue, which a copy of the spread foretells.
+static void choose_nodes(const struct queue_spread *spread, int port_node,
+                         int nodes[ETHDEV_QUEUE_MAX])
+{
+        struct queue_spread ahead = *spread;
+
+        for (unsigned q = 0; q < ETHDEV_QUEUE_MAX; q++)
+                nodes[q] = port_node != CPU_ANY_NODE
+                               ? port_node
+                               : ahead.nodes[queue_spread_next(&ahead, port_node)];
+}
+
 // Some devices have more queues than were asked for, and all of them are served.
 static int open_ports(struct runtime *rt, const struct runtime_config *config,
                       const struct port_error *error)
 {
+        struct queue_spread spread = placement_spread(&rt->placement, config);
         size_t spare = config->lcore_count * WORKER_UNIT_MAX;
         int ret = 0;
 
@@ -27,13 +41,18 @@ static int open_ports(struct runtime *rt, const struct runtime_config *config,
                 spare -= config->ports[i].queue_count;
         for (size_t i = 0; i < config->port_count && ret == 0; i++) {
                 const struct runtime_port_config *port = &config->ports[i];
+                const int node = rt->placement.ports[i].node;
+                int nodes[ETHDEV_QUEUE_MAX];
 
-                ret = dpdk_port_open(config, i, port->queue_count + (unsigned)spare, &rt->ports[i],
-                                     error);
+                choose_nodes(&spread, node, nodes);
+                ret = dpdk_port_open(config, i, port->queue_count + (unsigned)spare, nodes,
+                                     &rt->ports[i], error);
                 if (ret < 0)
                         break;
                 spare -= rt->ports[i]->queue_count - port->queue_count;
                 rt->port_count++;
+                for (unsigned q = 0; q < rt->ports[i]->queue_count; q++)
+                        (void)queue_spread_next(&spread, node);
         }
         return ret;
 }
@@ -52,7 +71,8 @@ static void give_queue(struct runtime_worker *rw, const struct dpdk_port *p, uns
 int runtime_dpdk_open(struct runtime *rt, const struct runtime_config *config,
                       const struct port_error *error)
 {
-        unsigned first = rt->worker_count, next = 0;
+        struct queue_spread spread = placement_spread(&rt->placement, config);
+        struct runtime_worker *lcores = &rt->workers[rt->worker_count];
         size_t buffer_size = 0;
         int ret = eal_start(config->eal_arguments, config->eal_argument_count, error);
 
@@ -80,8 +100,8 @@ int runtime_dpdk_open(struct runtime *rt, const struct runtime_config *config,
         }
         for (unsigned i = 0; i < rt->port_count; i++)
                 for (unsigned q = 0; q < rt->ports[i]->queue_count; q++)
-                        give_queue(&rt->workers[first + next++ % config->lcore_count], rt->ports[i],
-                                   q);
+                        give_queue(&lcores[queue_spread_next(&spread, rt->placement.ports[i].node)],
+                                   rt->ports[i], q);
         return 0;
 }
 

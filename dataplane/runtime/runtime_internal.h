@@ -12,6 +12,7 @@
 
 #include "dataplane/port/port_error.h"
 #include "dataplane/port/xdp/xdp_interface.h"
+#include "dataplane/runtime/placement.h"
 #include "dataplane/runtime/runtime.h"
 #include "dataplane/worker/worker.h"
 
@@ -67,6 +68,7 @@ struct runtime {
         struct guard *guard;             /* the control thread's */
         bool has_moved;                  /* threads were taken off the polling CPUs */
         cpu_set_t cpus_before;
+        struct placement placement;
 };
 
 /**
@@ -110,5 +112,8 @@ void runtime_eal_leave(void);
  */
 void runtime_leave_polling_cpus(struct runtime *rt, const struct runtime_config *config);
 void runtime_restore_cpus(struct runtime *rt);
+
+/** Set the affinity of every thread of the process. */
+void runtime_move_threads(const cpu_set_t *cpus);
 
 #endif

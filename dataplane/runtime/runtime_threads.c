@@ -17,7 +17,12 @@ static struct worker *worker_create(const struct runtime *rt, const struct runti
                 return NULL;
         memset(w, 0, sizeof(*w));
         w->dp = rt->dp;
-        w->idle.always_poll = config->idle == RUNTIME_IDLE_POLL;
+        if (worker_idle_init(&w->idle, config->max_idle_wake_us > 0 ? config->max_idle_wake_us
+                                                                    : IDLE_BUDGET_DEFAULT_US) < 0) {
+                free(w);
+                return NULL;
+        }
+        w->idle.always_poll |= config->idle == RUNTIME_IDLE_POLL;
         atomic_init(&w->orders, 0);
         if (getrandom(&w->random.state, sizeof(w->random.state), 0) < 0)
                 w->random.state = (uintptr_t)w ^ worker_cycles();
@@ -37,6 +42,7 @@ int runtime_worker_add(struct runtime *rt, const struct runtime_config *config, 
                 return -ENOMEM;
         ret = slow_path_create(buffer_size, rt->slow_fd, &rw->worker->slow);
         if (ret < 0) {
+                worker_idle_fini(&rw->worker->idle);
                 free(rw->worker);
                 return ret;
         }
@@ -137,7 +143,7 @@ void runtime_threads_stop(struct runtime *rt)
 }
 
 // Libraries such as liburcu have threads, too. A thread that has just ended is no error.
-static void move_threads(const cpu_set_t *cpus)
+void runtime_move_threads(const cpu_set_t *cpus)
 {
         DIR *tasks = opendir("/proc/self/task");
         const struct dirent *task;
@@ -162,16 +168,18 @@ void runtime_leave_polling_cpus(struct runtime *rt, const struct runtime_config 
         rest = rt->cpus_before;
         for (size_t i = 0; i < config->lcore_count; i++)
                 CPU_CLR(config->lcores[i], &rest);
+        if (rt->placement.is_auto)
+                rest = placement_control_cpus(&rt->placement);
         // Every CPU polls, so there is none to move to.
         if (CPU_COUNT(&rest) == 0)
                 return;
-        move_threads(&rest);
+        runtime_move_threads(&rest);
         rt->has_moved = true;
 }
 
 void runtime_restore_cpus(struct runtime *rt)
 {
         if (rt->has_moved)
-                move_threads(&rt->cpus_before);
+                runtime_move_threads(&rt->cpus_before);
         rt->has_moved = false;
 }

@@ -244,3 +244,8 @@ bool virtqueue_take_signal(struct virtqueue *vq, bool settle)
         vq->is_unsignalled = false;
         return true;
 }
+
+void virtqueue_want_kicks(struct virtqueue *vq, bool on)
+{
+        __atomic_store_n(&vq->used->flags, on ? 0 : VIRTQ_NO_NOTIFY, __ATOMIC_RELAXED);
+}

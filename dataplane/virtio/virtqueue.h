@@ -110,4 +110,7 @@ unsigned virtqueue_send(struct virtqueue *vq, const uint8_t *const frames[],
  */
 bool virtqueue_take_signal(struct virtqueue *vq, bool settle);
 
+/** Ask the guest to notify us of new buffers, or not to. The caller fences and looks again. */
+void virtqueue_want_kicks(struct virtqueue *vq, bool on);
+
 #endif

@@ -181,7 +181,6 @@ struct slow_item *slow_path_take(struct slow_path *path)
 
 void slow_path_reply(struct slow_path *path, struct slow_item *take_item)
 {
-        // A reply waits for the worker's next turn, a drop for the same: neither needs a wake-up.
         (void)spsc_ring_push(&path->replies, take_item);
 }
 

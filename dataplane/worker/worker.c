@@ -10,13 +10,6 @@
 
 #define NS_PER_S 1000000000ull
 
-// How long a worker polls without packets before it first sleeps, in turns of some 50 to 100 ns.
-#define IDLE_TURNS_BEFORE_SLEEP 2000u
-#define IDLE_SLEEP_FIRST_NS     2000u
-// Bounds both the latency of the first packet after silence and what arrives meanwhile; waking
-// this often costs under 2 % of a core.
-#define IDLE_SLEEP_MAX_NS 2000000u
-
 uint64_t worker_cycles(void)
 {
 #if defined(__x86_64__)
@@ -207,6 +200,7 @@ void worker_add_handler(struct worker *w, struct handler *handler)
 {
         handler->next = handlers_of(w);
         atomic_store_explicit(&w->handlers, handler, memory_order_release);
+        worker_wake(w);
 }
 
 struct guard *worker_ready_guard(struct guard *guard, const struct guard_rules *rules)
@@ -326,41 +320,6 @@ unsigned worker_turn(struct worker *w)
         return moved;
 }
 
-// Polling an empty ring without a pause only takes its cache line from the producer.
-static void relax(void)
-{
-#if defined(__x86_64__)
-        __builtin_ia32_pause();
-#endif
-}
-
-static void rest(struct worker *w, unsigned moved)
-{
-        struct worker_idle *idle = &w->idle;
-        struct timespec pause = {0};
-
-        if (moved > 0) {
-                idle->empty_turns = 0;
-                return;
-        }
-        relax();
-        if (idle->always_poll)
-                return;
-        if (++idle->empty_turns < IDLE_TURNS_BEFORE_SLEEP)
-                return;
-        if (idle->empty_turns == IDLE_TURNS_BEFORE_SLEEP)
-                idle->sleep_ns = IDLE_SLEEP_FIRST_NS;
-        else if (idle->sleep_ns < IDLE_SLEEP_MAX_NS / 2)
-                idle->sleep_ns *= 2;
-        else
-                idle->sleep_ns = IDLE_SLEEP_MAX_NS;
-        pause.tv_nsec = (long)idle->sleep_ns;
-        lictor_reader_offline();
-        nanosleep(&pause, NULL);
-        lictor_reader_online();
-        counter_add(&w->counters.sleeps, 1);
-}
-
 bool worker_take_claim(struct worker *w, struct worker_claim *out)
 {
         if (!atomic_load_explicit(&w->has_claim, memory_order_acquire))
@@ -379,6 +338,7 @@ bool worker_announce(struct worker *w, struct port_queue *queue, const struct fr
         errand->queue = queue;
         errand->frame_count = frame_announce(host, errand->frames);
         atomic_fetch_or_explicit(&w->orders, WORKER_ANNOUNCE, memory_order_release);
+        worker_wake(w);
         return true;
 }
 
@@ -412,7 +372,7 @@ void worker_run(struct worker *w)
                 if (orders != 0)
                         run_errand(w);
                 lictor_reader_quiescent();
-                rest(w, moved);
+                worker_rest(w, moved);
         }
         lictor_reader_unregister();
 }
@@ -420,6 +380,7 @@ void worker_run(struct worker *w)
 void worker_stop(struct worker *w)
 {
         atomic_fetch_or_explicit(&w->orders, WORKER_STOP, memory_order_relaxed);
+        worker_wake(w);
         for (unsigned i = 0; i < w->unit_count; i++) {
                 struct port_queue *q = w->units[i].queue;
 
@@ -442,4 +403,5 @@ void worker_reply(struct worker *w, struct slow_item *take_item)
                         counter_add(&w->replied.send_dropped, 1);
         }
         slow_path_reply(take_item->path, take_item);
+        worker_wake(w);
 }

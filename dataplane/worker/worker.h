@@ -16,6 +16,7 @@
 #include "dataplane/packet/frame.h"
 #include "dataplane/port/port.h"
 #include "dataplane/worker/handler.h"
+#include "dataplane/worker/idle.h"
 #include "dataplane/worker/slow_path.h"
 #include "dataplane/worker/worker_counters.h"
 #include "lictor/bytes.h"
@@ -47,18 +48,12 @@ struct worker_errand {
 
 enum { WORKER_STOP = 1u, WORKER_ANNOUNCE = 2u };
 
-struct worker_idle {
-        bool always_poll;
-        uint32_t empty_turns;
-        uint32_t sleep_ns;
-};
-
 struct worker {
         _Alignas(LICTOR_CACHE_LINE) struct runtime_counters counters; /* this worker writes */
         _Alignas(LICTOR_CACHE_LINE) struct runtime_counters replied;  /* control thread writes */
+        struct worker_idle idle;
         _Alignas(LICTOR_CACHE_LINE) const struct lictor_dataplane *dp;
         struct slow_path *slow;
-        struct worker_idle idle;
         struct dns_random random;
         uint64_t started_cycles;
         unsigned unit_count;

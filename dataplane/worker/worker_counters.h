@@ -28,6 +28,8 @@ struct runtime_counters {
         uint64_t busy_cycles; /* spent in those */
         uint64_t total_cycles;
         uint64_t sleeps;
+        uint64_t wakeups;        /* sleeps ended by an interrupt or another thread */
+        uint64_t wakeups_missed; /* packets were found that no interrupt had announced */
 };
 
 /* Relaxed atomics cost nothing here and let a reader on another thread see whole values. */

@@ -52,6 +52,7 @@ static void set_up(void)
         wake_fd = eventfd(0, EFD_NONBLOCK);
         w = aligned_alloc(LICTOR_CACHE_LINE, sizeof(*w));
         memset(w, 0, sizeof(*w));
+        cr_assert_eq(worker_idle_init(&w->idle, IDLE_BUDGET_DEFAULT_US), 0);
         cr_assert_eq(slow_path_create(0, wake_fd, &w->slow), 0);
         host = test_host(true);
         fake_port_init(&wire, true);
@@ -63,6 +64,7 @@ static void set_up(void)
 static void tear_down(void)
 {
         slow_path_destroy(w->slow);
+        worker_idle_fini(&w->idle);
         free(w);
         close(wake_fd);
 }
