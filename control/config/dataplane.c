@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "control/config/internal.h"
+#include "dataplane/worker/idle.h"
 
 // net/if.h's IFNAMSIZ without the NUL.
 #define INTERFACE_NAME_MAX 15
@@ -152,12 +153,22 @@ static int set_lcores(struct build *build, struct runtime_config *dataplane)
         size_t count = json_array_size(list);
         unsigned *lcores;
 
+        if (json_is_string(list)) {
+                dataplane->has_auto_lcores = strcmp(json_string_value(list), "auto") == 0;
+                if (dataplane->has_auto_lcores)
+                        return 0;
+                return lines_add(
+                    &build->errors,
+                    "dataplane.lcores cannot be \"%s\". Must be \"auto\" or a list of CPUs",
+                    json_string_value(list));
+        }
         if (count > RUNTIME_LCORE_MAX)
                 return lines_add(&build->errors, "dataplane.lcores: at most %u are supported",
                                  RUNTIME_LCORE_MAX);
         if (dataplane->driver == RUNTIME_DPDK && count == 0)
-                return lines_add(&build->errors, "dataplane.lcores is empty: the dpdk driver "
-                                                 "needs at least one CPU to poll on, e.g. [1]");
+                return lines_add(&build->errors,
+                                 "dataplane.lcores is empty: the dpdk driver "
+                                 "needs at least one CPU to poll on, e.g. [1] or \"auto\"");
         lcores = calloc(count + 1, sizeof(*lcores));
         if (lcores == NULL)
                 return -ENOMEM;
@@ -179,6 +190,25 @@ static int set_lcores(struct build *build, struct runtime_config *dataplane)
                 }
                 lcores[i] = (unsigned)cpu;
         }
+        return 0;
+}
+
+static int set_wake_budget(struct build *build, struct runtime_config *dataplane)
+{
+        const json_t *value = setting_get(build->merged, "dataplane.max_idle_wake_us");
+        const long long budget_us = json_integer_value(value);
+
+        if (value == NULL)
+                return 0;
+        if (budget_us < 1 || budget_us > IDLE_BUDGET_MAX_US)
+                return lines_add(
+                    &build->errors,
+                    "dataplane.max_idle_wake_us cannot be %lld. Must be between 1 and %u",
+                    budget_us, IDLE_BUDGET_MAX_US);
+        if (dataplane->driver != RUNTIME_DPDK)
+                return lines_add(&build->errors,
+                                 "dataplane.max_idle_wake_us needs \"driver\": \"dpdk\"");
+        dataplane->max_idle_wake_us = (unsigned)budget_us;
         return 0;
 }
 
@@ -222,6 +252,8 @@ int build_dataplane(struct build *build)
 
         if (ret == 0)
                 ret = set_lcores(build, dataplane);
+        if (ret == 0)
+                ret = set_wake_budget(build, dataplane);
         if (ret == 0)
                 ret = set_ports(build, dataplane);
         if (ret == 0)

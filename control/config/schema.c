@@ -238,6 +238,9 @@ static int check_values(struct walk *walk, const struct schema_field *field, con
 static int check_type(struct walk *walk, const struct schema_field *field, const json_t *value,
                       const char *path)
 {
+        // The list of lcores may be a word instead, which its builder checks.
+        if (field->kind == SCHEMA_INTS && json_is_string(value))
+                return 0;
         if (is_list_kind(field->kind)) {
                 if (walk->hcl && json_is_object(value) && field->kind != SCHEMA_STRINGS)
                         return 0;

@@ -232,6 +232,7 @@ static const struct schema_field dataplane_fields[] = {
     DURATION("datacenter_idle"),
     FLOAT("panic_share"),
     STRING("idle"),
+    INT("max_idle_wake_us"),
     INT("socket_workers"),
     OBJECTS("ports", dataplane_port_fields),
     END,

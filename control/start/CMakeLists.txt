@@ -26,6 +26,7 @@ lictor_shell(ct_start
     notify.c
     own_client.c
     pid_file.c
+    placement_report.c
     pool.c
     port_report.c
     privileges.c

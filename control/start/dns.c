@@ -16,6 +16,7 @@
 #include "control/dns/slow.h"
 #include "control/local/probes/probes.h"
 #include "control/start/blocked_signals.h"
+#include "control/start/placement_report.h"
 #include "control/start/port_report.h"
 #include "control/start/start_internal.h"
 #include "dataplane/plane/plane.h"
@@ -96,6 +97,7 @@ int agent_start_dns(struct agent *agent, char *error, size_t error_size)
                 log_info(agent->log, "agent", "Serving port: device=%s driver=%s",
                          agent->config->dataplane.ports[i].device, driver);
         port_report_choices(agent->runtime, agent->log);
+        placement_report(agent->runtime, agent->log);
         agent_log_addresses(agent, &agent->config->dns_listen, "Started DNS server", "udp");
         agent_log_addresses(agent, &agent->config->dns_listen, "Started DNS server", "tcp");
         return ret;

@@ -3,7 +3,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "control/start/placement_report.h"
 #include "control/start/port_report.h"
+#include "dataplane/runtime/placement.h"
 #include "lictor/bytes.h"
 
 #define LINE_INTERVAL_MS 60000u
@@ -67,6 +69,8 @@ void drop_report_run(struct drop_report *report, struct runtime *runtime, const 
                 return;
         for (size_t i = 0; runtime_port_status(runtime, i, &status); i++)
                 port_report(&report->ports[i], &status, log, now_ms);
+        if (placement_follow(runtime))
+                placement_report(runtime, log);
         sum_up(report, runtime, sums);
         for (unsigned i = 0; i < REASON_COUNT; i++)
                 any = any || sums[i] > report->told[i];

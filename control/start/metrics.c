@@ -74,6 +74,10 @@ static void add_worker(struct metric_list *list, const struct runtime_worker_inf
             {"lictor.dataplane.busy_cycles", "CPU cycles spent on packets.", c->busy_cycles},
             {"lictor.dataplane.total_cycles", "CPU cycles since the start.", c->total_cycles},
             {"lictor.dataplane.sleeps", "Times the worker went to sleep.", c->sleeps},
+            {"lictor.dataplane.wakeups", "Sleeps ended by an interrupt or another thread.",
+             c->wakeups},
+            {"lictor.dataplane.wakeups_missed", "Times packets came without their interrupt.",
+             c->wakeups_missed},
         };
         struct metric *metric;
 

@@ -190,9 +190,19 @@ static void await_links(uv_timer_t *timer)
                 uv_timer_start(timer, await_links, LINK_POLL_MS, 0);
 }
 
+// Called with DPDK ports only, which have at least one.
+static size_t count_lcores(const struct runtime *runtime)
+{
+        size_t count = 1;
+
+        while (runtime_lcore(runtime, count) != NULL)
+                count++;
+        return count;
+}
+
 static int start_probers(struct probes *probes)
 {
-        const size_t count = probes->config->dataplane.lcore_count;
+        const size_t count = count_lcores(probes->runtime);
         struct probe_shared *shared = calloc(1, sizeof(*shared));
         struct prober *probers = aligned_alloc(alignof(struct prober), count * sizeof(*probers));
         int ret = -ENOMEM;
