@@ -185,7 +185,19 @@ static struct cycles measure_all(struct bench *b)
         return slices_result(&slices, BUFFERS);
 }
 
-// With every limit set, so high that all is counted and answered.
+static uint64_t time_round(struct bench *b, struct guard *guard)
+{
+        uint64_t start;
+
+        b->guard = guard;
+        receive(b);
+        start = cycles_now();
+        answer(b);
+        return cycles_now() - start;
+}
+
+// What all limits add, set so high that all is counted and answered. Rounds with and without them
+// take turns, as the machine's speed drifts by more than that.
 static struct cycles measure_guarded(struct bench *b)
 {
         static struct guard guard;
@@ -198,18 +210,22 @@ static struct cycles measure_guarded(struct bench *b)
                                                 .ipv4_prefix = 24,
                                                 .cookies = true};
         struct guard_seed seed = {0};
-        struct cycles cycles;
 
         for (size_t i = 0; i < ARRAY_LEN(seed.hash); i++)
                 seed.hash[i] = random_next(&b->draw);
         guard.rules = guard_rules_compile(&settings, &seed);
         if (guard.rules == NULL)
                 die("compiling the limits");
-        b->guard = &guard;
-        cycles = measure_all(b);
-        b->guard = NULL;
+        for (unsigned round = 0; round < ROUNDS; round++) {
+                uint64_t with, without;
+
+                time_round(b, &guard);
+                with = time_round(b, &guard);
+                without = time_round(b, NULL);
+                slices_add(&slices, with > without ? with - without : 0);
+        }
         free((void *)guard.rules);
-        return cycles;
+        return slices_result(&slices, BUFFERS);
 }
 
 // The figures would say nothing if answers were wrong: a receiver must accept every frame.
@@ -259,7 +275,7 @@ int main(int argc, char **argv)
         add_services(bench.table, bench.zone, 0, bench.names);
         check_answers(&bench);
         print_case(&bench, "all", measure_all(&bench));
-        print_case(&bench, "guarded", measure_guarded(&bench));
+        print_case(&bench, "limits", measure_guarded(&bench));
         for (unsigned i = 0; i < ARRAY_LEN(stages); i++)
                 print_case(&bench, stages[i], measure_stage(&bench, i));
         svc_table_destroy(bench.table);

@@ -29,7 +29,7 @@ def micro(results: Results) -> Iterator[Figure]:
                 yield Figure(f"memory a name, {size}", row["bytes_per_name"], "bytes", "lower",
                              "≤ 400 bytes" if names >= 100000 else "")
             case "frames", _:
-                whole = {"all": "frame to frame", "guarded": "frame to frame with all limits"}
+                whole = {"all": "frame to frame", "limits": "added by all limits"}
                 stage = whole.get(row["stage"], row["stage"] + " alone")
                 yield Figure(f"{stage}, {size}", row["cycles"], "cycles", "lower")
             case "change", "port":

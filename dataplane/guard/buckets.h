@@ -16,7 +16,7 @@
 #define BUCKET_DEPTH_NS  1000000000u
 
 struct buckets {
-        uint64_t pairs[1u << BUCKET_PAIR_BITS][2];
+        _Alignas(16) uint64_t pairs[1u << BUCKET_PAIR_BITS][2];
 };
 
 static inline uint64_t *buckets_pair(struct buckets *table, uint64_t hash)
@@ -24,31 +24,42 @@ static inline uint64_t *buckets_pair(struct buckets *table, uint64_t hash)
         return table->pairs[hash >> (64 - BUCKET_PAIR_BITS)];
 }
 
-/** Take a token that comes back after @interval_ns. returns  whether there was one. */
-static inline bool buckets_take(struct buckets *table, uint64_t hash, uint64_t interval_ns,
-                                uint64_t now_ns)
+#define BUCKET_DEPTH ((uint64_t)BUCKET_DEPTH_NS << BUCKET_TAG_BITS)
+
+/* Times in the form of a bucket's word. They wrap, so only differences count. */
+struct bucket_clock {
+        uint64_t empty; /* of a bucket that is empty now */
+        uint64_t cost;  /* of a token */
+};
+
+/** @interval_ns  after which a token comes back. */
+static inline struct bucket_clock bucket_clock(uint64_t interval_ns, uint64_t now_ns)
+{
+        return (struct bucket_clock){(now_ns << BUCKET_TAG_BITS) + BUCKET_DEPTH,
+                                     interval_ns << BUCKET_TAG_BITS};
+}
+
+/** Take a token. returns  whether there was one; if not, nothing has changed. */
+static inline bool buckets_take(struct buckets *table, uint64_t hash, struct bucket_clock clock)
 {
         uint64_t *pair = buckets_pair(table, hash);
-        const uint16_t tag = (uint16_t)(hash >> 32);
-        const uint64_t depth = (uint64_t)BUCKET_DEPTH_NS << BUCKET_TAG_BITS;
-        const uint64_t cost = interval_ns << BUCKET_TAG_BITS;
-        // This key's bucket when full, and when empty. Times wrap, so only differences count.
-        const uint64_t full = now_ns << BUCKET_TAG_BITS | tag, empty = full + depth;
+        const uint64_t empty = clock.empty | (uint16_t)(hash >> 32);
 
         for (unsigned i = 0; i < 2; i++) {
                 const uint64_t credit = empty - pair[i];
 
                 if ((uint16_t)credit != 0)
                         continue;
-                if (credit < cost)
+                if (credit < clock.cost)
                         return false;
-                pair[i] = (credit < depth ? pair[i] : full) + cost;
+                pair[i] = empty - (credit < BUCKET_DEPTH ? credit : BUCKET_DEPTH) + clock.cost;
                 return true;
         }
         // Both are written: later loads would wait for a store whose address depends on the pair.
-        pair[1] =
-            (empty | UINT16_MAX) - pair[1] > (empty | UINT16_MAX) - pair[0] ? pair[0] : pair[1];
-        pair[0] = full + cost;
+        pair[1] = (clock.empty | UINT16_MAX) - pair[1] > (clock.empty | UINT16_MAX) - pair[0]
+                      ? pair[0]
+                      : pair[1];
+        pair[0] = empty - BUCKET_DEPTH + clock.cost;
         return true;
 }
 

@@ -8,6 +8,8 @@
 #define RCODE_BADCOOKIE 23u
 #define EACH_BYTE       UINT64_C(0x0101010101010101)
 
+#define UNLIKELY(condition) __builtin_expect((condition), 0)
+
 // A loop over a burst, with the registers to itself.
 #define STAGE __attribute__((flatten, noinline)) static
 
@@ -110,79 +112,92 @@ take_cookie(const struct guard *g, struct dns_message *message, struct guard_add
         return false;
 }
 
-// Clients mostly lie in one allowed range, which is looked up once a burst.
-// returns  the set of those that are denied.
-STAGE uint32_t issue_tickets(struct guard *g, const struct dns_message messages[],
-                             const struct guard_address clients[], enum dns_transport transport,
-                             struct guard_ticket *restrict tickets, size_t n)
+// Whether a query surely has no cookie: no additional record, or at its end an OPT without options.
+static bool lacks_options(const struct dns_message *message)
+{
+        const uint8_t *end = message->data + message->length;
+
+        if (message->length < DNS_HEADER_LENGTH + DNS_OPT_LENGTH)
+                return false;
+        return __builtin_expect(message->data[11] == 0, 1) ||
+               (load_be32(end - DNS_OPT_LENGTH) >> 8 == DNS_TYPE_OPT && load_be16(end - 2) == 0);
+}
+
+// Nearly all queries have no cookie and come from one allowed range of IPv4 addresses, which is
+// looked up once a burst. returns  the set of the others, and of those above their rate.
+STAGE uint32_t admit_usual(struct guard *restrict g, const struct dns_message messages[],
+                           const struct guard_address clients[],
+                           struct guard_ticket *restrict tickets, size_t n)
 {
         const struct guard_rules *rules = g->rules;
-        const struct guard_span usual = guard_rules_allowed_span(rules, clients[0]);
-        const uint16_t forgeable = transport == DNS_UDP ? UINT16_MAX : 0;
-        uint32_t denied = 0;
+        const struct guard_span usual = guard_rules_allowed_span(g->rules, clients[0]);
+        const struct bucket_clock clock = bucket_clock(g->rules->client_interval_ns, g->now_ns);
+        uint32_t others = 0;
 
         for (size_t i = 0; i < n; i++) {
-                if (__builtin_expect(
-                        clients[i].high == 0 && clients[i].low - usual.first < usual.count, 1)) {
-                        tickets[i].network = hash_ipv4_network(rules, clients[i]);
-                } else {
-                        tickets[i].network = hash_network(rules, clients[i]);
-                        denied |= (uint32_t)!guard_rules_allow(rules, clients[i]) << i;
-                }
-                __builtin_prefetch(buckets_pair(&g->clients, tickets[i].network));
-                // An empty datagram proves nothing.
-                tickets[i].forgeable_length =
-                    (uint16_t)(messages[i].length + (messages[i].length == 0)) & forgeable;
+                const uint64_t network = hash_ipv4_network(rules, clients[i]);
+
+                __builtin_prefetch(buckets_pair(&g->clients, network));
+                tickets[i].network = network;
                 tickets[i].cookie_limit = 0;
         }
-        return denied;
-}
-
-// Proven sources have a bucket of their own, which forged queries cannot empty.
-// returns  the set of those above their rate.
-STAGE uint32_t count_clients(struct guard *restrict g, const struct guard_ticket tickets[],
-                             uint32_t denied, size_t n)
-{
-        const uint64_t proven = g->rules->hash[3], interval_ns = g->rules->client_interval_ns,
-                       now_ns = g->now_ns;
-        uint32_t limited = 0;
-
         for (size_t i = 0; i < n; i++) {
-                const uint64_t hash =
-                    tickets[i].network + (tickets[i].forgeable_length == 0 ? proven : 0);
-
-                if ((denied >> i & 1) == 0 && !buckets_take(&g->clients, hash, interval_ns, now_ns))
-                        limited |= 1u << i;
+                tickets[i].forgeable_length = messages[i].length;
+                if (UNLIKELY(clients[i].high != 0) ||
+                    UNLIKELY(clients[i].low - usual.first >= usual.count) ||
+                    UNLIKELY(!lacks_options(&messages[i])) ||
+                    (clock.cost != 0 &&
+                     UNLIKELY(!buckets_take(&g->clients, tickets[i].network, clock))))
+                        others |= 1u << i;
         }
-        return limited;
+        return others;
 }
 
-static void drop(struct dns_message messages[], uint32_t set, enum dns_verdict verdict)
+static bool admit_any(struct guard *g, struct dns_message *message, struct guard_address client,
+                      enum dns_transport transport, struct guard_ticket *ticket)
 {
-        for (; set != 0; set &= set - 1)
-                messages[__builtin_ctz(set)].verdict = (uint8_t)verdict;
+        const struct guard_rules *rules = g->rules;
+        const struct bucket_clock clock = bucket_clock(rules->client_interval_ns, g->now_ns);
+        bool is_open = true;
+
+        ticket->network = hash_network(rules, client);
+        // An empty datagram proves nothing.
+        ticket->forgeable_length =
+            transport == DNS_UDP ? (uint16_t)(message->length + (message->length == 0)) : 0;
+        ticket->cookie_limit = 0;
+        if (!guard_rules_allow(rules, client)) {
+                message->verdict = DNS_DROP_DENIED;
+                return false;
+        }
+        if (rules->settings.cookies && message->length > DNS_HEADER_LENGTH &&
+            !lacks_options(message))
+                is_open = take_cookie(g, message, client, transport, ticket);
+        // Proven sources have a bucket of their own, which forged queries cannot empty.
+        if (clock.cost != 0 &&
+            !buckets_take(&g->clients,
+                          ticket->network + (ticket->forgeable_length == 0 ? rules->hash[3] : 0),
+                          clock)) {
+                message->verdict = DNS_DROP_CLIENT_RATE;
+                return false;
+        }
+        return is_open;
 }
 
 uint32_t guard_admit_burst(struct guard *g, struct dns_message messages[],
                            const struct guard_address clients[], enum dns_transport transport,
                            struct guard_ticket tickets[], unsigned n)
 {
-        const bool cookies = g->rules->settings.cookies;
-        const uint32_t denied = issue_tickets(g, messages, clients, transport, tickets, n);
-        uint32_t answered = 0, limited = 0;
+        uint32_t others = transport == DNS_UDP ? admit_usual(g, messages, clients, tickets, n)
+                                               : (uint32_t)((UINT64_C(1) << n) - 1);
+        uint32_t settled = 0;
 
-        for (size_t i = 0; cookies && i < n; i++) {
-                if (messages[i].length <= DNS_HEADER_LENGTH || messages[i].data[11] == 0 ||
-                    (denied >> i & 1) != 0)
-                        continue;
-                if (!take_cookie(g, &messages[i], clients[i], transport, &tickets[i]))
-                        answered |= 1u << i;
+        for (; others != 0; others &= others - 1) {
+                const int i = __builtin_ctz(others);
+
+                if (!admit_any(g, &messages[i], clients[i], transport, &tickets[i]))
+                        settled |= 1u << i;
         }
-        if (g->rules->client_interval_ns != 0)
-                limited = count_clients(g, tickets, denied, n);
-        drop(messages, denied, DNS_DROP_DENIED);
-        drop(messages, limited, DNS_DROP_CLIENT_RATE);
-        return denied | limited | answered;
+        return settled;
 }
 
 __attribute__((noinline)) static void give_cookie(struct dns_message *message,
@@ -219,34 +234,49 @@ static bool amplifies(const struct guard_rules *rules, const struct dns_message 
                message->length + (ticket->cookie_limit != 0 ? COOKIE_ROOM : 0) > limit;
 }
 
-// Answers are alike when they have records for one name; or none and one code, or else random
-// names would each have their own bucket. returns  the set of those above their rate.
-STAGE uint32_t count_responses(struct guard *restrict g, const struct dns_message messages[],
-                               const struct guard_ticket tickets[], uint64_t *restrict hashes,
-                               size_t n)
+static bool take_response(struct guard *g, const struct guard_ticket *ticket, uint64_t subject,
+                          struct bucket_clock clock)
 {
-        const uint64_t factor = g->rules->hash[2], interval_ns = g->rules->response_interval_ns,
-                       now_ns = g->now_ns;
-        uint32_t limited = 0;
+        return buckets_take(&g->responses, (ticket->network ^ subject) * g->rules->hash[2], clock);
+}
 
-        for (size_t i = 0; i < n; i++) {
-                uint64_t subject = hashes[i];
+// Nearly all answers have records, a known name, no cookie and a harmless size.
+// returns  the set of the other messages, and of answers above their rate.
+STAGE uint32_t release_usual(struct guard *restrict g, const struct dns_message messages[],
+                             const struct guard_ticket tickets[], const uint64_t hashes[], size_t n)
+{
+        const struct bucket_clock clock = bucket_clock(g->rules->response_interval_ns, g->now_ns);
+        const uint32_t factor =
+            g->rules->settings.amplification != 0 ? g->rules->settings.amplification : DNS_UDP_MAX;
+        uint32_t others = 0;
 
-                if (messages[i].verdict != DNS_ANSWERED || tickets[i].forgeable_length == 0) {
-                        hashes[i] = 0;
-                        continue;
-                }
-                if (__builtin_expect(load_be16(messages[i].data + 6) == 0, 0))
-                        subject = messages[i].rcode;
-                else if (__builtin_expect(subject == 0, 0))
-                        subject = hash_name(g->rules, &messages[i]);
-                hashes[i] = (tickets[i].network ^ subject) * factor | 1;
-                __builtin_prefetch(buckets_pair(&g->responses, hashes[i]));
-        }
+        for (size_t i = 0; clock.cost != 0 && i < n; i++)
+                __builtin_prefetch(buckets_pair(&g->responses, (tickets[i].network ^ hashes[i]) *
+                                                                   g->rules->hash[2]));
         for (size_t i = 0; i < n; i++)
-                if (hashes[i] != 0 && !buckets_take(&g->responses, hashes[i], interval_ns, now_ns))
-                        limited |= 1u << i;
-        return limited;
+                if (UNLIKELY(messages[i].verdict != DNS_ANSWERED) ||
+                    UNLIKELY(tickets[i].cookie_limit != 0) ||
+                    UNLIKELY(messages[i].length > tickets[i].forgeable_length * factor) ||
+                    (clock.cost != 0 &&
+                     (UNLIKELY(load_be16(messages[i].data + 6) == 0) || UNLIKELY(hashes[i] == 0) ||
+                      UNLIKELY(!take_response(g, &tickets[i], hashes[i], clock)))))
+                        others |= 1u << i;
+        return others;
+}
+
+// Answers are alike when they have records for one name; or none and one code, or else random
+// names would each have their own bucket.
+static bool exceeds_rate(struct guard *g, const struct dns_message *message,
+                         const struct guard_ticket *ticket, uint64_t subject)
+{
+        if (g->rules->response_interval_ns == 0 || ticket->forgeable_length == 0)
+                return false;
+        if (load_be16(message->data + 6) == 0)
+                subject = message->rcode;
+        else if (subject == 0)
+                subject = hash_name(g->rules, message);
+        return !take_response(g, ticket, subject,
+                              bucket_clock(g->rules->response_interval_ns, g->now_ns));
 }
 
 // returns  whether the answer was truncated.
@@ -266,27 +296,22 @@ static bool edit_answer(struct guard *g, struct dns_message *message,
         return truncates;
 }
 
-unsigned guard_release_burst(struct guard *g, struct dns_message messages[],
-                             const struct guard_ticket tickets[], uint64_t hashes[], unsigned n)
+struct guard_released guard_release_burst(struct guard *g, struct dns_message messages[],
+                                          const struct guard_ticket tickets[],
+                                          const uint64_t hashes[], unsigned n)
 {
-        const uint32_t limited = g->rules->response_interval_ns != 0
-                                     ? count_responses(g, messages, tickets, hashes, n)
-                                     : 0;
-        const uint32_t factor =
-            g->rules->settings.amplification != 0 ? g->rules->settings.amplification : DNS_UDP_MAX;
-        uint32_t edited = limited;
-        unsigned truncated = 0;
+        struct guard_released released = {0};
 
-        for (size_t i = 0; i < n; i++)
-                if (__builtin_expect(tickets[i].cookie_limit != 0 ||
-                                         messages[i].length > tickets[i].forgeable_length * factor,
-                                     0))
-                        edited |= 1u << i;
-        for (; edited != 0; edited &= edited - 1) {
-                const int i = __builtin_ctz(edited);
+        for (uint32_t set = release_usual(g, messages, tickets, hashes, n); set != 0;
+             set &= set - 1) {
+                const int i = __builtin_ctz(set);
 
-                if (messages[i].verdict == DNS_ANSWERED)
-                        truncated += edit_answer(g, &messages[i], &tickets[i], limited >> i & 1);
+                if (messages[i].verdict == DNS_PUNT)
+                        released.punted |= 1u << i;
+                else if (messages[i].verdict == DNS_ANSWERED)
+                        released.truncated +=
+                            edit_answer(g, &messages[i], &tickets[i],
+                                        exceeds_rate(g, &messages[i], &tickets[i], hashes[i]));
         }
-        return truncated;
+        return released;
 }

@@ -36,13 +36,18 @@ uint32_t guard_admit_burst(struct guard *g, struct dns_message messages[],
                            const struct guard_address clients[], enum dns_transport transport,
                            struct guard_ticket tickets[], unsigned n);
 
+struct guard_released {
+        unsigned truncated; /* how many */
+        uint32_t punted;    /* a bit for each that is still to be released, after the slow path */
+};
+
 /**
  * Release those whose verdict is DNS_ANSWERED, or change the verdict. Any guard may do so.
- * @hashes  of their names, 0 where there is none yet; overwritten.
- * returns  how many were truncated.
+ * @hashes  of their names, 0 where there is none yet.
  */
-unsigned guard_release_burst(struct guard *g, struct dns_message messages[],
-                             const struct guard_ticket tickets[], uint64_t hashes[], unsigned n);
+struct guard_released guard_release_burst(struct guard *g, struct dns_message messages[],
+                                          const struct guard_ticket tickets[],
+                                          const uint64_t hashes[], unsigned n);
 
 /** returns  whether one query is admitted. */
 static inline bool guard_admit(struct guard *g, struct dns_message *message,
@@ -56,7 +61,7 @@ static inline bool guard_admit(struct guard *g, struct dns_message *message,
 static inline bool guard_release(struct guard *g, struct dns_message *message,
                                  const struct guard_ticket *ticket)
 {
-        return guard_release_burst(g, message, ticket, &(uint64_t){0}, 1) != 0;
+        return guard_release_burst(g, message, ticket, &(uint64_t){0}, 1).truncated != 0;
 }
 
 #endif

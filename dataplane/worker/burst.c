@@ -176,6 +176,7 @@ __attribute__((noinline)) static void respond_guarded(struct burst *b, struct dn
         uint64_t hashes[PORT_BURST_MAX] = {0};
         const unsigned n = q->count;
         unsigned admitted = n;
+        struct guard_released released;
 
         for (uint32_t set = guard_admit_burst(guard, messages, q->sources, DNS_UDP, tickets, n);
              set != 0;) {
@@ -190,11 +191,11 @@ __attribute__((noinline)) static void respond_guarded(struct burst *b, struct dn
         }
         env.key_hashes = hashes;
         dns_respond_burst(&env, messages, admitted);
-        counter_add(&counters->guard_truncated,
-                    guard_release_burst(guard, messages, tickets, hashes, n));
-        for (size_t m = 0; m < admitted; m++) {
-                if (__builtin_expect(messages[m].verdict != DNS_PUNT, 1))
-                        continue;
+        released = guard_release_burst(guard, messages, tickets, hashes, n);
+        counter_add(&counters->guard_truncated, released.truncated);
+        for (; released.punted != 0; released.punted &= released.punted - 1) {
+                const int m = __builtin_ctz(released.punted);
+
                 // The slow path gets the query as the guard has left it.
                 b->infos[q->owners[m]].message_length = messages[m].length;
                 b->infos[q->owners[m]].message_max = messages[m].capacity;
