@@ -34,5 +34,4 @@ if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/main.c)
   set_target_properties(lictor PROPERTIES
     C_STANDARD 17 C_EXTENSIONS ON RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
   target_link_libraries(lictor PRIVATE lictor-control)
-  install(TARGETS lictor)
 endif()

@@ -41,19 +41,8 @@ if(objects)
   target_link_libraries(lictor-dataplane-shared PRIVATE PkgConfig::URCU PkgConfig::XXHASH PkgConfig::DPDK PkgConfig::XDP)
 endif()
 
-# Installs just what embedding programs need: `cmake --install BUILD --component dataplane`.
-install(TARGETS lictor-dataplane-static lictor-dataplane-shared
-  LIBRARY DESTINATION ${CMAKE_INSTALL_LIBDIR} COMPONENT dataplane NAMELINK_COMPONENT dataplane
-  ARCHIVE DESTINATION ${CMAKE_INSTALL_LIBDIR} COMPONENT dataplane)
-install(FILES
-  ${PROJECT_SOURCE_DIR}/include/lictor/beat.h
-  ${PROJECT_SOURCE_DIR}/include/lictor/dataplane.h
-  ${PROJECT_SOURCE_DIR}/include/lictor/responder.h
-  ${PROJECT_SOURCE_DIR}/include/lictor/siphash.h
-  ${PROJECT_SOURCE_DIR}/include/lictor/version.h
-  DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/lictor COMPONENT dataplane)
-# Relative to the file itself, so that an installed tree may be moved.
-file(RELATIVE_PATH LICTOR_PC_TO_PREFIX /prefix/${CMAKE_INSTALL_LIBDIR}/pkgconfig /prefix)
-configure_file(lictor-dataplane.pc.in lictor-dataplane.pc @ONLY)
-install(FILES ${CMAKE_CURRENT_BINARY_DIR}/lictor-dataplane.pc
-  DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig COMPONENT dataplane)
+# For projects that include this one: the public headers, without our warnings and inner headers.
+add_library(lictor-dataplane INTERFACE)
+add_library(lictor::dataplane ALIAS lictor-dataplane)
+target_include_directories(lictor-dataplane INTERFACE ${PROJECT_SOURCE_DIR}/include)
+target_link_libraries(lictor-dataplane INTERFACE $<LINK_ONLY:lictor-dataplane-static> PkgConfig::DPDK)

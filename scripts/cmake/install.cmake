@@ -1,0 +1,67 @@
+# What `cmake --install` installs. Component "dataplane" is what embedding programs need, "agent" the
+# program with its unit and manual. Target lictor-installable builds all of it.
+
+set(packaging ${PROJECT_SOURCE_DIR}/scripts/packaging)
+add_custom_target(lictor-installable)
+add_dependencies(lictor-installable lictor-dataplane-static lictor-dataplane-shared)
+target_link_options(lictor-dataplane-shared PRIVATE LINKER:-z,relro,-z,now)
+
+set(CMAKE_INSTALL_DEFAULT_COMPONENT_NAME dataplane)
+install(TARGETS lictor-dataplane-static lictor-dataplane-shared)
+foreach(header answer beat dataplane responder siphash version)
+  install(FILES include/lictor/${header}.h DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/lictor)
+endforeach()
+install(DIRECTORY dataplane/examples DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/liblictor-dataplane-dev)
+# Relative to the file itself, so that an installed tree may be moved.
+file(RELATIVE_PATH LICTOR_PC_TO_PREFIX /prefix/${CMAKE_INSTALL_LIBDIR}/pkgconfig /prefix)
+configure_file(dataplane/lictor-dataplane.pc.in dataplane/lictor-dataplane.pc @ONLY)
+install(FILES ${PROJECT_BINARY_DIR}/dataplane/lictor-dataplane.pc
+  DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig)
+install(SCRIPT ${CMAKE_CURRENT_LIST_DIR}/ldconfig.cmake)
+
+if(PROJECT_IS_TOP_LEVEL)
+  add_custom_target(uninstall COMMAND ${CMAKE_COMMAND} -P ${CMAKE_CURRENT_LIST_DIR}/uninstall.cmake)
+endif()
+if(NOT TARGET lictor)
+  return()
+endif()
+
+set(CMAKE_INSTALL_DEFAULT_COMPONENT_NAME agent)
+add_dependencies(lictor-installable lictor)
+target_link_options(lictor PRIVATE LINKER:-z,relro,-z,now)
+install(TARGETS lictor)
+install(FILES README.md CHANGELOG.md SECURITY.md TYPE DOC)
+install(FILES ${packaging}/README.md TYPE DOC RENAME running.md)
+install(FILES ${packaging}/lictor.hcl ${packaging}/af_xdp.conf DESTINATION ${CMAKE_INSTALL_DATADIR}/lictor)
+install(DIRECTORY scripts/monitoring DESTINATION ${CMAKE_INSTALL_DATADIR}/lictor PATTERN README.md EXCLUDE)
+install(FILES ${packaging}/_lictor DESTINATION ${CMAKE_INSTALL_DATADIR}/zsh/site-functions)
+
+# The unit names the program's path, and --prefix is known only while installing.
+install(FILES scripts/lictor.service DESTINATION lib/systemd/system)
+install(CODE "set(bindir \"${CMAKE_INSTALL_BINDIR}\")" CODE [[
+  get_filename_component(prefix "${CMAKE_INSTALL_PREFIX}/" ABSOLUTE)
+  cmake_path(ABSOLUTE_PATH bindir BASE_DIRECTORY "${prefix}")
+  set(unit "$ENV{DESTDIR}${prefix}/lib/systemd/system/lictor.service")
+  file(READ "${unit}" text)
+  string(REPLACE /usr/local/bin/ "${bindir}/" text "${text}")
+  file(WRITE "${unit}" "${text}")
+]])
+
+# The manual and the completions come from running the program.
+find_package(Python3 COMPONENTS Interpreter)
+if(Python3_FOUND AND NOT CMAKE_CROSSCOMPILING AND NOT LICTOR_SANITIZE)
+  set(manual ${PROJECT_BINARY_DIR}/manual)
+  add_custom_command(OUTPUT ${manual}/man1/lictor.1
+    COMMAND ${CMAKE_COMMAND} -E rm -rf ${manual}
+    COMMAND Python3::Interpreter ${packaging}/manual $<TARGET_FILE:lictor> ${manual}
+    DEPENDS lictor ${packaging}/manual ${packaging}/lictor.1.in VERBATIM)
+  add_custom_target(lictor-manual ALL DEPENDS ${manual}/man1/lictor.1)
+  add_dependencies(lictor-installable lictor-manual)
+  install(DIRECTORY ${manual}/man1 TYPE MAN OPTIONAL)
+  install(FILES ${manual}/lictor.bash RENAME lictor OPTIONAL
+    DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions)
+  install(FILES ${manual}/lictor.fish OPTIONAL
+    DESTINATION ${CMAKE_INSTALL_DATADIR}/fish/vendor_completions.d)
+else()
+  message(STATUS "No man pages: they need Python 3 and a native build without sanitizers")
+endif()
