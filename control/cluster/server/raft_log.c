@@ -4,7 +4,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
+#include "control/state/fsm/command_time.h"
 #include "control/state/store/settler.h"
 #include "lictor/version.h"
 
@@ -334,6 +336,24 @@ struct raft_node *raft_log_node(const struct raft_log *log)
         return log->node;
 }
 
+static int propose_with_time(struct raft_log *log, const uint8_t *bytes, size_t len,
+                             struct proposal *proposal)
+{
+        struct byte_buffer timed = BYTE_BUFFER_INIT;
+        struct timespec now;
+        int ret;
+
+        clock_gettime(CLOCK_REALTIME, &now);
+        if (command_add_time(bytes, len, (uint64_t)(now.tv_sec * 1000 + now.tv_nsec / 1000000),
+                             &timed)) {
+                bytes = timed.bytes;
+                len = timed.len;
+        }
+        ret = raft_node_propose(log->node, bytes, len, proposal, NULL, NULL);
+        byte_buffer_fini(&timed);
+        return ret;
+}
+
 int raft_log_propose(struct raft_log *log, const uint8_t *bytes, size_t len, propose_done_fn done,
                      void *arg)
 {
@@ -351,7 +371,7 @@ int raft_log_propose(struct raft_log *log, const uint8_t *bytes, size_t len, pro
         if (proposal == NULL)
                 return -ENOMEM;
         *proposal = (struct proposal){done, arg, uv_hrtime()};
-        ret = raft_node_propose(log->node, bytes, len, proposal, NULL, NULL);
+        ret = propose_with_time(log, bytes, len, proposal);
         if (ret < 0)
                 free(proposal);
         return ret;

@@ -2,6 +2,7 @@ lictor_core(ct_fsm
   SOURCES
     command_codec.c
     command_prepare.c
+    command_time.c
     documents.c
     fsm.c
     fsm_kv.c

@@ -1,7 +1,9 @@
 #include "control/state/fsm/fsm.h"
 #include "control/base/bytes/memory.h"
+#include "control/state/fsm/command_time.h"
 #include "control/state/fsm/fsm_internal.h"
 #include "control/state/fsm/virtual_ip.h"
+#include "control/state/store/check_times.h"
 #include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
@@ -97,7 +99,8 @@ static void apply_setting(struct store *s, const struct command_setting *setting
 {
         const struct setting_record *old = store_setting_get(s, setting->setting.name);
 
-        if (setting->cas && setting->index != (old != NULL ? old->head.modify_index : 0))
+        if (check_times_reserve(setting->setting.name) ||
+            (setting->cas && setting->index != (old != NULL ? old->head.modify_index : 0)))
                 result->refused = true;
         else
                 store_set_setting(s, &setting->setting);
@@ -105,6 +108,7 @@ static void apply_setting(struct store *s, const struct command_setting *setting
 
 static int apply_command(struct store *s, const struct command *command, struct fsm_result *result)
 {
+        store_set_time(s, command_time_ms(command));
         switch (command->type) {
         case COMMAND_NOOP:
                 return 0;

@@ -1,6 +1,7 @@
 lictor_core(ct_store
   SOURCES
     address.c
+    check_times.c
     coordinate_record.c
     document_record.c
     kv_record.c

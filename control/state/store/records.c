@@ -208,6 +208,7 @@ static void pack_check(struct packer *p, const struct catalog_check *in, struct 
         struct catalog_check *c = &out->check;
 
         *c = *in;
+        out->since_ms = 0;
         c->service_tags = pack_list(p, &in->service_tags);
         c->name = pack_text(p, in->name);
         c->status = pack_status(p, in->status);

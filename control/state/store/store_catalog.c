@@ -100,7 +100,8 @@ int store_set_check(struct store *s, const struct catalog_check *check, struct s
 {
         const struct node_record *node = store_node_get(s, check->node);
         struct catalog_check value = *check;
-        union store_row before, after;
+        struct check_record *record;
+        union store_row before;
 
         if (node == NULL)
                 return store_error_set(error, "Missing node registration");
@@ -121,10 +122,14 @@ int store_set_check(struct store *s, const struct catalog_check *check, struct s
         before.check = store_check_get(s, value.node, value.id);
         if (before.check != NULL && catalog_check_equal(&before.check->check, &value))
                 return 0;
-        after.check = check_record_create(
+        record = check_record_create(
             &value, before.check != NULL ? before.record->create_index : s->open_index,
             s->open_index);
-        store_put(s, STORE_CHECKS, before, after);
+        record->since_ms =
+            before.check != NULL && strcmp(before.check->check.status, value.status) == 0
+                ? before.check->since_ms
+                : s->time_ms;
+        store_put(s, STORE_CHECKS, before, (union store_row){.check = record});
         return 0;
 }
 

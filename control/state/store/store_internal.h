@@ -130,6 +130,7 @@ struct store {
         size_t journal_len;
         size_t journal_capacity;
         uint64_t open_index; /* of the command being applied, 0 between commands */
+        uint64_t time_ms;    /* see store_set_time() */
         struct store_listener listeners[STORE_LISTENER_MAX];
         unsigned listener_count;
         bool telling;

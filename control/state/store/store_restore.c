@@ -1,4 +1,5 @@
 #include "control/base/bytes/memory.h"
+#include "control/state/store/check_times.h"
 #include "control/state/store/record_codec.h"
 #include "control/state/store/store_internal.h"
 #include "lictor/bytes.h"
@@ -248,6 +249,13 @@ static int read_rows(struct source *src, enum store_table table)
                     modify_index > src->tables->applied_index ||
                     decode_row(src, table, create_index, modify_index, &row) < 0)
                         return -EBADMSG;
+                if (table == STORE_SETTINGS && check_times_reserve(row.setting->setting.name)) {
+                        check_times_decode(row.setting, src->tables->table_index[STORE_CHECKS],
+                                           src->rows[STORE_CHECKS].entries,
+                                           src->rows[STORE_CHECKS].count);
+                        record_release(row.record);
+                        continue;
+                }
                 store_row_keys(row, keys);
                 if (!row_fits(src, rows, &keys[0])) {
                         record_release(row.record);

@@ -1,4 +1,5 @@
 #include "control/base/bytes/memory.h"
+#include "control/state/store/check_times.h"
 #include "control/state/store/record_codec.h"
 #include "control/state/store/store_internal.h"
 #include "lictor/bytes.h"
@@ -131,17 +132,26 @@ static int write_selected(struct sink *sink, const struct ordered_frozen *rows)
         return flush(sink, FLUSH_LEN);
 }
 
-static int write_rows(struct sink *sink, const struct ordered_frozen *rows)
+static int write_rows(struct sink *sink, const struct store_snapshot *h, enum store_table table)
 {
+        const struct ordered_frozen *rows = h->rows[table];
+        struct byte_buffer times = BYTE_BUFFER_INIT;
+        size_t count = ordered_frozen_count(rows);
         struct ordered_frozen_cursor c = {0};
         union store_row row;
         int ret = 0;
 
-        msgpack_put_uint(&sink->buffer, ordered_frozen_count(rows));
+        if (table == STORE_SETTINGS)
+                count +=
+                    check_times_encode(h->rows[STORE_CHECKS], h->table_index[STORE_CHECKS], &times);
+        msgpack_put_uint(&sink->buffer, count);
         while (ret == 0 && (row.record = ordered_frozen_next(rows, &c)) != NULL) {
                 encode_row(&sink->buffer, &row);
                 ret = flush(sink, FLUSH_LEN);
         }
+        if (times.len > 0)
+                byte_buffer_append(&sink->buffer, times.bytes, times.len);
+        byte_buffer_fini(&times);
         return ret;
 }
 
@@ -194,7 +204,7 @@ static int encode(const struct store_snapshot *h, unsigned tables, const struct 
         for (int i = 0; i < snapshot_table_count(version) && ret == 0; i++) {
                 if (tables >> i & 1)
                         ret = part != NULL ? write_selected(&sink, h->rows[i])
-                                           : write_rows(&sink, h->rows[i]);
+                                           : write_rows(&sink, h, (enum store_table)i);
                 else
                         msgpack_put_uint(&sink.buffer, 0);
         }

@@ -1,6 +1,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "control/state/store/check_times.h"
 #include "control/state/store/coordinate_record.h"
 #include "control/state/store/kv_record.h"
 #include "control/state/store/record_codec.h"
@@ -14,6 +15,7 @@ struct visit {
         void *arg;
 };
 
+// returns  1 for a row that is no record, 0 or -EBADMSG.
 static int decode(struct visit *v, enum store_table table, const char **key)
 {
         union {
@@ -51,7 +53,8 @@ static int decode(struct visit *v, enum store_table table, const char **key)
         case STORE_COORDINATES:
                 return catalog_coordinate_decode(r, &v->arena, &value.coordinate);
         case STORE_SETTINGS:
-                return catalog_setting_decode(r, &v->arena, &value.setting);
+                ret = catalog_setting_decode(r, &v->arena, &value.setting);
+                return ret == 0 && check_times_reserve(value.setting.name) ? 1 : ret;
         case STORE_DOCUMENTS:
                 ret = document_decode(r, &v->arena, &value.document);
                 if (ret == 0)
@@ -68,7 +71,7 @@ static int visit_rows(struct visit *v, enum store_table table)
         uint64_t count, index;
         int ret = msgpack_get_uint(&v->reader, &count);
 
-        for (uint64_t i = 0; ret == 0 && i < count; i++) {
+        for (uint64_t i = 0; ret >= 0 && i < count; i++) {
                 const uint8_t *begin = v->reader.at;
                 const char *key = NULL;
 
@@ -81,7 +84,7 @@ static int visit_rows(struct visit *v, enum store_table table)
                         v->fn(v->arg, table, (size_t)(v->reader.at - begin), key);
                 arena_reset(&v->arena);
         }
-        return ret;
+        return ret < 0 ? ret : 0;
 }
 
 int store_snapshot_visit(const uint8_t *bytes, size_t len, store_visit_fn fn, void *arg)
