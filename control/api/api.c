@@ -11,6 +11,7 @@
 #include "control/api/cache.h"
 #include "control/api/gate.h"
 #include "control/api/handlers.h"
+#include "control/api/insight/insight.h"
 #include "control/api/read.h"
 #include "control/api/request_log.h"
 #include "control/api/rights/restore.h"
@@ -176,6 +177,7 @@ static void allow_hosts(struct api *api)
 
 static void free_api(struct api *api)
 {
+        insight_destroy(api->insight);
         api_cache_destroy(api->cache);
         api_request_times_destroy(api->times);
         free(api->headers);
@@ -246,8 +248,9 @@ int api_create(struct api **out, struct agent *agent, char *error, size_t error_
         api->handshake_complaints.interval_ms = COMPLAINT_INTERVAL_MS;
         ret = configure(api, &settings, error, error_size);
         api->times = api_request_times_create();
+        api->insight = insight_create(agent);
         if (ret == 0)
-                ret = api->times != NULL ? api_cache_create(api) : -ENOMEM;
+                ret = api->times != NULL && api->insight != NULL ? api_cache_create(api) : -ENOMEM;
         if (ret == 0)
                 ret =
                     http_server_create(&api->http, &agent->loop, &settings.http, error, error_size);

@@ -78,7 +78,8 @@ uint64_t api_call_timeout_ms(const struct api *api, const struct http_request *r
 
         if (timeout_ms == 0 || is_below(api_route_of(request), "/v1/snapshot"))
                 return 0;
-        if (http_request_param(request, "index") == NULL)
+        if (http_request_param(request, "index") == NULL &&
+            http_request_param(request, "cursor") == NULL)
                 return timeout_ms;
         wait = http_request_param(request, "wait");
         if (wait == NULL || duration_parse(wait, &wait_ns) < 0 || wait_ns <= 0)

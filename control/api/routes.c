@@ -5,6 +5,7 @@
 #include "control/api/entries/endpoints.h"
 #include "control/api/front.h"
 #include "control/api/handlers.h"
+#include "control/api/insight/insight.h"
 #include "control/api/tokens/endpoints.h"
 
 // A line of the table ends with the last member it needs.
@@ -189,6 +190,13 @@ const struct api_route api_routes[] = {
     {HTTP_GET, "/v1/internal/ui/gateway-intentions/", api_gateway_list, SERVICE_READ, FRESH},
     {HTTP_GET, "/v1/internal/ui/service-topology/", api_service_topology, SERVICE_READ, FRESH},
     {HTTP_GET, "/v1/internal/ui/metrics-proxy/", api_metrics_proxy, SERVICE_READ, FRESH},
+
+    {HTTP_GET, "/v1/lictor/services", api_insight_services, SERVICE_READ, COMMANDS | NS},
+    {HTTP_GET, "/v1/lictor/service/", api_insight_service, SERVICE_READ, COMMANDS | NS},
+    {HTTP_GET, "/v1/lictor/nodes", api_insight_nodes, NODE_READ, COMMANDS | NS},
+    {HTTP_GET, "/v1/lictor/node/", api_insight_node, NODE_READ, COMMANDS | NS},
+    {HTTP_GET, "/v1/lictor/dns", api_insight_dns, ANY_TOKEN, HERE},
+    {HTTP_GET, "/v1/lictor/workers", api_insight_workers, AGENT_READ, HERE},
 
     // These become calls, whose rights the table in state/tokens/request.c has.
     {HTTP_PUT, "/v1/acl/bootstrap", api_acl_bootstrap, ANYONE, HERE},

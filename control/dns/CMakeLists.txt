@@ -2,6 +2,7 @@ lictor_shell(ct_dns
   SOURCES
     dns_tcp.c
     message.c
+    mnemonic.c
     question.c
     recursor.c
     recursor_servers.c

@@ -10,6 +10,7 @@
 #include "control/api/api.h"
 #include "control/cluster/server/server.h"
 #include "control/dns/dns_tcp.h"
+#include "control/dns/mnemonic.h"
 #include "control/dns/publisher/publisher.h"
 #include "control/dns/resolver.h"
 #include "control/state/store/store.h"
@@ -107,19 +108,6 @@ static void add_reason(struct metric_list *list, const char *name, const char *h
 
 static void add_worker_reasons(struct metric_list *list, const struct runtime_worker_info *worker)
 {
-        static const char *const rcodes[16] = {
-            "noerror",  "formerr", "servfail", "nxdomain", "notimp",  "refused",
-            "yxdomain", "yxrrset", "nxrrset",  "notauth",  "notzone", "11",
-            "12",       "13",      "14",       "15",
-        };
-        static const char *const dns[DNS_VERDICT_COUNT] = {
-            [DNS_DROP_SHORT] = "short",
-            [DNS_DROP_NOT_QUERY] = "not_a_query",
-            [DNS_DROP_NO_ROOM] = "no_room",
-            [DNS_DROP_DENIED] = "denied",
-            [DNS_DROP_CLIENT_RATE] = "client_rate",
-            [DNS_DROP_RESPONSE_RATE] = "response_rate",
-        };
         const struct runtime_counters *c = &worker->counters;
 
         // Codes the responder never gives are left out until it does.
@@ -127,12 +115,12 @@ static void add_worker_reasons(struct metric_list *list, const struct runtime_wo
                 if (i <= 5 || c->answered_by_rcode[i] > 0)
                         add_reason(list, "lictor.dataplane.answered_by_rcode",
                                    "DNS queries answered, by response code.", worker, "rcode",
-                                   rcodes[i], c->answered_by_rcode[i]);
+                                   dns_rcode_name(i), c->answered_by_rcode[i]);
         }
         for (unsigned i = DNS_DROP_SHORT; i < DNS_VERDICT_COUNT; i++)
                 add_reason(list, "lictor.dataplane.dns_dropped",
                            "Messages dropped by the responder, by reason.", worker, "reason",
-                           dns[i], c->dns_dropped[i]);
+                           dns_verdict_name((enum dns_verdict)i), c->dns_dropped[i]);
         for (unsigned i = FRAME_DROP_SHORT; i < FRAME_VERDICT_COUNT; i++)
                 add_reason(list, "lictor.dataplane.frame_dropped", "Frames dropped, by reason.",
                            worker, "reason", frame_verdict_name((enum frame_verdict)i),

@@ -1,0 +1,22 @@
+#ifndef CONTROL_API_INSIGHT_INSIGHT_H
+#define CONTROL_API_INSIGHT_INSIGHT_H
+
+/** Lictor's own endpoints for people: README.md has their answers. context  the control thread. */
+
+struct agent;
+struct http_request;
+struct insight;
+
+/** Begin to sample the workers. returns  NULL without memory. */
+struct insight *insight_create(struct agent *agent);
+/** After the last request has ended. The loop's next turn frees it. NULL is allowed. */
+void insight_destroy(struct insight *take_insight);
+
+void api_insight_services(struct http_request *request, void *app);
+void api_insight_nodes(struct http_request *request, void *app);
+void api_insight_service(struct http_request *request, void *app);
+void api_insight_node(struct http_request *request, void *app);
+void api_insight_dns(struct http_request *request, void *app);
+void api_insight_workers(struct http_request *request, void *app);
+
+#endif

@@ -1,0 +1,27 @@
+#ifndef CONTROL_API_INSIGHT_INSIGHT_INTERNAL_H
+#define CONTROL_API_INSIGHT_INSIGHT_INTERNAL_H
+
+#include "control/api/context.h"
+#include "control/api/insight/history.h"
+#include "control/api/insight/insight.h"
+#include "control/state/summary/summary.h"
+
+struct insight {
+        struct agent *agent;
+        uv_timer_t timer;
+        struct history history;
+        struct runtime_worker_info workers[RUNTIME_WORKER_MAX]; // the latest sample
+        struct summary_changes *changes;                        // NULL while nobody reads lists
+        uint64_t changes_used_ms;
+        uint64_t epoch; // tells this ring of changes from any other
+};
+
+/** The ring of changes, which the first call starts. returns  NULL without a free listener. */
+const struct summary_changes *insight_changes(struct insight *insight);
+
+uint64_t insight_unix_ms(void);
+
+/** Write the members of /v1/lictor/dns but the TTL. */
+void insight_put_dns_settings(const struct config *config, struct json_writer *w);
+
+#endif
