@@ -7,6 +7,7 @@
 #include "control/api/handlers.h"
 #include "control/api/insight/insight.h"
 #include "control/api/tokens/endpoints.h"
+#include "control/api/traffic/traffic.h"
 
 // A line of the table ends with the last member it needs.
 #pragma GCC diagnostic ignored "-Wmissing-field-initializers"
@@ -197,6 +198,8 @@ const struct api_route api_routes[] = {
     {HTTP_GET, "/v1/lictor/node/", api_insight_node, NODE_READ, COMMANDS | NS},
     {HTTP_GET, "/v1/lictor/dns", api_insight_dns, ANY_TOKEN, HERE},
     {HTTP_GET, "/v1/lictor/workers", api_insight_workers, AGENT_READ, HERE},
+    {HTTP_GET, "/v1/lictor/capture", api_traffic_capture, TRAFFIC_READ, HERE},
+    {HTTP_GET, "/v1/lictor/top", api_traffic_top, TRAFFIC_READ, HERE},
 
     // These become calls, whose rights the table in state/tokens/request.c has.
     {HTTP_PUT, "/v1/acl/bootstrap", api_acl_bootstrap, ANYONE, HERE},

@@ -90,3 +90,5 @@ lictor_shell(ct_cli
     version.c
     watch.c
   DEPENDS PkgConfig::JANSSON PkgConfig::CURL PkgConfig::PCRE2 PkgConfig::UV PkgConfig::DPDK PkgConfig::GNUTLS PkgConfig::LIBARCHIVE)
+
+add_subdirectory(traffic)

@@ -5,6 +5,7 @@
 #include "control/cli/acl/acl.h"
 #include "control/cli/connect/connect.h"
 #include "control/cli/entries/commands.h"
+#include "control/cli/traffic/commands.h"
 
 #define COMMAND(name, about, id)                                                                   \
         {                                                                                          \
@@ -163,6 +164,7 @@ const struct command commands[] = {
     GROUP("acl", "Interact with access control lists", acl),
     COMMAND("agent", "Runs a Lictor agent", agent),
     COMMAND("beat", "Renews TTL checks by UDP heartbeats", beat),
+    COMMAND("capture", "Show or record the DNS traffic of an agent", capture),
     GROUP("catalog", "Interact with the catalog", catalog),
     GROUP("config", "Interact with central configurations", config),
     GROUP("connect", "Interact with the service mesh", connect),
@@ -191,6 +193,7 @@ const struct command commands[] = {
     GROUP("services", "Interact with services", services),
     GROUP("snapshot", "Saves, restores and inspects snapshots of server state", snapshot),
     GROUP("tls", "Builtin helpers for creating certificates", tls),
+    COMMAND("top", "Show what an agent is doing, live", top),
     GROUP("troubleshoot", "Tools to find faults in the network", troubleshoot),
     COMMAND("validate", "Validate config files/directories", validate),
     COMMAND("version", "Prints the Lictor version", version),

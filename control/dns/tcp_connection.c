@@ -222,17 +222,21 @@ static int answer_burst(struct tcp_connection *c, struct dns_message messages[],
                                       .transport = DNS_TCP,
                                       .has_source = true,
                                       .source = c->client};
+                struct capture_record *kept =
+                    capture_keep_tcp(tcp->runtime, &c->flow, &job.message);
                 struct guard_ticket ticket = {0};
 
                 if (!answer_at_once(c, &job, &ticket)) {
-                        if (tcp_connection_resolve(c, &job, &ticket) < 0)
+                        if (tcp_connection_resolve(c, &job, &ticket, kept) < 0)
                                 break;
                         resolving++;
                         continue;
                 }
+                if (job.message.verdict == DNS_ANSWERED)
+                        buffers[answered++] = frame_answer(tcp, &job.message, &ticket);
+                capture_finish(tcp->runtime, kept, job.message.verdict, &job.message);
                 if (job.message.verdict != DNS_ANSWERED)
                         break;
-                buffers[answered++] = frame_answer(tcp, &job.message, &ticket);
         }
         tcp->stats.answered += answered;
         tcp->stats.dropped += count - answered - resolving;
@@ -352,11 +356,14 @@ static struct tcp_connection *new_connection(struct dns_tcp *tcp)
 static bool identify(struct tcp_connection *c)
 {
         const struct guard *guard = guard_of(c->tcp);
-        struct sockaddr_storage peer = {0};
+        struct sockaddr_storage peer = {0}, own = {0};
         int length = sizeof(peer);
 
-        if (uv_tcp_getpeername(&c->handle, (struct sockaddr *)&peer, &length) < 0)
+        if (uv_tcp_getpeername(&c->handle, (struct sockaddr *)&peer, &length) < 0 ||
+            uv_tcp_getsockname(&c->handle, (struct sockaddr *)&own, &length) < 0)
                 return false;
+        c->flow.ip_version = capture_endpoint_of(&peer, &c->flow.client);
+        capture_endpoint_of(&own, &c->flow.server);
         c->client = port_socket_source((struct sockaddr *)&peer);
         return guard == NULL || guard_rules_allow(guard->rules, c->client);
 }

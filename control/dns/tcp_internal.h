@@ -6,6 +6,7 @@
 #include "control/dns/dns_tcp.h"
 #include "control/dns/resolver.h"
 #include "dataplane/runtime/runtime.h"
+#include "dataplane/runtime/runtime_capture.h"
 
 #define TCP_LISTEN_MAX  8u
 #define TCP_PREFIX      2u /* RFC 1035, 4.2.2: the length before each message */
@@ -22,6 +23,7 @@ struct tcp_connection {
         struct tcp_connection *older, *newer;
         uint64_t deadline_ms;
         struct guard_address client;
+        struct capture_flow flow;
         uint8_t *input; /* points to small, or is allocated */
         uint32_t input_capacity;
         uint32_t input_length;
@@ -67,10 +69,11 @@ void tcp_connection_close(struct tcp_connection *connection);
 
 /**
  * Hand a copy of a job to the resolver. Its answer is sent when it comes, whatever the order.
+ * @take_kept  of capture_keep_tcp().
  * returns  0, or a negative error that ends the connection.
  */
 int tcp_connection_resolve(struct tcp_connection *connection, const struct dns_job *begun,
-                           const struct guard_ticket *ticket);
+                           const struct guard_ticket *ticket, struct capture_record *take_kept);
 
 /** Drop the answers of outstanding jobs. */
 void tcp_connection_forget_jobs(struct tcp_connection *connection);

@@ -7,6 +7,7 @@
 struct tcp_job {
         struct dns_job job;
         struct guard_ticket ticket;
+        struct capture_record *kept;       // until it is unlinked
         struct tcp_connection *connection; // NULL after its end
         struct tcp_job *next, **link;
         bool is_starting; // in dns_resolver_take
@@ -14,8 +15,15 @@ struct tcp_job {
         uint8_t bytes[TCP_PREFIX + TCP_MESSAGE_MAX];
 };
 
-static void unlink_job(struct tcp_job *job)
+static void unlink_job(struct tcp_job *job, unsigned outcome)
 {
+        const struct dns_tcp *tcp = job->connection->tcp;
+
+        // The runtime stops before the server does.
+        if (tcp->stopping)
+                free(job->kept);
+        else
+                capture_finish(tcp->runtime, job->kept, outcome, &job->job.message);
         *job->link = job->next;
         if (job->next != NULL)
                 job->next->link = job->link;
@@ -31,7 +39,7 @@ static int deliver(struct tcp_job *job)
 
         if (job->job.message.verdict == DNS_ANSWERED)
                 ret = tcp_connection_send(c, &job->job.message, &job->ticket);
-        unlink_job(job);
+        unlink_job(job, job->job.message.verdict);
         return ret;
 }
 
@@ -51,13 +59,16 @@ static void on_resolved(struct dns_job *done)
 }
 
 int tcp_connection_resolve(struct tcp_connection *c, const struct dns_job *begun,
-                           const struct guard_ticket *ticket)
+                           const struct guard_ticket *ticket, struct capture_record *take_kept)
 {
         struct tcp_job *job = malloc(sizeof(*job));
         int ret = 0;
 
-        if (job == NULL)
+        if (job == NULL) {
+                free(take_kept);
                 return UV_ENOMEM;
+        }
+        job->kept = take_kept;
         job->job = *begun;
         job->ticket = *ticket;
         job->job.done = on_resolved;
@@ -84,5 +95,5 @@ int tcp_connection_resolve(struct tcp_connection *c, const struct dns_job *begun
 void tcp_connection_forget_jobs(struct tcp_connection *c)
 {
         while (c->jobs != NULL)
-                unlink_job(c->jobs);
+                unlink_job(c->jobs, DROP_CONNECTION_CLOSED);
 }

@@ -1,4 +1,4 @@
 lictor_shell(dp_runtime
-  SOURCES dpdk_port.c responder.c runtime.c runtime_config.c runtime_dpdk.c runtime_guard.c runtime_keeper.c
+  SOURCES dpdk_port.c responder.c runtime.c runtime_capture.c runtime_config.c runtime_dpdk.c runtime_guard.c runtime_keeper.c
           runtime_threads.c runtime_xdp.c placement.c
   DEPENDS PkgConfig::DPDK PkgConfig::URCU)

@@ -115,6 +115,7 @@ void runtime_stop(struct runtime *take_rt)
                 return;
         is_released = runtime_keeper_stop(rt);
         runtime_threads_stop(rt);
+        runtime_captures_detach(rt);
         // Descriptors that a driver still holds are closed by the end of the process.
         if (!is_released)
                 return;

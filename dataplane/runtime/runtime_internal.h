@@ -66,6 +66,7 @@ struct runtime {
         struct guard_seed guard_seed;
         struct guard_rules *guard_rules; /* NULL: no guard */
         struct guard *guard;             /* the control thread's */
+        struct capture *captures;        /* a list */
         bool has_moved;                  /* threads were taken off the polling CPUs */
         cpu_set_t cpus_before;
         struct placement placement;
@@ -101,6 +102,9 @@ int runtime_keeper_start(struct runtime *rt, const struct port_error *error);
 
 /** returns  false when a driver does not return from a port, which then must be left alone. */
 bool runtime_keeper_stop(struct runtime *rt);
+
+/** Leave open captures to their owners. context  no worker runs. */
+void runtime_captures_detach(struct runtime *rt);
 
 /** Register the calling thread with EAL. returns 0 or a negative errno. */
 int runtime_eal_enter(void);

@@ -2,6 +2,8 @@
 
 #include <assert.h>
 
+#include "dataplane/capture/dissect.h"
+
 // NOLINTNEXTLINE(misc-redundant-expression): two limits that happen to be equal
 static_assert(PORT_BURST_MAX <= SVC_BURST_MAX, "a received burst is answered at once");
 static_assert(sizeof(struct port_packet) == 32, "two descriptors share a cache line");
@@ -65,6 +67,7 @@ static void settle_frame(struct burst *b, unsigned i, enum frame_verdict verdict
                 b->fates[i] = BURST_CONFLICT;
         } else {
                 b->fates[i] = verdict == FRAME_EXCEPTION ? BURST_EXCEPTION : BURST_DROP;
+                b->drop_reasons[i] = (uint8_t)(DROP_FRAME + verdict);
         }
 }
 
@@ -258,11 +261,13 @@ STAGE void finish(struct burst *b, const struct frame_host *host,
                 const enum burst_fate fate = fate_of(&messages[m]);
 
                 b->fates[i] = (uint8_t)fate;
-                if (fate == BURST_SEND)
+                if (fate == BURST_SEND) {
                         finish_frame(&b->packets[i], &b->infos[i], host, &messages[m],
                                      fills_checksums);
-                else
+                } else {
+                        b->drop_reasons[i] = messages[m].verdict;
                         b->send_count--;
+                }
         }
 }
 
@@ -315,6 +320,7 @@ void burst_answer_datagrams(struct burst *b, const struct port_queue *queue,
         count_messages(q.messages, n, counters);
         for (unsigned m = 0; m < n; m++) {
                 b->fates[q.owners[m]] = (uint8_t)fate_of(&q.messages[m]);
+                b->drop_reasons[q.owners[m]] = q.messages[m].verdict;
                 b->packets[q.owners[m]].length = q.messages[m].length;
                 b->send_count += q.messages[m].verdict == DNS_ANSWERED;
         }

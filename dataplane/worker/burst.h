@@ -26,6 +26,7 @@ struct burst {
         uint8_t fates[PORT_BURST_MAX];               /* enum burst_fate, set by burst_answer_* */
         struct guard_ticket tickets[PORT_BURST_MAX]; /* of those punted past a guard */
         bool has_tickets;                            /* set by the caller */
+        uint8_t drop_reasons[PORT_BURST_MAX];        /* of those not sent; see capture/dissect.h */
 };
 
 /**

@@ -29,6 +29,8 @@ struct slow_path {
         uint32_t oldest; // pending[oldest .. newest), by mask
         uint32_t newest;
         struct slow_path_dropped dropped;
+        slow_observer_fn observer;
+        void *observer_arg;
 
         uint8_t *buffers;
         size_t buffer_size;
@@ -91,6 +93,8 @@ void slow_path_destroy(struct slow_path *take_path)
 
         if (path == NULL)
                 return;
+        for (unsigned i = 0; i < SLOW_ITEM_COUNT; i++)
+                free(path->items[i].note);
         while ((item = spsc_ring_pop(&path->punts)) != NULL)
                 drop_item(item);
         while ((item = spsc_ring_pop(&path->replies)) != NULL)
@@ -133,11 +137,24 @@ struct slow_item *slow_path_next_reply(struct slow_path *path)
         return spsc_ring_pop(&path->replies);
 }
 
-static void give_back_oldest(struct slow_path *path)
+void slow_path_observe(struct slow_path *path, slow_observer_fn observer, void *arg)
+{
+        path->observer = observer;
+        path->observer_arg = arg;
+}
+
+static void tell(const struct slow_path *path, struct slow_item *item, enum slow_event event)
+{
+        if (path->observer != NULL)
+                path->observer(path->observer_arg, item, event);
+}
+
+static void give_back_oldest(struct slow_path *path, enum slow_event why)
 {
         struct slow_item *item = path->pending[path->oldest++ & (SLOW_ITEM_COUNT - 1)];
 
         item->query.message.verdict = DNS_PUNT;
+        tell(path, item, why);
         slow_path_reply(path, item);
 }
 
@@ -157,11 +174,11 @@ void slow_path_drain(struct slow_path *path, uint64_t now_ns)
                 if (item->query.received_ns + RUNTIME_SLOW_DEADLINE_MS * NS_PER_MS >= now_ns)
                         break;
                 path->dropped.late++;
-                give_back_oldest(path);
+                give_back_oldest(path, SLOW_LATE);
         }
         while (path->newest - path->oldest > SLOW_PENDING_MAX) {
                 path->dropped.full++;
-                give_back_oldest(path);
+                give_back_oldest(path, SLOW_PUSHED_OUT);
         }
 }
 
@@ -174,13 +191,18 @@ uint64_t slow_path_newest_ns(const struct slow_path *path)
 
 struct slow_item *slow_path_take(struct slow_path *path)
 {
+        struct slow_item *item;
+
         if (path->oldest == path->newest)
                 return NULL;
-        return path->pending[--path->newest & (SLOW_ITEM_COUNT - 1)];
+        item = path->pending[--path->newest & (SLOW_ITEM_COUNT - 1)];
+        tell(path, item, SLOW_TAKEN);
+        return item;
 }
 
 void slow_path_reply(struct slow_path *path, struct slow_item *take_item)
 {
+        tell(path, take_item, SLOW_REPLIED);
         (void)spsc_ring_push(&path->replies, take_item);
 }
 

@@ -43,6 +43,7 @@ struct slow_item {
         struct port_queue *queue;
         const struct frame_host *host;
         struct slow_path *path;
+        void *note; /* the observer's: NULL, or from malloc and freed with the path */
 };
 
 /**
@@ -82,6 +83,13 @@ struct slow_item *slow_path_take(struct slow_path *path);
 
 /** Return an item to the worker, its verdict saying whether to send. context  control thread. */
 void slow_path_reply(struct slow_path *path, struct slow_item *take_item);
+
+/* SLOW_REPLIED follows each of the others. */
+enum slow_event { SLOW_TAKEN, SLOW_LATE, SLOW_PUSHED_OUT, SLOW_REPLIED };
+typedef void (*slow_observer_fn)(void *arg, struct slow_item *item, enum slow_event event);
+
+/** Tell an observer what becomes of each item. context  control thread, as its calls. */
+void slow_path_observe(struct slow_path *path, slow_observer_fn observer, void *arg);
 
 struct slow_path_dropped {
         uint64_t full; /* pushed out by newer ones */

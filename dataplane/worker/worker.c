@@ -5,8 +5,10 @@
 #include <sys/prctl.h>
 #include <time.h>
 
+#include "dataplane/capture/dissect.h"
 #include "dataplane/plane/plane.h"
 #include "dataplane/worker/burst.h"
+#include "dataplane/worker/tapped_burst.h"
 
 #define NS_PER_S 1000000000ull
 
@@ -151,7 +153,7 @@ static void note_claim(struct worker *w, const struct worker_unit *u, const stru
 }
 
 // Sort the packets of a burst by fate: to answer, for the kernel, to drop.
-static void dispatch(struct worker *w, const struct worker_unit *u, const struct burst *b)
+static void dispatch(struct worker *w, const struct worker_unit *u, struct burst *b)
 {
         struct port_packet answers[PORT_BURST_MAX], kernel[PORT_BURST_MAX], dead[PORT_BURST_MAX];
         unsigned answer_count = 0, kernel_count = 0, dead_count = 0;
@@ -176,6 +178,7 @@ static void dispatch(struct worker *w, const struct worker_unit *u, const struct
                         if (punt(w, u, b, i))
                                 break;
                         counter_add(&w->counters.punt_dropped_full, 1);
+                        b->drop_reasons[i] = DROP_SLOW_FULL;
                         dead[dead_count++] = b->packets[i];
                         break;
                 case BURST_DROP:
@@ -223,9 +226,44 @@ static struct guard *guard_of(const struct worker *w)
         return rules != NULL ? worker_ready_guard(w->guard, rules) : NULL;
 }
 
+static inline void answer(struct worker *w, const struct worker_unit *u, const struct dns_env *env,
+                          struct burst *b)
+{
+        struct guard *guard = guard_of(w);
+
+        b->has_tickets = guard != NULL;
+        if (u->host != NULL)
+                burst_serve_frames(b, u->host, env, u->queue->fills_checksums, handlers_of(w),
+                                   guard, &w->counters);
+        else
+                burst_answer_datagrams(b, u->queue, env, guard, &w->counters);
+}
+
+static inline void deliver(struct worker *w, const struct worker_unit *u, struct burst *b)
+{
+        if (b->send_count == b->count)
+                send_all(w, u->queue, b->packets, b->count);
+        else
+                dispatch(w, u, b);
+}
+
+// Apart, to keep its large stack frame out of the usual loop.
+__attribute__((noinline)) static void serve_tapped(struct worker *w, const struct worker_unit *u,
+                                                   const struct dns_env *env, struct burst *b,
+                                                   struct capture_tap *taps)
+{
+        struct tapped_burst tapped;
+
+        tapped_burst_keep(&tapped, taps, u, b);
+        answer(w, u, env, b);
+        tapped_burst_record(&tapped, b);
+        deliver(w, u, b);
+        tapped_burst_record(&tapped, b);
+}
+
 static unsigned serve_queue(struct worker *w, const struct worker_unit *u)
 {
-        struct guard *guard;
+        struct capture_tap *taps;
         struct dns_env env;
         struct burst b;
         uint64_t start = u->queue->blocks ? 0 : worker_cycles();
@@ -243,17 +281,13 @@ static unsigned serve_queue(struct worker *w, const struct worker_unit *u)
             .mesh_names = true,
         };
         plane_env_peers(w->dp, &env);
-        guard = guard_of(w);
-        b.has_tickets = guard != NULL;
-        if (u->host != NULL)
-                burst_serve_frames(&b, u->host, &env, u->queue->fills_checksums, handlers_of(w),
-                                   guard, &w->counters);
-        else
-                burst_answer_datagrams(&b, u->queue, &env, guard, &w->counters);
-        if (b.send_count == b.count)
-                send_all(w, u->queue, b.packets, b.count);
-        else
-                dispatch(w, u, &b);
+        taps = atomic_load_explicit(&w->taps, memory_order_acquire);
+        if (__builtin_expect(taps != NULL, 0)) {
+                serve_tapped(w, u, &env, &b, taps);
+        } else {
+                answer(w, u, &env, &b);
+                deliver(w, u, &b);
+        }
         // Counted last: a reader that sees a packet received then sees its fate, too.
         counter_add(&w->counters.received, b.count);
         counter_add(&w->counters.bursts, 1);

@@ -61,6 +61,7 @@ struct worker {
         struct worker_claim claim;                      /* the worker's while has_claim is false */
         _Alignas(LICTOR_CACHE_LINE) atomic_uint orders; /* WORKER_*; other threads set them */
         struct handler *_Atomic handlers;               /* a list that only grows */
+        struct capture_tap *_Atomic taps;               /* under RCU; NULL: nobody captures */
         const struct guard_rules *_Atomic guard_rules;  /* under RCU; NULL: no guard */
         struct guard *guard;                            /* published by the first rules */
         _Alignas(LICTOR_CACHE_LINE) atomic_bool has_claim;

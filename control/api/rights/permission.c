@@ -2,6 +2,8 @@
 
 #include <stdio.h>
 
+#include "lictor/bytes.h"
+
 static const struct {
         enum acl_resource resource;
         enum acl_access access;
@@ -14,6 +16,26 @@ static const struct {
     [ACLS_READ] = {ACL_ACL, ACL_READ},          [ACLS_WRITE] = {ACL_ACL, ACL_WRITE},
 };
 
+// DNS traffic cannot be filtered by name. It also holds clients' cookies and their lookups outside
+// the zone, which a token for monitoring is not to see.
+static bool admits_traffic(const struct acl_identity *identity, const char *node,
+                           struct acl_error *error)
+{
+        static const struct {
+                enum acl_resource resource;
+                const char *phrase;
+        } shown[] = {
+            {ACL_SERVICE, "all services"}, {ACL_NODE, "all nodes"}, {ACL_QUERY, "all queries"}};
+
+        if (!acl_require(identity, ACL_AGENT, ACL_WRITE, node, error))
+                return false;
+        for (size_t i = 0; i < ARRAY_LEN(shown); i++)
+                if (!acl_allows_all(identity, shown[i].resource, ACL_READ, ""))
+                        return acl_refuse(identity, shown[i].resource, ACL_READ, shown[i].phrase,
+                                          error);
+        return true;
+}
+
 bool api_permission_admits(enum api_permission permission, const struct acl_identity *identity,
                            const char *node, struct acl_error *error)
 {
@@ -22,6 +44,8 @@ bool api_permission_admits(enum api_permission permission, const struct acl_iden
                          ACL_DENIED_TEXT ": the endpoint declares no permission");
                 return false;
         }
+        if (permission == TRAFFIC_READ)
+                return admits_traffic(identity, node, error);
         return permission < AGENT_READ || permission >= BY_HANDLER ||
                acl_require(identity, rights[permission].resource, rights[permission].access, node,
                            error);

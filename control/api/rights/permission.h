@@ -24,6 +24,7 @@ enum api_permission {
         PEERING_WRITE,
         ACLS_READ,
         ACLS_WRITE,
+        TRAFFIC_READ, // AGENT_WRITE, and read on all services, nodes and prepared queries
 
         // These depend on names in the request or in the data. The token is resolved before the
         // handler runs, which asks for the right, filters its list, or proposes a command.

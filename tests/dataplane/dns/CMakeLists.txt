@@ -24,4 +24,4 @@ target_compile_options(portable_responder PRIVATE -U__SSE2__)
 target_link_libraries(portable_responder PRIVATE lictor_flags)
 lictor_test(test_dns_frames_portable
   SOURCES ${frames_sources} dns_world.c "$<FILTER:$<TARGET_OBJECTS:dp_dns>,EXCLUDE,dns_burst>"
-  LIBS portable_responder dns_text dp_worker dp_guard dp_plane dp_packet dp_table)
+  LIBS portable_responder dns_text dp_worker dp_capture dp_guard dp_plane dp_packet dp_table)

@@ -1,0 +1,13 @@
+#ifndef CONTROL_CLI_TRAFFIC_COMMANDS_H
+#define CONTROL_CLI_TRAFFIC_COMMANDS_H
+
+/** The commands that look at an agent's DNS traffic. */
+
+#include "control/cli/cli.h"
+
+int command_capture(int argc, char *const argv[]);
+int command_top(int argc, char *const argv[]);
+
+extern const struct flag_set capture_flag_set, top_flag_set;
+
+#endif
