@@ -6,6 +6,7 @@
 #include "control/agent/mesh/mesh.h"
 #include "control/cli/cli.h"
 #include "control/config/config.h"
+#include "control/dns/zones/zones.h"
 #include "control/local/services/definition.h"
 #include "lictor/bytes.h"
 
@@ -63,11 +64,12 @@ static int validate(const struct config_input *input, bool quiet)
 {
         struct config_report report;
         char why[MESH_ERROR_MAX];
+struct zone_set *zones = NULL;
         struct config *config;
         int ret = config_build(input, &config, &report);
 
         if (ret == 0 &&
-            (mesh_check_config(config, why, sizeof(why)) < 0 ||
+            (mesh_check_config(config, why, sizeof(why)) < 0 || zone_set_load(config, &zones, why, sizeof(why)) < 0 ||
              definition_check_files(config->services, config->checks, why, sizeof(why)) < 0)) {
                 report.error = strdup(why);
                 ret = -EINVAL;
@@ -80,6 +82,7 @@ static int validate(const struct config_input *input, bool quiet)
         else if (!quiet)
                 puts("Configuration is valid!");
         config_report_fini(&report);
+zone_set_destroy(zones);
         config_destroy(config);
         return ret < 0 ? 1 : 0;
 }

@@ -52,6 +52,8 @@ static const struct schema_field soa_fields[] = {UINT("refresh", 32), UINT("retr
 static const struct schema_field view_fields[] = {
     STRING("name"), STRINGS("subnets"), STRINGS("tags"), BOOL("strict"), INT("subset"), END};
 
+static const struct schema_field zone_fields[] = {STRING("name"), STRING("file"), STRINGS("records"), STRINGS("services"), STRING("view"), STRING("wildcards"), DURATION("ttl"), END};
+
 static const struct schema_field dns_fields[] = {
     BOOL("allow_stale"),           INT("a_record_limit"),
     BOOL("disable_compression"),   BOOL("enable_truncate"),
@@ -63,7 +65,7 @@ static const struct schema_field dns_fields[] = {
     DURATION("cache_max_age"),     BOOL("prefer_namespace"),
     OBJECTS("views", view_fields), INT("subset"),
     STRINGS("client_subnet_from"), STRING("nsid"),
-    BOOL("extended_errors"),       END,
+    BOOL("extended_errors"), OBJECTS("zones", zone_fields),       END,
 };
 
 static const struct schema_field gossip_fields[] = {

@@ -14,3 +14,4 @@ lictor_shell(ct_dns
   DEPENDS PkgConfig::JANSSON PkgConfig::UV PkgConfig::URCU PkgConfig::DPDK)
 
 add_subdirectory(publisher)
+add_subdirectory(zones)

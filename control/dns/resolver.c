@@ -11,6 +11,7 @@
 #include "control/dns/message.h"
 #include "control/dns/question.h"
 #include "control/state/acl/identity.h"
+#include "dataplane/dns/auth/auth.h"
 #include "dataplane/dns/dns_answer.h"
 #include "dataplane/plane/plane.h"
 #include "lictor/bytes.h"
@@ -36,7 +37,7 @@ static const struct dns_zone *zone_of(const struct dns_job *job)
         return plane_zone(job->resolver->config.dataplane);
 }
 
-static struct dns_env make_env(struct dns_job *job, bool answer_all)
+static struct dns_env make_env(const struct dns_job *job, bool answer_all)
 {
         const struct lictor_dataplane *dataplane = job->resolver->config.dataplane;
         struct dns_env env = {
@@ -81,10 +82,17 @@ static bool respond_with(struct dns_job *job, struct svc_entry *take_entry, bool
         return true;
 }
 
+static bool is_for_further_zone(const struct dns_job *job)
+{
+const struct dns_env env = make_env(job, false);
+
+return auth_covers(&env, &job->message, &job->query);
+}
+
 static bool is_stale(const struct dns_job *job)
 {
         return zone_of(job)->stale && job->when_stale != DNS_STALE_ANSWER &&
-               job->query.action == DNS_LOOK_UP;
+               (job->query.action == DNS_LOOK_UP || is_for_further_zone(job));
 }
 
 // Answer for the mesh, with WAN addresses, or with the asker's own rights. returns  false when the
@@ -187,7 +195,7 @@ static unsigned find_hosts(const struct dns_job *job,
 {
         const struct dns_zone *zone = zone_of(job);
 
-        if (!zone->recursion || job->message.verdict != DNS_ANSWERED)
+        if (!zone->recursion || job->message.verdict != DNS_ANSWERED || is_for_further_zone(job))
                 return 0;
         return dns_message_open_hosts(zone, job->message.data, job->message.length, hosts);
 }

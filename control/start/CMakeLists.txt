@@ -38,4 +38,5 @@ lictor_shell(ct_start
     signals.c
     start.c
     tls.c
+    zones.c
   DEPENDS PkgConfig::JANSSON PkgConfig::DPDK PkgConfig::URCU PkgConfig::UV PkgConfig::XXHASH PkgConfig::CURL)

@@ -33,6 +33,9 @@ void metrics_add_beats(struct metric_list *list, const struct agent *agent);
 /** Add the figures of probes by lcores, once there have been any. */
 void metrics_add_probes(struct metric_list *list, const struct agent *agent);
 
+/** Add the figures of dns_config.zones, if there are any. */
+void metrics_add_zones(struct metric_list *list, const struct agent *agent);
+
 /** Add the figures of gossip, the server port, calls and followers. */
 void metrics_add_cluster(struct metric_list *list, const struct agent *agent);
 

@@ -40,6 +40,7 @@ void agent_on_failed(void *arg, const char *text);
  */
 int agent_start_registry(struct agent *agent, char *error, size_t error_size);
 int agent_start_publisher(struct agent *agent, char *error, size_t error_size);
+int agent_start_zones(struct agent *agent, char *error, size_t error_size);
 int agent_await_registry(struct agent *agent, char *error, size_t error_size);
 int agent_publish(struct agent *agent, char *error, size_t error_size);
 

@@ -1,4 +1,5 @@
 lictor_core(dp_dns SOURCES
+  auth/auth_answer.c auth/auth_find.c auth/auth_table.c auth/auth_write.c
   dns_alias.c dns_answer.c dns_answer_blocks.c dns_answer_ready.c dns_build.c dns_burst.c dns_choose.c dns_compile.c
   dns_compile_names.c dns_distinct.c dns_key.c dns_name.c dns_parse.c dns_parse_edns.c
     dns_parse_kind.c dns_parse_reverse.c

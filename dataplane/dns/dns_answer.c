@@ -2,6 +2,8 @@
 
 #include <string.h>
 
+#include "dataplane/dns/auth/auth.h"
+
 static uint32_t least(uint32_t a, uint32_t b)
 {
         return a < b ? a : b;
@@ -78,29 +80,6 @@ static bool emit_cname(struct dns_reply *reply, const struct dns_payload *payloa
         return true;
 }
 
-static inline struct dns_addresses select_addresses(const struct dns_payload *payload,
-                                                    uint16_t type)
-{
-        const struct dns_lists *lists = dns_payload_lists(payload);
-        struct dns_addresses none = {.paged = (payload->flags & DNS_PAYLOAD_PAGED) != 0};
-
-        switch (type) {
-        case DNS_TYPE_A:
-                none.a = dns_payload_at(payload, lists->a_at);
-                none.a_count = lists->a_count;
-                return none;
-        case DNS_TYPE_AAAA:
-                none.aaaa = dns_payload_at(payload, lists->aaaa_at);
-                none.aaaa_count = lists->aaaa_count;
-                return none;
-        case DNS_TYPE_ANY:
-        case DNS_TYPE_TXT:
-                return dns_any_addresses(payload);
-        default:
-                return none;
-        }
-}
-
 static bool needs_slow_path(const struct dns_env *env, const struct dns_payload *payload)
 {
         if (env->follow_aliases)
@@ -122,7 +101,7 @@ static inline void answer_service(const struct dns_env *env, struct dns_message 
                 }
                 dns_reply_blocks(&reply, payload, DNS_ANSWER, DNS_OWNER_QUESTION, UINT32_MAX);
         } else {
-                struct dns_addresses addresses = select_addresses(payload, query->type);
+                struct dns_addresses addresses = dns_select_addresses(payload, query->type);
 
                 if (addresses.a_count + addresses.aaaa_count > 0) {
                         emit_addresses(&reply, &addresses);
@@ -141,7 +120,7 @@ static inline void answer_service(const struct dns_env *env, struct dns_message 
 static void answer_node(const struct dns_env *env, struct dns_message *message,
                         const struct dns_query *query, const struct dns_payload *payload)
 {
-        struct dns_addresses addresses = select_addresses(payload, query->type);
+        struct dns_addresses addresses = dns_select_addresses(payload, query->type);
         bool only_txt = query->type == DNS_TYPE_TXT;
         struct dns_reply reply;
 
@@ -327,6 +306,7 @@ static void answer_found(const struct dns_env *env, struct dns_message *message,
 
         switch (query->kind) {
         case DNS_KIND_REVERSE:
+if (env->auth == NULL || !auth_respond(env, message, query))
                 answer_reverse(env, message, query, payload);
                 return;
         case DNS_KIND_NAMESERVERS:

@@ -59,6 +59,30 @@ static inline struct dns_addresses dns_any_addresses(const struct dns_payload *p
         };
 }
 
+/** The addresses that answer a question of a type. */
+static inline struct dns_addresses dns_select_addresses(const struct dns_payload *payload,
+                                                    uint16_t type)
+{
+        const struct dns_lists *lists = dns_payload_lists(payload);
+        struct dns_addresses none = {.paged = (payload->flags & DNS_PAYLOAD_PAGED) != 0};
+
+        switch (type) {
+        case DNS_TYPE_A:
+                none.a = dns_payload_at(payload, lists->a_at);
+                none.a_count = lists->a_count;
+                return none;
+        case DNS_TYPE_AAAA:
+                none.aaaa = dns_payload_at(payload, lists->aaaa_at);
+                none.aaaa_count = lists->aaaa_count;
+                return none;
+        case DNS_TYPE_ANY:
+        case DNS_TYPE_TXT:
+                return dns_any_addresses(payload);
+        default:
+                return none;
+        }
+}
+
 /** The i-th record, A before AAAA, and its length. */
 static inline const uint8_t *dns_address_record(const struct dns_addresses *addresses, uint32_t i,
                                                 uint32_t *length)

@@ -2,6 +2,7 @@
 
 #include <assert.h>
 
+#include "dataplane/dns/auth/auth.h"
 #include "dataplane/dns/dns_answer.h"
 #include "dataplane/dns/dns_answer_ready.h"
 #include "dataplane/dns/dns_plain.h"
@@ -88,6 +89,8 @@ static bool respond_as_peer(const struct dns_env *env, struct dns_message *messa
 void dns_respond(const struct dns_env *env, struct dns_message *message,
                  const struct dns_query *query)
 {
+if (env->auth != NULL && auth_respond(env, message, query))
+return;
         if (query->action == DNS_SAY_ELSEWHERE && respond_as_peer(env, message, query))
                 return;
         if (query->action != DNS_LOOK_UP)

@@ -57,6 +57,9 @@ int plane_roster_publish(struct lictor_dataplane *dp, struct dns_roster *roster)
 int plane_set_peers(struct lictor_dataplane *dp, struct lictor_dataplane *const planes[],
                     unsigned count);
 
+/** Answer for further zones. @auth  or NULL; borrowed until a grace period after the next call. */
+void plane_set_auth(struct lictor_dataplane *dp, const struct auth *auth);
+
 /** Replace views, subsets and EDNS settings. returns  0, or -ENOMEM. context  writer. */
 int plane_set_policy(struct lictor_dataplane *dp, const struct dns_policy_settings *settings);
 

@@ -9,6 +9,7 @@ lictor_core(ct_publisher
     publisher_large_publish.c
     publisher_load.c
     publisher_names.c
+    publisher_observer.c
     publisher_replace.c
     publisher_rights.c
     publisher_services.c

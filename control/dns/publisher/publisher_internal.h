@@ -60,6 +60,7 @@ struct publisher {
         struct lictor_dataplane *dp;
         struct publisher_config config; /* owns its texts */
         struct publisher_rights rights;
+struct publisher_observer observer;
         struct publisher_stats stats;
         size_t open_count; /* templates and queries that fail over */
         bool held;         /* between publisher_hold and publisher_release */
@@ -118,6 +119,9 @@ void publisher_inherit(struct publisher *p);
 
 /** Compile and commit the entries noted in p->dirty. */
 void publisher_publish_dirty(struct publisher *p);
+
+/** Pass the instances noted in p->dirty to the observer. */
+void publisher_tell_observer(const struct publisher *p);
 
 /** Remove the entries of a query that was deleted or changed. */
 void publisher_remove_names(struct publisher *p, const struct query_record *former);

@@ -1,0 +1,163 @@
+#include "control/dns/zones/registered/registered.h"
+
+#include <stdlib.h>
+
+#include "control/base/bytes/memory.h"
+#include "control/base/log/log.h"
+#include "control/dns/publisher/publisher.h"
+#include "control/dns/zones/registered/claims.h"
+#include "control/dns/zones/registered/rule.h"
+#include "control/state/acl/visible.h"
+
+#define TAG_PREFIX  "naptr:"
+#define META_KEY    "naptr"
+#define META_PREFIX "naptr-"
+#define LOGGED_MAX  4u // refusals of one instance
+#define SHOWN_MAX 160 // characters of a refused rule
+
+// An instance that has rules.
+struct claimant {
+        const struct service_record *record; // referenced
+        size_t refused_count;
+        size_t claim_count;
+        struct claim *claims[];
+};
+
+struct registered {
+        const struct zones_options *options;
+        struct ordered_index *claimants; // by instance key
+        struct claims claims;
+        size_t refused_count;
+};
+
+// Walk the rules in tags and metadata. @position  0 at first. returns  NULL at the end.
+static const char *next_rule(const struct catalog_service *service, size_t *position)
+{
+        while (*position < service->tags.count) {
+                const char *tag = service->tags.items[(*position)++];
+
+                if (strncmp(tag, TAG_PREFIX, strlen(TAG_PREFIX)) == 0)
+                        return tag + strlen(TAG_PREFIX);
+        }
+        while (*position - service->tags.count < service->meta.count) {
+                const struct text_pair *pair = &service->meta.pairs[(*position)++ - service->tags.count];
+
+                if (strcmp(pair->key, META_KEY) == 0 ||
+                    strncmp(pair->key, META_PREFIX, strlen(META_PREFIX)) == 0)
+                        return pair->value;
+        }
+        return NULL;
+}
+
+static bool has_rules(const struct service_record *record)
+{
+        size_t position = 0;
+
+        return record != NULL && next_rule(&record->service, &position) != NULL;
+}
+
+static int shown_length(const char *text)
+{
+int length = 0;
+
+while (length < SHOWN_MAX && text[length] >= ' ' && text[length] != '"')
+length++;
+return length;
+}
+
+// The rules of unhealthy instances are read too, so that mistakes show at registration.
+static struct claimant *claimant_create(struct registered *r, const struct service_record *record,
+                                        bool logs)
+{
+        struct rule_job job = {.set = r->claims.set, .service = &record->service};
+        const bool is_healthy = publisher_describe(r->options->publisher, record, &job.instance);
+        size_t position = 0, refused_count = 0, count;
+        struct claimant *claimant;
+        const char *text;
+
+        while ((text = next_rule(job.service, &position)) != NULL)
+                if (rule_apply(&job, text) < 0 && ++refused_count <= LOGGED_MAX && logs)
+                        log_warn(r->options->log, "agent.dns",
+                                 "Refused a NAPTR rule: node=%s service=%s error=\"%s\" rule=\"%.*s\"",
+                                 job.service->node, job.service->id, job.error, shown_length(text), text);
+        count = is_healthy ? job.records.count : 0;
+        claimant = memory_get(sizeof(*claimant) + count * sizeof(struct claim *));
+        *claimant = (struct claimant){record, refused_count, count};
+        record_take(&record->head);
+        for (size_t i = 0; i < count; i++)
+                claimant->claims[i] = claims_take(&r->claims, &job.records.items[i]);
+        record_list_fini(&job.records);
+        r->refused_count += refused_count;
+        return claimant;
+}
+
+static void claimant_free(void *take_claimant)
+{
+        struct claimant *claimant = take_claimant;
+
+        record_release(&claimant->record->head);
+        free(claimant);
+}
+
+// New claims are taken before the old are released, so that unchanged names are not written.
+static void on_instance(void *arg, const struct service_record *noted)
+{
+        struct registered *r = arg;
+        const struct service_record *now;
+        struct claimant *old;
+
+        if (!has_rules(noted))
+                return;
+        old = ordered_index_remove(r->claimants, noted->instance_key, noted->instance_key_len);
+        now = store_service_get(r->options->store, noted->service.node, noted->service.id);
+        if (has_rules(now) && acl_sees(publisher_identity(r->options->publisher), &now->head))
+                ordered_index_set(r->claimants, now->instance_key, now->instance_key_len,
+                                  claimant_create(r, now, old == NULL || old->record != now || old->refused_count == 0));
+        if (old == NULL)
+                return;
+        while (old->claim_count > 0)
+                claims_release(&r->claims, old->claims[--old->claim_count]);
+        r->refused_count -= old->refused_count;
+        claimant_free(old);
+}
+
+static void on_commit(void *arg)
+{
+        struct registered *r = arg;
+        const size_t before = r->claims.incomplete_count;
+
+        claims_publish(&r->claims);
+        if (r->claims.incomplete_count > before)
+                log_warn(r->options->log, "agent.dns",
+                         "Left out registered records that do not fit a message: names=%zu",
+                         r->claims.incomplete_count);
+}
+
+struct registered *registered_create(const struct zones_options *options, struct zone_set *set)
+{
+        struct registered *r = memory_get_zeroed(1, sizeof(*r));
+
+        r->options = options;
+        r->claimants = ordered_index_create();
+        claims_init(&r->claims, set);
+        publisher_observe(options->publisher, (struct publisher_observer){on_instance, on_commit, r});
+        return r;
+}
+
+void registered_destroy(struct registered *registered)
+{
+        if (registered == NULL)
+                return;
+        publisher_observe(registered->options->publisher, (struct publisher_observer){0});
+        ordered_index_strip(registered->claimants, claimant_free, SIZE_MAX);
+        ordered_index_destroy(registered->claimants);
+        claims_fini(&registered->claims);
+        free(registered);
+}
+
+void registered_count(const struct registered *registered, struct zones_stats *stats)
+{
+        stats->registered_records = ordered_index_count(registered->claims.records);
+        stats->refused_rules = registered->refused_count;
+        stats->incomplete_names = registered->claims.incomplete_count;
+}

@@ -1,0 +1,81 @@
+#ifndef LICTOR_DNS_AUTH_INTERNAL_H
+#define LICTOR_DNS_AUTH_INTERNAL_H
+
+#include "dataplane/dns/auth/auth.h"
+#include "dataplane/dns/dns_answer.h"
+
+/* Names whose records one answer's additional section may hold. */
+#define AUTH_TARGETS_MAX 64u
+
+/* An entry's payload is a row of these, each followed by its records' data and padded to 4. */
+struct auth_rrset {
+        uint32_t ttl_s;
+        uint16_t type;
+        uint16_t count;
+        uint16_t at[]; /* count + 1 offsets from the RRset's start: of each record, of the end */
+};
+
+/** A name's records of a type, for ANY its first. NULL when it has none, or @node is NULL. */
+const struct auth_rrset *auth_rrset_of(const struct svc_entry *node, uint16_t type);
+
+static inline const uint8_t *auth_rrset_data(const struct auth_rrset *rrset, unsigned i)
+{
+        return (const uint8_t *)rrset + rrset->at[i];
+}
+
+const struct svc_entry *auth_entry(const struct auth *auth, const uint8_t *key, size_t length);
+
+struct auth_search {
+        const struct auth *auth;
+        const struct auth_zone *zone;
+        uint16_t type;
+        bool static_only;
+        bool for_glue; /* look below delegations */
+};
+
+struct auth_match {
+        const struct svc_entry *node; /* of the name, its wildcard or its delegation; or NULL */
+        const uint8_t *cut;           /* the delegated suffix of the name, or NULL */
+};
+
+/** @name  at or below the zone's apex. */
+struct auth_match auth_find(const struct auth_search *search, const uint8_t *name);
+
+/** Begin a search for the client of @env. Its zone is NULL when the name is in none. */
+struct auth_search auth_search_for(const struct dns_env *env, const uint8_t *name, uint16_t type);
+
+/** Likewise for a name in record data, which may be in a domain of the catalog inside a zone. */
+struct auth_search auth_search_target(const struct dns_env *env, const uint8_t *name, uint16_t type);
+bool auth_is_of_catalog(const struct dns_zone *catalog, const uint8_t *name);
+
+struct auth_owner {
+        const uint8_t *name;
+        uint32_t at; /* where the message has it already; 0: nowhere */
+};
+
+/* A name in record data, and the type that a client would ask for next; A stands for AAAA too. */
+struct auth_target {
+        struct auth_owner owner;
+        uint16_t length;
+        uint16_t type;
+};
+
+struct auth_reply {
+        struct dns_reply reply;
+        const struct dns_name *apex; /* that ends the question's name */
+        unsigned target_count;
+        struct auth_target targets[AUTH_TARGETS_MAX];
+};
+
+/** Write a whole RRset and note its targets. returns  false, with nothing written, without room. */
+bool auth_write_rrset(struct auth_reply *r, enum dns_section section, struct auth_owner owner,
+                      const struct auth_rrset *rrset, uint32_t ttl_s);
+
+/** Write the A or AAAA records of a name in the catalog's domains, as many as fit. */
+void auth_write_catalog(struct auth_reply *r, enum dns_section section, struct auth_owner owner,
+                        uint16_t type);
+
+/** Write the records of the targets, and of theirs. returns  whether all had room. */
+bool auth_write_additional(struct auth_reply *r, bool for_glue);
+
+#endif
