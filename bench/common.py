@@ -224,7 +224,7 @@ def process_cpu_seconds(pid):
 class Lictor(Server):
     """A development agent with its HTTP and DNS ports on loopback."""
 
-    def __init__(self, config=None, cpus=None, dns_port=None, arguments=("-dev",)):
+    def __init__(self, config=None, cpus=None, dns_port=None, arguments=("-dev",), binary=None):
         super().__init__("lictor", cpus)
         if not os.access(BINARY, os.X_OK):
             fail(f"no {BINARY}: cmake --preset release && ninja -C build")
@@ -235,7 +235,7 @@ class Lictor(Server):
                                    "serf_lan": free_port(), "serf_wan": free_port(),
                                    "server": free_port()}, **(config or {})}
         path = self.write("agent.json", json.dumps(self.settings))
-        self.spawn(BINARY, "agent", *arguments, "-config-file", path)
+        self.spawn(binary or BINARY, "agent", *arguments, "-config-file", path)
         self.await_ready(self.has_leader)
 
     def client(self, config):

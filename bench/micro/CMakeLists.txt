@@ -11,6 +11,8 @@ lictor_micro(answer)
 lictor_micro(frames)
 
 if(TARGET lictor-control)
+  lictor_micro(clients)
+  target_link_libraries(micro_clients PRIVATE lictor-control)
   lictor_micro(kv_memory)
   target_link_libraries(micro_kv_memory PRIVATE lictor-control)
 endif()
