@@ -59,6 +59,11 @@ class Member(Server):
             return status == 200 and json.loads(text) == f"{self.address}:{PORTS['server']}"
         return False
 
+    def sees_all_alive(self):
+        with contextlib.suppress(OSError, http.client.HTTPException, ValueError):
+            return all(member["Status"] == 1 for member in json.loads(self.request("GET", "/v1/agent/members")[1]))
+        return False
+
 
 class Worker(threading.Thread):
     """A thread in an agent's namespace whose failure is the test's."""

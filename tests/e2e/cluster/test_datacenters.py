@@ -14,7 +14,7 @@ import sys
 import time
 
 from datacenters import CLIENTS, SERVERS, World
-from servers import PATIENCE_S, need_root_or_skip
+from servers import PATIENCE_S, eventually, need_root_or_skip
 from truth import AWAY, CUT, DOWN, UNSURE, WELL
 
 HELD_S = 2.0  # a fault that nobody has to see
@@ -61,6 +61,8 @@ class Faults:
         self.world.settle(what, since)
 
     def leader_killed(self):
+        # A successor whose gossip has not heard of a client's return yet would rightly mark it as failed.
+        assert eventually(lambda: all(self.world.members[n].sees_all_alive() for n in SERVERS["dc1"]))
         leader = self.world.leader("dc1")
         self.begin(leader)
         since = time.monotonic()
