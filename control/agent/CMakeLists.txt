@@ -1,4 +1,5 @@
 add_subdirectory(connect)
+add_subdirectory(doctor)
 add_subdirectory(enroll)
 add_subdirectory(front)
 add_subdirectory(health)

@@ -12,8 +12,8 @@ bool api_front_refuses(const struct api *api, struct http_request *request)
             "/v1/agent/follow",  "/v1/agent/self",     "/v1/agent/host",
             "/v1/agent/version", "/v1/agent/metrics",  "/v1/agent/metrics/stream",
             "/v1/agent/monitor", "/v1/agent/reload",   "/v1/agent/leave",
-            "/v1/lictor/dns",    "/v1/lictor/workers", "/v1/lictor/capture",
-            "/v1/lictor/top"};
+            "/v1/lictor/dns",    "/v1/lictor/workers", "/v1/lictor/why/",
+            "/v1/lictor/doctor", "/v1/lictor/capture", "/v1/lictor/top"};
 
         if (api->agent->front == NULL)
                 return false;

@@ -198,6 +198,8 @@ const struct api_route api_routes[] = {
     {HTTP_GET, "/v1/lictor/node/", api_insight_node, NODE_READ, COMMANDS | NS},
     {HTTP_GET, "/v1/lictor/dns", api_insight_dns, ANY_TOKEN, HERE},
     {HTTP_GET, "/v1/lictor/workers", api_insight_workers, AGENT_READ, HERE},
+    {HTTP_GET, "/v1/lictor/why/", api_insight_why, BY_HANDLER, HERE_IN_DC | NS},
+    {HTTP_GET, "/v1/lictor/doctor", api_insight_doctor, OPERATOR_READ, HERE},
     {HTTP_GET, "/v1/lictor/capture", api_traffic_capture, TRAFFIC_READ, HERE},
     {HTTP_GET, "/v1/lictor/top", api_traffic_top, TRAFFIC_READ, HERE},
 

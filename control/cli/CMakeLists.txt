@@ -50,6 +50,9 @@ lictor_shell(ct_cli
     holder.c
     info.c
     input.c
+    insight/doctor.c
+    insight/output.c
+    insight/why.c
     keygen.c
     keyring.c
     kv.c

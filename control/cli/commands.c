@@ -5,6 +5,7 @@
 #include "control/cli/acl/acl.h"
 #include "control/cli/connect/connect.h"
 #include "control/cli/entries/commands.h"
+#include "control/cli/insight/commands.h"
 #include "control/cli/traffic/commands.h"
 
 #define COMMAND(name, about, id)                                                                   \
@@ -169,6 +170,7 @@ const struct command commands[] = {
     GROUP("config", "Interact with central configurations", config),
     GROUP("connect", "Interact with the service mesh", connect),
     COMMAND("debug", "Records a debugging archive for operators", debug),
+    COMMAND("doctor", "Checks the host and tells how to fix what it finds", doctor),
     COMMAND("event", "Fire a new event", event),
     COMMAND("exec", "Executes a command on nodes whose agents allow it", exec),
     COMMAND("force-leave", "Forces a member of the cluster to enter the \"left\" state",
@@ -198,6 +200,7 @@ const struct command commands[] = {
     COMMAND("validate", "Validate config files/directories", validate),
     COMMAND("version", "Prints the Lictor version", version),
     COMMAND("watch", "Watch for changes in the cluster", watch),
+    COMMAND("why", "Explains what DNS answers for a name", why),
     END,
 };
 

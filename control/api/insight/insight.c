@@ -65,6 +65,7 @@ void insight_destroy(struct insight *take_insight)
         if (take_insight == NULL)
                 return;
         summary_changes_destroy(take_insight->changes);
+        insight_abandon_examination(take_insight);
         history_fini(&take_insight->history);
         uv_close((uv_handle_t *)&take_insight->timer, on_closed);
 }

@@ -18,5 +18,7 @@ void api_insight_service(struct http_request *request, void *app);
 void api_insight_node(struct http_request *request, void *app);
 void api_insight_dns(struct http_request *request, void *app);
 void api_insight_workers(struct http_request *request, void *app);
+void api_insight_why(struct http_request *request, void *app);
+void api_insight_doctor(struct http_request *request, void *app);
 
 #endif

@@ -13,11 +13,15 @@ struct insight {
         struct runtime_worker_info workers[RUNTIME_WORKER_MAX]; // the latest sample
         struct summary_changes *changes;                        // NULL while nobody reads lists
         uint64_t changes_used_ms;
-        uint64_t epoch; // tells this ring of changes from any other
+        uint64_t epoch;                  // tells this ring of changes from any other
+        struct examination *examination; // the doctor's, while one is under way
 };
 
 /** The ring of changes, which the first call starts. returns  NULL without a free listener. */
 const struct summary_changes *insight_changes(struct insight *insight);
+
+/** Let an examination that is under way end by itself. */
+void insight_abandon_examination(struct insight *insight);
 
 uint64_t insight_unix_ms(void);
 

@@ -5,6 +5,7 @@ lictor_core(ct_publisher
     publisher_answer.c
     publisher_config.c
     publisher_dirty.c
+    publisher_judge.c
     publisher_large.c
     publisher_large_publish.c
     publisher_load.c

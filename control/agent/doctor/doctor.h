@@ -1,0 +1,105 @@
+#ifndef CONTROL_AGENT_DOCTOR_DOCTOR_H
+#define CONTROL_AGENT_DOCTOR_DOCTOR_H
+
+/**
+ * Whether a host suits an agent's configuration (README.md). Facts are gathered in plain values,
+ * which borrow nothing, and then judged by pure functions.
+ */
+
+#include <limits.h>
+
+#include "control/config/config.h"
+
+#define DOCTOR_LISTENERS_MAX 64u
+#define DOCTOR_HOSTS_MAX     8u
+
+struct agent;
+
+/* A DPDK port. */
+struct doctor_device {
+        char name[256]; /* with its devargs */
+        bool is_pci, has_exception;
+        bool is_missing;        /* the PCI device, or the kernel interface below a virtual one */
+        char kernel_driver[32]; /* of a PCI device */
+        struct runtime_port_status status; /* of a running agent */
+};
+
+/* An Ethernet interface with a DNS address. */
+struct doctor_interface {
+        char name[16], driver[32];
+        unsigned mtu;
+};
+
+struct doctor_listener {
+        const char *name; /* static; its key in `ports` */
+        struct sockaddr_storage address;
+        bool has_tcp, has_udp;
+        int error;          /* errno of binding it, unless the agent runs */
+        unsigned free_port; /* instead of one in use; 0: none was found */
+};
+
+/* A host that the settings name. */
+struct doctor_host {
+        char name[256];
+        int error; /* of getaddrinfo() */
+        uint64_t lookup_ms;
+};
+
+struct doctor_facts {
+        /* From the settings. */
+        char node[256], domain[256], advertised[64];
+        char data_dir[PATH_MAX], config_dir[PATH_MAX]; /* "" without one */
+        bool is_server, is_own_recursor;
+        enum runtime_driver driver;
+        unsigned socket_workers, lcore_count, last_lcore;
+        unsigned long huge_wanted_mb;
+        struct config_listen dns;
+        struct doctor_device devices[RUNTIME_PORT_MAX];
+        struct doctor_listener listeners[DOCTOR_LISTENERS_MAX];
+        struct doctor_host hosts[DOCTOR_HOSTS_MAX];
+        size_t device_count, listener_count, host_count;
+
+        /* From a running agent. */
+        bool is_running, has_leader;
+        struct runtime_choice choices[RUNTIME_PORT_MAX];
+        size_t choice_count;
+
+        /* From the process. */
+        char program[PATH_MAX];
+        bool is_service; /* of systemd */
+        uint64_t capabilities, files_max, files_open, locked_max;
+        unsigned cpu_count, cpu_quota_milli;
+
+        /* From the host. */
+        unsigned kernel; /* major * 1000 + minor */
+        bool has_iommu, has_transparent_huge_pages;
+        unsigned long huge_free_mb, huge_pages_advised, receive_buffer_max;
+        enum { DOCTOR_CLOCK_UNKNOWN, DOCTOR_CLOCK_FREE, DOCTOR_CLOCK_SYNCHRONIZED } clock;
+        char clock_source[32];
+        bool has_tsc;
+        struct {
+                int error; /* errno of writing */
+                bool is_volatile;
+                uint64_t free_mb, median_sync_us, longest_sync_us;
+        } disk;
+        struct doctor_interface interfaces[RUNTIME_PORT_MAX];
+        size_t interface_count;
+        struct doctor_interface gossip; /* has the advertised address; no name: none has */
+        char name_server[64];           /* the first of resolv.conf */
+        char forwarder_file[256];       /* of a local resolver, with the domain in it */
+};
+
+/** returns  facts from the settings, to be freed with free(); NULL without memory. */
+struct doctor_facts *doctor_facts_create(const struct config *config,
+                                         const struct config_input *input);
+
+/** Add what a running agent knows. context  its control thread. */
+void doctor_add_agent(struct doctor_facts *facts, const struct agent *agent);
+
+/** Add the process and the host. context  any thread that may wait for disks and name servers. */
+void doctor_examine(struct doctor_facts *facts);
+
+/** returns  the report; NULL without memory. */
+json_t *doctor_judge(const struct doctor_facts *facts);
+
+#endif

@@ -1,0 +1,70 @@
+#include <stdarg.h>
+
+#include "control/agent/doctor/doctor_internal.h"
+
+void doctor_find(struct doctor_report *report, enum doctor_level level, const char *format, ...)
+{
+        static const char *const levels[] = {"ok", "note", "warning", "failure"};
+        va_list arguments;
+
+        va_start(arguments, format);
+        json_array_append_new(report->findings,
+                              json_pack("{s:s, s:s, s:o*}", "Topic", report->topic, "Level",
+                                        levels[level], "Text", json_vsprintf(format, arguments)));
+        va_end(arguments);
+}
+
+void doctor_fix(struct doctor_report *report, const char *format, ...)
+{
+        json_t *latest = json_array_get(report->findings, json_array_size(report->findings) - 1);
+        va_list arguments;
+
+        va_start(arguments, format);
+        json_object_set_new(latest, "Fix", json_vsprintf(format, arguments));
+        va_end(arguments);
+}
+
+void doctor_fix_setting(struct doctor_report *report, const char *name, const char *format, ...)
+{
+        const struct doctor_facts *facts = report->facts;
+        const char *restart =
+            facts->is_service ? " && sudo systemctl restart lictor" : "  # then restart the agent";
+        va_list arguments;
+        char hcl[512];
+
+        va_start(arguments, format);
+        vsnprintf(hcl, sizeof(hcl), format, arguments);
+        va_end(arguments);
+        // The last file of a folder wins.
+        if (*facts->config_dir != '\0')
+                doctor_fix(report, "echo '%s' | sudo tee '%s/zz-%s.hcl'%s", hcl, facts->config_dir,
+                           name, facts->is_running ? restart : "");
+        else
+                doctor_fix(report, "lictor agent ... -hcl '%s'", hcl);
+}
+
+void doctor_fix_capabilities(struct doctor_report *report)
+{
+        if (report->facts->is_service)
+                doctor_fix(report, "sudo install -D -m 644 -t /etc/systemd/system/lictor.service.d "
+                                   "/usr/share/lictor/af_xdp.conf && sudo systemctl daemon-reload "
+                                   "&& sudo systemctl restart lictor");
+        else
+                doctor_fix(
+                    report,
+                    "sudo setcap "
+                    "cap_bpf,cap_net_admin,cap_net_raw,cap_ipc_lock,cap_net_bind_service=ep '%s'",
+                    report->facts->program);
+}
+
+json_t *doctor_judge(const struct doctor_facts *facts)
+{
+        struct doctor_report report = {.facts = facts, .findings = json_array()};
+
+        doctor_judge_dataplane(&report);
+        doctor_judge_host(&report);
+        doctor_judge_network(&report);
+        return json_pack("{s:s, s:b, s:s, s:I, s:o}", "Node", facts->node, "Running",
+                         facts->is_running, "Rung", report.rung, "ExpectedRate",
+                         (json_int_t)report.rate, "Findings", report.findings);
+}

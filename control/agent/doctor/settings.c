@@ -1,0 +1,184 @@
+// Facts from the settings and from a running agent.
+
+#include <arpa/inet.h>
+#include <netdb.h>
+#include <stdlib.h>
+
+#include "control/agent/agent.h"
+#include "control/agent/doctor/doctor_internal.h"
+#include "control/agent/remote.h"
+#include "control/cluster/follow/follower.h"
+#include "dataplane/port/hugepages.h"
+
+unsigned doctor_split_address(const struct sockaddr_storage *address, char host[INET6_ADDRSTRLEN])
+{
+        char port[8] = "";
+
+        *host = '\0';
+        (void)getnameinfo((const struct sockaddr *)address, sizeof(*address), host,
+                          INET6_ADDRSTRLEN, port, sizeof(port), NI_NUMERICHOST | NI_NUMERICSERV);
+        return (unsigned)strtoul(port, NULL, 10);
+}
+
+bool doctor_listens_on(const char *own, const char *host)
+{
+        if (strcmp(own, "0.0.0.0") == 0 || strcmp(own, "::") == 0)
+                return strcmp(host, "127.0.0.1") == 0 || strcmp(host, "::1") == 0;
+        return strcmp(own, host) == 0;
+}
+
+static void add_listeners(struct doctor_facts *facts, const char *name,
+                          const struct config_listen *listen, bool has_udp)
+{
+        for (size_t i = 0; i < listen->count && facts->listener_count < DOCTOR_LISTENERS_MAX; i++) {
+                if (listen->addresses[i].ss_family != AF_UNIX)
+                        facts->listeners[facts->listener_count++] =
+                            (struct doctor_listener){.name = name,
+                                                     .address = listen->addresses[i],
+                                                     .has_tcp = strcmp(name, "beat") != 0,
+                                                     .has_udp = has_udp};
+        }
+}
+
+static void add_listener(struct doctor_facts *facts, const char *name, const char *host, int port,
+                         bool has_udp)
+{
+        struct config_listen listen = {.count = 1};
+
+        if (port > 0 && (uv_ip4_addr(host, port, (struct sockaddr_in *)listen.addresses) == 0 ||
+                         uv_ip6_addr(host, port, (struct sockaddr_in6 *)listen.addresses) == 0))
+                add_listeners(facts, name, &listen, has_udp);
+}
+
+static void add_ports(struct doctor_facts *facts, const struct config *config)
+{
+        char host[INET6_ADDRSTRLEN];
+
+        add_listeners(facts, "dns", &config->dns_listen, true);
+        add_listeners(facts, "http", &config->http_listen, false);
+        add_listeners(facts, "https", &config->https_listen, false);
+        add_listeners(facts, "grpc", &config->grpc_listen, false);
+        add_listeners(facts, "grpc_tls", &config->grpc_tls_listen, false);
+        add_listeners(facts, "health", &config->health_listen, false);
+        for (size_t i = 0; i < config->beat_listen.count; i++) {
+                doctor_split_address(&config->beat_listen.addresses[i], host);
+                add_listener(facts, "beat", host, config->ports.beat, true);
+        }
+        if (config->follow.url != NULL && *config->follow.url != '\0')
+                return;
+        add_listener(facts, "serf_lan", config->gossip.lan.bind, config->ports.serf_lan, true);
+        if (config->server) {
+                add_listener(facts, "serf_wan", config->gossip.wan.bind, config->ports.serf_wan,
+                             true);
+                add_listener(facts, "server", config->bind_address, config->ports.server, false);
+        }
+}
+
+// Numeric addresses, templates and cloud discovery are no names.
+static void add_host(struct doctor_facts *facts, const char *target)
+{
+        struct in_addr number;
+        char *name;
+
+        if (facts->host_count == DOCTOR_HOSTS_MAX || *target == '\0' ||
+            strpbrk(target, "[{=/") != NULL || strchr(target, ':') != strrchr(target, ':'))
+                return;
+        name = facts->hosts[facts->host_count].name;
+        snprintf(name, sizeof(facts->hosts[0].name), "%.*s", (int)strcspn(target, ":"), target);
+        facts->host_count += inet_pton(AF_INET, name, &number) != 1;
+}
+
+static void add_names(struct doctor_facts *facts, const struct config *config)
+{
+        const struct config_pool *pools[] = {&config->gossip.lan, &config->gossip.wan};
+        char own[INET6_ADDRSTRLEN], host[INET6_ADDRSTRLEN];
+
+        for (size_t p = 0; p < ARRAY_LEN(pools); p++) {
+                for (size_t i = 0; i < pools[p]->retry_join_count; i++)
+                        add_host(facts, pools[p]->retry_join[i]);
+                for (size_t i = 0; i < pools[p]->start_join_count; i++)
+                        add_host(facts, pools[p]->start_join[i]);
+        }
+        for (size_t i = 0; i < config->recursor_count; i++) {
+                const unsigned port = doctor_split_address(&config->recursors[i], host);
+
+                add_host(facts, config->recursor_hosts[i]);
+                for (size_t n = 0; n < facts->dns.count; n++) {
+                        if (doctor_split_address(&facts->dns.addresses[n], own) == port &&
+                            doctor_listens_on(own, host))
+                                facts->is_own_recursor = true;
+                }
+        }
+}
+
+static void add_dpdk(struct doctor_facts *facts, const struct runtime_config *dataplane)
+{
+        facts->huge_wanted_mb =
+            hugepages_asked_mb(dataplane->eal_arguments, dataplane->eal_argument_count);
+        for (size_t i = 0; i < dataplane->eal_argument_count; i++) {
+                if (strcmp(dataplane->eal_arguments[i], "--no-huge") == 0)
+                        facts->huge_wanted_mb = 0;
+        }
+        facts->lcore_count = (unsigned)dataplane->lcore_count;
+        for (size_t i = 0; i < dataplane->lcore_count; i++) {
+                if (dataplane->lcores[i] > facts->last_lcore)
+                        facts->last_lcore = dataplane->lcores[i];
+        }
+        for (size_t i = 0; i < dataplane->port_count && i < RUNTIME_PORT_MAX; i++) {
+                struct doctor_device *device = &facts->devices[facts->device_count++];
+
+                DOCTOR_COPY(device->name, dataplane->ports[i].device);
+                device->is_pci =
+                    device->name[strspn(device->name, "0123456789abcdefABCDEF")] == ':';
+                device->has_exception = dataplane->ports[i].exception != NULL;
+        }
+}
+
+struct doctor_facts *doctor_facts_create(const struct config *config,
+                                         const struct config_input *input)
+{
+        struct doctor_facts *facts = calloc(1, sizeof(*facts));
+
+        if (facts == NULL)
+                return NULL;
+        DOCTOR_COPY(facts->node, config->node_name);
+        DOCTOR_COPY(facts->domain, config->domain);
+        DOCTOR_COPY(facts->advertised, config->advertise_address);
+        DOCTOR_COPY(facts->data_dir, config->data_dir);
+        // doctor_examine() finds out whether it is a folder.
+        if (input->source_count > 0)
+                DOCTOR_COPY(facts->config_dir, input->sources[input->source_count - 1].path);
+        facts->is_server = config->server;
+        facts->driver = config->dataplane.driver;
+        facts->socket_workers = config->dataplane.socket_worker_count;
+        facts->dns = config->dns_listen;
+        if (facts->driver == RUNTIME_DPDK)
+                add_dpdk(facts, &config->dataplane);
+        add_ports(facts, config);
+        add_names(facts, config);
+        return facts;
+}
+
+void doctor_add_agent(struct doctor_facts *facts, const struct agent *agent)
+{
+        const struct runtime_choice *choice;
+        struct follower_state copy;
+
+        facts->is_running = true;
+        if (agent->server != NULL) {
+                facts->has_leader = *agent_leader_address(agent) != '\0';
+        } else {
+                remote_copy_state(agent, &copy);
+                facts->has_leader = copy.following && copy.known_leader;
+        }
+        if (agent->runtime == NULL)
+                return;
+        while (facts->choice_count < RUNTIME_PORT_MAX &&
+               (choice = runtime_choice(agent->runtime, facts->choice_count)) != NULL)
+                facts->choices[facts->choice_count++] = *choice;
+        for (size_t i = 0; i < facts->device_count; i++)
+                runtime_port_status(agent->runtime, i, &facts->devices[i].status);
+        facts->lcore_count = 0;
+        while (runtime_lcore(agent->runtime, facts->lcore_count) != NULL)
+                facts->lcore_count++;
+}

@@ -1,0 +1,11 @@
+#ifndef CONTROL_CLI_INSIGHT_COMMANDS_H
+#define CONTROL_CLI_INSIGHT_COMMANDS_H
+
+#include "control/cli/cli.h"
+
+int command_doctor(int argc, char *const argv[]);
+int command_why(int argc, char *const argv[]);
+
+extern const struct flag_set doctor_flag_set, why_flag_set;
+
+#endif
