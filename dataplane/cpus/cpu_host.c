@@ -1,5 +1,6 @@
 #include "dataplane/cpus/cpu_host.h"
 
+#include <ctype.h>
 #include <fcntl.h>
 #include <limits.h>
 #include <stdarg.h>
@@ -158,11 +159,14 @@ int cpu_host_pci_node(const char *root, const char *device)
 {
         const char *address = strncmp(device, "pci:", 4) == 0 ? device + 4 : device;
         const size_t length = strcspn(address, ",");
-        const char *domain = length == strlen("03:00.0") ? "0000:" : "";
-        char text[16];
+        char name[32], text[16];
 
-        read_text(text, sizeof(text), "%s/sys/bus/pci/devices/%s%.*s/numa_node", root, domain,
-                  (int)length, address);
+        // sysfs writes the domain always, and lower case.
+        snprintf(name, sizeof(name), "%s%.*s", length == strlen("03:00.0") ? "0000:" : "",
+                 (int)length, address);
+        for (char *c = name; *c != '\0'; c++)
+                *c = (char)tolower((unsigned char)*c);
+        read_text(text, sizeof(text), "%s/sys/bus/pci/devices/%s/numa_node", root, name);
         return leading_number(text, CPU_ANY_NODE);
 }
 

@@ -3,7 +3,7 @@ set(port_modules dp_port dp_xdp dp_virtio dp_memif dp_packet)
 lictor_test(test_net_address SOURCES test_net_address.c LIBS ${port_modules})
 lictor_test(test_port_socket SOURCES test_port_socket.c LIBS ${port_modules})
 lictor_test(test_mbuf
-  SOURCES test_mbuf.c ../packet/frame_builder.c
+  SOURCES test_mbuf.c test_ethdev_rss.c ../packet/frame_builder.c
   LIBS ${port_modules})
 lictor_test(test_xdp_datagram
   SOURCES test_xdp_datagram.c ../packet/frame_builder.c
