@@ -112,7 +112,7 @@ struct agent {
         struct log_proposer *proposer;         /* every change goes through it */
         struct lictor_dataplane *dataplane;
         struct publisher *publisher;
-struct zones *zones; /* dns_config.zones */
+        struct zones *zones; /* dns_config.zones */
         struct runtime *runtime;
         struct leader *leader;                    /* timers of sessions and tombstones */
         struct local_store_catalog local_catalog; /* what local compares itself with */

@@ -64,12 +64,13 @@ static int validate(const struct config_input *input, bool quiet)
 {
         struct config_report report;
         char why[MESH_ERROR_MAX];
-struct zone_set *zones = NULL;
+        struct zone_set *zones = NULL;
         struct config *config;
         int ret = config_build(input, &config, &report);
 
         if (ret == 0 &&
-            (mesh_check_config(config, why, sizeof(why)) < 0 || zone_set_load(config, &zones, why, sizeof(why)) < 0 ||
+            (mesh_check_config(config, why, sizeof(why)) < 0 ||
+             zone_set_load(config, &zones, why, sizeof(why)) < 0 ||
              definition_check_files(config->services, config->checks, why, sizeof(why)) < 0)) {
                 report.error = strdup(why);
                 ret = -EINVAL;
@@ -82,7 +83,7 @@ struct zone_set *zones = NULL;
         else if (!quiet)
                 puts("Configuration is valid!");
         config_report_fini(&report);
-zone_set_destroy(zones);
+        zone_set_destroy(zones);
         config_destroy(config);
         return ret < 0 ? 1 : 0;
 }

@@ -52,20 +52,34 @@ static const struct schema_field soa_fields[] = {UINT("refresh", 32), UINT("retr
 static const struct schema_field view_fields[] = {
     STRING("name"), STRINGS("subnets"), STRINGS("tags"), BOOL("strict"), INT("subset"), END};
 
-static const struct schema_field zone_fields[] = {STRING("name"), STRING("file"), STRINGS("records"), STRINGS("services"), STRING("view"), STRING("wildcards"), DURATION("ttl"), END};
+static const struct schema_field zone_fields[] = {
+    STRING("name"), STRING("file"),      STRINGS("records"), STRINGS("services"),
+    STRING("view"), STRING("wildcards"), DURATION("ttl"),    END};
 
 static const struct schema_field dns_fields[] = {
-    BOOL("allow_stale"),           INT("a_record_limit"),
-    BOOL("disable_compression"),   BOOL("enable_truncate"),
-    DURATION("max_stale"),         DURATION("node_ttl"),
-    BOOL("only_passing"),          STRING("recursor_strategy"),
-    DURATION("recursor_timeout"),  {"service_ttl", SCHEMA_TTL_MAP, 0, NULL},
-    INT("udp_answer_limit"),       BOOL("enable_additional_node_meta_txt"),
-    OBJECT("soa", soa_fields),     BOOL("use_cache"),
-    DURATION("cache_max_age"),     BOOL("prefer_namespace"),
-    OBJECTS("views", view_fields), INT("subset"),
-    STRINGS("client_subnet_from"), STRING("nsid"),
-    BOOL("extended_errors"), OBJECTS("zones", zone_fields),       END,
+    BOOL("allow_stale"),
+    INT("a_record_limit"),
+    BOOL("disable_compression"),
+    BOOL("enable_truncate"),
+    DURATION("max_stale"),
+    DURATION("node_ttl"),
+    BOOL("only_passing"),
+    STRING("recursor_strategy"),
+    DURATION("recursor_timeout"),
+    {"service_ttl", SCHEMA_TTL_MAP, 0, NULL},
+    INT("udp_answer_limit"),
+    BOOL("enable_additional_node_meta_txt"),
+    OBJECT("soa", soa_fields),
+    BOOL("use_cache"),
+    DURATION("cache_max_age"),
+    BOOL("prefer_namespace"),
+    OBJECTS("views", view_fields),
+    INT("subset"),
+    STRINGS("client_subnet_from"),
+    STRING("nsid"),
+    BOOL("extended_errors"),
+    OBJECTS("zones", zone_fields),
+    END,
 };
 
 static const struct schema_field gossip_fields[] = {

@@ -84,9 +84,9 @@ static bool respond_with(struct dns_job *job, struct svc_entry *take_entry, bool
 
 static bool is_for_further_zone(const struct dns_job *job)
 {
-const struct dns_env env = make_env(job, false);
+        const struct dns_env env = make_env(job, false);
 
-return auth_covers(&env, &job->message, &job->query);
+        return auth_covers(&env, &job->message, &job->query);
 }
 
 static bool is_stale(const struct dns_job *job)

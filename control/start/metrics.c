@@ -342,7 +342,7 @@ int metrics_gather(const struct agent *agent, struct metric **out, size_t *count
         if (agent->store != NULL)
                 add_registry(&list, agent);
         metrics_add_probes(&list, agent);
-metrics_add_zones(&list, agent);
+        metrics_add_zones(&list, agent);
         metrics_add_limits(&list, agent);
         metrics_add_tls(&list, agent);
         if (agent->dns_tcp != NULL)

@@ -92,7 +92,7 @@ struct reloading {
         struct reloading *next;
         struct config *fresh;
         struct tls_files *tls_files;
-struct zone_set *zones;
+        struct zone_set *zones;
         int result;
         char error[1024];
         void (*done)(void *arg, const char *error);
@@ -109,8 +109,9 @@ static void build_in_pool(uv_work_t *work)
                 return;
         reloading->result = tls_files_read(&reloading->fresh->tls, &reloading->tls_files,
                                            reloading->error, sizeof(reloading->error));
-if (reloading->result == 0)
-reloading->result = zone_set_load(reloading->fresh, &reloading->zones, reloading->error, sizeof(reloading->error));
+        if (reloading->result == 0)
+                reloading->result = zone_set_load(reloading->fresh, &reloading->zones,
+                                                  reloading->error, sizeof(reloading->error));
         if (reloading->result < 0)
                 config_destroy(reloading->fresh);
 }
@@ -132,8 +133,8 @@ static void take_over(struct reloading *reloading)
                 return;
         }
         agent->log->level = agent->config->log_level;
-zones_serve(agent->zones, reloading->zones);
-reloading->zones = NULL;
+        zones_serve(agent->zones, reloading->zones);
+        reloading->zones = NULL;
         tokens_reload(agent->tokens);
 }
 
@@ -155,7 +156,7 @@ static void on_built(uv_work_t *work, int status)
                 config_destroy(reloading->fresh);
         }
         tls_files_free(reloading->tls_files);
-zones_discard(agent->zones, reloading->zones);
+        zones_discard(agent->zones, reloading->zones);
         agent_tell_ready(agent);
         agent->reloading = reloading->next;
         if (agent->reloading != NULL)

@@ -250,7 +250,8 @@ int agent_start(struct agent *agent, char *error, size_t error_size)
             check_settings,
             agent_write_pid_file,
             agent_start_registry,
-            agent_start_publisher, agent_start_zones,
+            agent_start_publisher,
+            agent_start_zones,
             agent_start_handles,
             watch_loop,
             start_names,
@@ -359,7 +360,7 @@ static void free_parts(struct agent *agent)
         health_answers_free(agent->health_answers);
         datacenters_free(agent->datacenters);
         agent->datacenters = NULL;
-zones_destroy(agent->zones);
+        zones_destroy(agent->zones);
         if (agent->publisher != NULL)
                 publisher_destroy(agent->publisher);
         if (agent->dataplane != NULL)

@@ -33,7 +33,9 @@ void metrics_add_zones(struct metric_list *list, const struct agent *agent)
         metric_add(list, METRIC_GAUGE, "lictor.zones.registered_records",
                    "Records made from the rules of healthy instances.", stats.registered_records);
         metric_add(list, METRIC_GAUGE, "lictor.zones.refused_rules",
-                   "NAPTR rules of registered instances that cannot be served.", stats.refused_rules);
+                   "NAPTR rules of registered instances that cannot be served.",
+                   stats.refused_rules);
         metric_add(list, METRIC_GAUGE, "lictor.zones.incomplete_names",
-                   "Names with more registered records than a message holds.", stats.incomplete_names);
+                   "Names with more registered records than a message holds.",
+                   stats.incomplete_names);
 }

@@ -306,8 +306,8 @@ static void answer_found(const struct dns_env *env, struct dns_message *message,
 
         switch (query->kind) {
         case DNS_KIND_REVERSE:
-if (env->auth == NULL || !auth_respond(env, message, query))
-                answer_reverse(env, message, query, payload);
+                if (env->auth == NULL || !auth_respond(env, message, query))
+                        answer_reverse(env, message, query, payload);
                 return;
         case DNS_KIND_NAMESERVERS:
                 answer_zone(env, message, query, payload);

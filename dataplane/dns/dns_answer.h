@@ -61,7 +61,7 @@ static inline struct dns_addresses dns_any_addresses(const struct dns_payload *p
 
 /** The addresses that answer a question of a type. */
 static inline struct dns_addresses dns_select_addresses(const struct dns_payload *payload,
-                                                    uint16_t type)
+                                                        uint16_t type)
 {
         const struct dns_lists *lists = dns_payload_lists(payload);
         struct dns_addresses none = {.paged = (payload->flags & DNS_PAYLOAD_PAGED) != 0};

@@ -89,8 +89,8 @@ static bool respond_as_peer(const struct dns_env *env, struct dns_message *messa
 void dns_respond(const struct dns_env *env, struct dns_message *message,
                  const struct dns_query *query)
 {
-if (env->auth != NULL && auth_respond(env, message, query))
-return;
+        if (env->auth != NULL && auth_respond(env, message, query))
+                return;
         if (query->action == DNS_SAY_ELSEWHERE && respond_as_peer(env, message, query))
                 return;
         if (query->action != DNS_LOOK_UP)

@@ -77,7 +77,7 @@ struct dns_env {
         uint64_t *key_hashes; /* NULL, or gets the hash by which each message is looked up */
         enum dns_when_stale when_stale;
         const struct dns_policy *policy;     /* or NULL; borrowed as the zone */
-const struct auth *auth; /* further zones; likewise */
+        const struct auth *auth;             /* further zones; likewise */
         const struct guard_address *sources; /* of a burst's messages; NULL: all are anybody's */
         struct dns_client client;            /* of a message that is answered alone */
         struct dns_origin origin;

@@ -14,14 +14,14 @@ enum dns_type {
         DNS_TYPE_CNAME = 5,
         DNS_TYPE_SOA = 6,
         DNS_TYPE_PTR = 12,
-DNS_TYPE_MX = 15,
+        DNS_TYPE_MX = 15,
         DNS_TYPE_TXT = 16,
         DNS_TYPE_AAAA = 28,
         DNS_TYPE_SRV = 33,
-DNS_TYPE_NAPTR = 35,
+        DNS_TYPE_NAPTR = 35,
         DNS_TYPE_OPT = 41,
-DNS_TYPE_DS = 43,
-DNS_TYPE_IXFR = 251,
+        DNS_TYPE_DS = 43,
+        DNS_TYPE_IXFR = 251,
         DNS_TYPE_AXFR = 252,
         DNS_TYPE_ANY = 255
 };

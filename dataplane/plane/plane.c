@@ -38,7 +38,7 @@ struct lictor_dataplane {
         atomic_bool used;                         // as a peer; readers set it, the writer clears it
         struct published_zone *_Atomic published; // the writer replaces it, readers load it
         struct dns_policy *_Atomic policy;        // likewise; NULL: none
-const struct auth *_Atomic auth; // likewise
+        const struct auth *_Atomic auth;          // likewise
         _Atomic uint64_t index;
         _Atomic uint32_t current_s;
 };
@@ -208,7 +208,7 @@ int plane_set_policy(struct lictor_dataplane *dp, const struct dns_policy_settin
 
 void plane_set_auth(struct lictor_dataplane *dp, const struct auth *auth)
 {
-atomic_store_explicit(&dp->auth, auth, memory_order_release);
+        atomic_store_explicit(&dp->auth, auth, memory_order_release);
 }
 
 void plane_set_origin(struct lictor_dataplane *dp, uint64_t index, uint32_t current_s)
@@ -230,7 +230,7 @@ void plane_env_peers(const struct lictor_dataplane *dp, struct dns_env *env)
         env->peers = atomic_load_explicit(&dp->peers, memory_order_acquire);
         env->peer_of = peer_of;
         env->policy = atomic_load_explicit(&dp->policy, memory_order_acquire);
-env->auth = atomic_load_explicit(&dp->auth, memory_order_acquire);
+        env->auth = atomic_load_explicit(&dp->auth, memory_order_acquire);
         env->origin = origin_of(dp, env->now_s);
 }
 

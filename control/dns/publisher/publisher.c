@@ -47,7 +47,7 @@ void publisher_publish_dirty(struct publisher *p)
         const char *const *queries;
 
         dirty_finish(&p->dirty);
-publisher_tell_observer(p);
+        publisher_tell_observer(p);
         nodes = p->dirty.nodes.items;
         for (size_t i = 0; i < p->dirty.nodes.count; i++)
                 publisher_publish_node(p, nodes[i]);

@@ -139,18 +139,21 @@ void publisher_renew_token_queries(struct publisher *p);
 struct svc_entry *publisher_compile_as(struct publisher *p, struct acl_identity *identity,
                                        const struct publisher_name *name, bool wan);
 
-/* Is told each instance whose answers may differ, old and new record alike, then the batch's end. */
+/* Is told each instance whose answers may differ, old and new record alike, then the batch's end.
+ */
 struct publisher_observer {
-void (*instance)(void *arg, const struct service_record *service);
-void (*commit)(void *arg);
-void *arg;
+        void (*instance)(void *arg, const struct service_record *service);
+        void (*commit)(void *arg);
+        void *arg;
 };
 
 /** Replace the observer, and tell it all instances that are published. All zero: none. */
 void publisher_observe(struct publisher *p, struct publisher_observer observer);
 
-/** Addresses, port and weight of an instance in the store. returns  whether it is healthy enough. */
-bool publisher_describe(const struct publisher *p, const struct service_record *service, struct lictor_instance *out);
+/** Addresses, port and weight of an instance in the store. returns  whether it is healthy enough.
+ */
+bool publisher_describe(const struct publisher *p, const struct service_record *service,
+                        struct lictor_instance *out);
 
 /** Counters since the publisher was created. */
 void publisher_stats(const struct publisher *p, struct publisher_stats *out);

@@ -60,7 +60,7 @@ struct publisher {
         struct lictor_dataplane *dp;
         struct publisher_config config; /* owns its texts */
         struct publisher_rights rights;
-struct publisher_observer observer;
+        struct publisher_observer observer;
         struct publisher_stats stats;
         size_t open_count; /* templates and queries that fail over */
         bool held;         /* between publisher_hold and publisher_release */

@@ -44,7 +44,8 @@ static int set_with_ancestors(struct auth *auth, const uint8_t *owner, uint16_t 
         uint8_t key[AUTH_KEY_MAX];
 
         memcpy(key, owner, length);
-        while (ret == 0 && (length = auth_key_parent(key, length)) > 0 && !auth_has(auth, key, length))
+        while (ret == 0 && (length = auth_key_parent(key, length)) > 0 &&
+               !auth_has(auth, key, length))
                 ret = auth_set(auth, key, length, NULL, 0);
         return ret;
 }
@@ -64,7 +65,8 @@ static int compile_sorted(struct zone_load *load, struct node *node)
                         const struct record_source *other = item[-1].value;
 
                         return error_set(load->error, load->error_size, "%s:%u: %s; see also %s:%u",
-                                         source->file, source->line, fault, other->file, other->line);
+                                         source->file, source->line, fault, other->file,
+                                         other->line);
                 }
                 if (i + 1 < list->count && item[1].key_len > length &&
                     memcmp(item[1].key, item->key, length) == 0)

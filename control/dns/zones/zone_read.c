@@ -59,7 +59,8 @@ static const char *read_all(int fd, struct input *in)
                 in->length += (size_t)got;
         if (got < 0)
                 return strerror(errno);
-        return in->length == (size_t)status.st_size ? convert_utf16(in) : "changed while it was read";
+        return in->length == (size_t)status.st_size ? convert_utf16(in)
+                                                    : "changed while it was read";
 }
 
 // returns  why the file cannot be read, or NULL.
@@ -153,8 +154,8 @@ static int add_record(struct zone_load *load, const struct input *in)
         load->has_soa |= m->record.type == DNS_TYPE_SOA;
         load->has_servers |= m->record.type == DNS_TYPE_NS && below == 0;
         if (m->record.type == DNS_TYPE_NS && below > 0)
-                zone->cut_depths |=
-                    auth_depth_bit(auth_name_depth(m->owner.wire) - auth_name_depth(zone->apex.wire));
+                zone->cut_depths |= auth_depth_bit(auth_name_depth(m->owner.wire) -
+                                                   auth_name_depth(zone->apex.wire));
         return 0;
 }
 

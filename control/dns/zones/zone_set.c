@@ -12,7 +12,7 @@
 #include "control/config/config.h"
 #include "control/config/settings.h"
 
-#define NS_PER_S      INT64_C(1000000000)
+#define NS_PER_S    INT64_C(1000000000)
 #define DEFAULT_TTL "10s"
 
 static const struct zone *find_zone(const struct zone_set *set, const struct dns_name *apex,
@@ -50,7 +50,7 @@ static const char *add_zone(struct zone_set *set, const struct config *config, c
         const char *wildcards = setting_string(given, "wildcards", "standard");
         struct zone *zone = &set->zones[set->count];
         struct auth_zone *auth = &zone->auth;
-int64_t ttl_ns;
+        int64_t ttl_ns;
 
         zone->settings = given;
         zone->name = setting_string(given, "name", "");
@@ -65,7 +65,8 @@ int64_t ttl_ns;
                 return "view is not one of dns_config.views";
         if (find_zone(set, &auth->apex, zone->view) != NULL)
                 return "there is another zone of this name and view";
-        if (duration_parse(setting_string(given, "ttl", DEFAULT_TTL), &ttl_ns) != 0 || ttl_ns < 0 || ttl_ns / NS_PER_S > INT32_MAX)
+        if (duration_parse(setting_string(given, "ttl", DEFAULT_TTL), &ttl_ns) != 0 || ttl_ns < 0 ||
+            ttl_ns / NS_PER_S > INT32_MAX)
                 return "ttl must be a duration between 0s and 2147483647s";
         zone->ttl_s = (uint32_t)(ttl_ns / NS_PER_S);
         auth->longest_prefix = strcmp(wildcards, "longest_prefix") == 0;
@@ -110,8 +111,8 @@ static int complete_apex(struct zone_load *load, const struct config *config, co
                  config->domain);
         if (dns_name_from_text(&name, server) < 0 || strpbrk(server, "\"\\\r\n") != NULL)
                 snprintf(server, sizeof(server), "ns");
-        snprintf(text, sizeof(text), "@ SOA \"%s\" hostmaster 1 %u %u %u %u", server, soa->refresh_s,
-                 soa->retry_s, soa->expire_s, load->zone->ttl_s);
+        snprintf(text, sizeof(text), "@ SOA \"%s\" hostmaster 1 %u %u %u %u", server,
+                 soa->refresh_s, soa->retry_s, soa->expire_s, load->zone->ttl_s);
         if (!load->has_soa)
                 ret = zone_read_text(load, path, text);
         snprintf(text, sizeof(text), "@ NS \"%s\"", server);
@@ -177,7 +178,8 @@ static int fill(struct zone_set *set, const struct config *config, char *error, 
         return 0;
 }
 
-int zone_set_load(const struct config *config, struct zone_set **out, char *error, size_t error_size)
+int zone_set_load(const struct config *config, struct zone_set **out, char *error,
+                  size_t error_size)
 {
         const json_t *settings = setting_get(config->merged, "dns_config.zones");
         const size_t count = json_array_size(settings);

@@ -28,7 +28,8 @@ static struct auth_search begin(const struct dns_env *env, const struct dns_mess
 {
         if (env->auth == NULL || !is_outside_catalog(query))
                 return (struct auth_search){0};
-        dns_lower_copy(text + DNS_QUERY_NAME, message->data + DNS_HEADER_LENGTH, query->name_length);
+        dns_lower_copy(text + DNS_QUERY_NAME, message->data + DNS_HEADER_LENGTH,
+                       query->name_length);
         return auth_search_for(env, text + DNS_QUERY_NAME, query->type);
 }
 
@@ -94,7 +95,8 @@ static bool write_denial(struct auth_reply *r, struct auth_search search)
                 ttl_s = soa->ttl_s;
         if (ttl_s > zone->negative_ttl_max_s)
                 ttl_s = zone->negative_ttl_max_s;
-        return auth_write_rrset(r, DNS_AUTHORITY, (struct auth_owner){zone->apex.wire, 0}, soa, ttl_s);
+        return auth_write_rrset(r, DNS_AUTHORITY, (struct auth_owner){zone->apex.wire, 0}, soa,
+                                ttl_s);
 }
 
 // Unlike other additional records, glue is not optional (RFC 9471).
@@ -160,7 +162,7 @@ static enum dns_rcode objection(const struct dns_message *message, const struct 
 
 // Not inlined, so that its stack and registers are no cost to the catalog's names.
 __attribute__((noinline)) bool auth_respond(const struct dns_env *env, struct dns_message *message,
-                  const struct dns_query *query)
+                                            const struct dns_query *query)
 {
         uint8_t text[sizeof(query->text)];
         struct outcome o;

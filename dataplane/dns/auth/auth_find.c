@@ -104,7 +104,8 @@ struct auth_match auth_find(const struct auth_search *search, const uint8_t *nam
         if (match.cut != NULL)
                 return match;
         match.node = find_ancestor(search, &path, 0);
-        if (path.count == 0 || (zone->longest_prefix ? has_records(match.node) : match.node != NULL))
+        if (path.count == 0 ||
+            (zone->longest_prefix ? has_records(match.node) : match.node != NULL))
                 return match;
         for (unsigned up = closest_encloser(search, &path); up <= path.count; up++) {
                 const struct svc_entry *wildcard = find_wildcard(search, &path, up);

@@ -45,7 +45,8 @@ struct auth_match auth_find(const struct auth_search *search, const uint8_t *nam
 struct auth_search auth_search_for(const struct dns_env *env, const uint8_t *name, uint16_t type);
 
 /** Likewise for a name in record data, which may be in a domain of the catalog inside a zone. */
-struct auth_search auth_search_target(const struct dns_env *env, const uint8_t *name, uint16_t type);
+struct auth_search auth_search_target(const struct dns_env *env, const uint8_t *name,
+                                      uint16_t type);
 bool auth_is_of_catalog(const struct dns_zone *catalog, const uint8_t *name);
 
 struct auth_owner {

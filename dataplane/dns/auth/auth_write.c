@@ -200,7 +200,8 @@ static bool add_rrset(struct auth_reply *r, struct auth_owner owner, const struc
 static bool add_target(struct auth_reply *r, const struct auth_target *target, bool for_glue)
 {
         struct dns_reply *reply = &r->reply;
-        struct auth_search search = auth_search_target(reply->env, target->owner.name, target->type);
+        struct auth_search search =
+            auth_search_target(reply->env, target->owner.name, target->type);
         const uint16_t count = reply->counts[DNS_ADDITIONAL];
         const uint32_t start = reply->at;
         struct auth_match match;
@@ -214,9 +215,9 @@ static bool add_target(struct auth_reply *r, const struct auth_target *target, b
         }
         search.for_glue = for_glue;
         match = auth_find(&search, target->owner.name);
-        if (match.cut != NULL ||
-            (add_rrset(r, target->owner, match.node, target->type) &&
-             (target->type != DNS_TYPE_A || add_rrset(r, target->owner, match.node, DNS_TYPE_AAAA))))
+        if (match.cut != NULL || (add_rrset(r, target->owner, match.node, target->type) &&
+                                  (target->type != DNS_TYPE_A ||
+                                   add_rrset(r, target->owner, match.node, DNS_TYPE_AAAA))))
                 return true;
         // Both families or neither: a client that finds one does not ask for the other.
         reply->at = start;

@@ -44,7 +44,8 @@ static const char *end_of_bound(const char *at)
 
         if (*end == ',' && text_is_digit(*++end))
                 most = strtoul(end, &end, 10);
-        return text_is_digit(*at) && *end == '}' && least <= most && most <= REPEAT_MAX ? end : NULL;
+        return text_is_digit(*at) && *end == '}' && least <= most && most <= REPEAT_MAX ? end
+                                                                                        : NULL;
 }
 
 static const char *pattern_fault(const char *at, int *group_count)
@@ -57,7 +58,8 @@ static const char *pattern_fault(const char *at, int *group_count)
                 const bool repeats = c == '*' || c == '+' || c == '?' || c == '{';
 
                 if (repeats && !has_atom)
-                        return "the regexp repeats nothing; a plus sign is \\+, in zone files \\\\+";
+                        return "the regexp repeats nothing; a plus sign is \\+, in zone files "
+                               "\\\\+";
                 if ((c == '|' || c == ')') && is_empty)
                         break;
                 is_empty = c == '(' || c == '|';
@@ -73,7 +75,8 @@ static const char *pattern_fault(const char *at, int *group_count)
                 if (at == NULL || depth < 0)
                         break;
         }
-        return at == NULL || depth != 0 || is_empty ? "the regexp is no POSIX extended expression" : NULL;
+        return at == NULL || depth != 0 || is_empty ? "the regexp is no POSIX extended expression"
+                                                    : NULL;
 }
 
 static const char *regexp_fault(const uint8_t *string)

@@ -74,7 +74,8 @@ static bool read_address(struct master *m, struct master_token token, bool is_ip
         if (token.length < sizeof(text))
                 memcpy(text, token.text, token.length);
         if (inet_pton(is_ipv4 ? AF_INET : AF_INET6, text, bytes) != 1)
-                return master_fail(m, &token, is_ipv4 ? "not an IPv4 address" : "not an IPv6 address");
+                return master_fail(m, &token,
+                                   is_ipv4 ? "not an IPv4 address" : "not an IPv6 address");
         return put(m, bytes, is_ipv4 ? 4 : 16);
 }
 
@@ -180,10 +181,11 @@ static bool read_unknown(struct master *m)
         struct master_token token;
         uint32_t length;
 
-        if (!master_token(m, &token) || !master_token_is(token, "\\#") || !master_token(m, &token) ||
-            !master_number(token, UINT16_MAX, &length) ||
+        if (!master_token(m, &token) || !master_token_is(token, "\\#") ||
+            !master_token(m, &token) || !master_number(token, UINT16_MAX, &length) ||
             (master_token(m, &token) && !read_hex(m, token)) || length != m->record.length)
-                return master_fail(m, NULL, "expected \\#, a length, and so many bytes in hexadecimal");
+                return master_fail(m, NULL,
+                                   "expected \\#, a length, and so many bytes in hexadecimal");
         return true;
 }
 

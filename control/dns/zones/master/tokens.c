@@ -79,9 +79,10 @@ bool master_token(struct master *m, struct master_token *out)
                 if (!is_escaped && (c == '"' || (!out->is_quoted && ends_word(c))))
                         break;
                 if (!out->is_quoted && (c < ' ' || c > '~'))
-                        return master_fail(m, NULL,
-                                           "a character outside quotes is not printable ASCII (a "
-                                           "typographic quote or blank?); retype it, or write \\DDD");
+                        return master_fail(
+                            m, NULL,
+                            "a character outside quotes is not printable ASCII (a "
+                            "typographic quote or blank?); retype it, or write \\DDD");
                 is_escaped = !is_escaped && c == '\\';
         }
         out->length = (size_t)(m->at - out->text);
@@ -170,7 +171,8 @@ bool master_period(struct master *m, struct master_token token, uint32_t *out_s)
                 for (; at < token.length && text_is_digit(token.text[at]); at++)
                         digits.length++;
                 if (at < token.length)
-                        unit = memchr(units, text_lower_byte((uint8_t)token.text[at++]), sizeof(units));
+                        unit = memchr(units, text_lower_byte((uint8_t)token.text[at++]),
+                                      sizeof(units));
                 if (unit == NULL || !master_number(digits, UINT32_MAX, &count))
                         return master_fail(m, &token, "not a time such as 300 or 1h30m");
                 sum_s += (uint64_t)count * unit_s[unit - units];
@@ -215,7 +217,8 @@ const char *master_name(struct master_token token, const struct dns_name *origin
                 } while (token.length > 0);
         }
         if (!is_absolute)
-                return dns_name_append_wire(out, origin->wire, origin->length) < 0 ? too_long : NULL;
+                return dns_name_append_wire(out, origin->wire, origin->length) < 0 ? too_long
+                                                                                   : NULL;
         out->wire[out->length++] = 0;
         return NULL;
 }

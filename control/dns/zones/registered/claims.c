@@ -131,7 +131,8 @@ void claims_publish(struct claims *claims)
                 }
                 name->is_changed = false;
                 name->is_incomplete = !gather(claims, name);
-                if (auth_set(auth, name->key, name->length, claims->gathered, claims->gathered_count) < 0)
+                if (auth_set(auth, name->key, name->length, claims->gathered,
+                             claims->gathered_count) < 0)
                         name->is_incomplete = true;
                 claims->incomplete_count += name->is_incomplete;
         }

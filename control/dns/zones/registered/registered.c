@@ -12,8 +12,8 @@
 #define TAG_PREFIX  "naptr:"
 #define META_KEY    "naptr"
 #define META_PREFIX "naptr-"
-#define LOGGED_MAX  4u // refusals of one instance
-#define SHOWN_MAX 160 // characters of a refused rule
+#define LOGGED_MAX  4u  // refusals of one instance
+#define SHOWN_MAX   160 // characters of a refused rule
 
 // An instance that has rules.
 struct claimant {
@@ -40,7 +40,8 @@ static const char *next_rule(const struct catalog_service *service, size_t *posi
                         return tag + strlen(TAG_PREFIX);
         }
         while (*position - service->tags.count < service->meta.count) {
-                const struct text_pair *pair = &service->meta.pairs[(*position)++ - service->tags.count];
+                const struct text_pair *pair =
+                    &service->meta.pairs[(*position)++ - service->tags.count];
 
                 if (strcmp(pair->key, META_KEY) == 0 ||
                     strncmp(pair->key, META_PREFIX, strlen(META_PREFIX)) == 0)
@@ -58,11 +59,11 @@ static bool has_rules(const struct service_record *record)
 
 static int shown_length(const char *text)
 {
-int length = 0;
+        int length = 0;
 
-while (length < SHOWN_MAX && text[length] >= ' ' && text[length] != '"')
-length++;
-return length;
+        while (length < SHOWN_MAX && text[length] >= ' ' && text[length] != '"')
+                length++;
+        return length;
 }
 
 // The rules of unhealthy instances are read too, so that mistakes show at registration.
@@ -77,9 +78,11 @@ static struct claimant *claimant_create(struct registered *r, const struct servi
 
         while ((text = next_rule(job.service, &position)) != NULL)
                 if (rule_apply(&job, text) < 0 && ++refused_count <= LOGGED_MAX && logs)
-                        log_warn(r->options->log, "agent.dns",
-                                 "Refused a NAPTR rule: node=%s service=%s error=\"%s\" rule=\"%.*s\"",
-                                 job.service->node, job.service->id, job.error, shown_length(text), text);
+                        log_warn(
+                            r->options->log, "agent.dns",
+                            "Refused a NAPTR rule: node=%s service=%s error=\"%s\" rule=\"%.*s\"",
+                            job.service->node, job.service->id, job.error, shown_length(text),
+                            text);
         count = is_healthy ? job.records.count : 0;
         claimant = memory_get(sizeof(*claimant) + count * sizeof(struct claim *));
         *claimant = (struct claimant){record, refused_count, count};
@@ -111,8 +114,10 @@ static void on_instance(void *arg, const struct service_record *noted)
         old = ordered_index_remove(r->claimants, noted->instance_key, noted->instance_key_len);
         now = store_service_get(r->options->store, noted->service.node, noted->service.id);
         if (has_rules(now) && acl_sees(publisher_identity(r->options->publisher), &now->head))
-                ordered_index_set(r->claimants, now->instance_key, now->instance_key_len,
-                                  claimant_create(r, now, old == NULL || old->record != now || old->refused_count == 0));
+                ordered_index_set(
+                    r->claimants, now->instance_key, now->instance_key_len,
+                    claimant_create(r, now,
+                                    old == NULL || old->record != now || old->refused_count == 0));
         if (old == NULL)
                 return;
         while (old->claim_count > 0)
@@ -140,7 +145,8 @@ struct registered *registered_create(const struct zones_options *options, struct
         r->options = options;
         r->claimants = ordered_index_create();
         claims_init(&r->claims, set);
-        publisher_observe(options->publisher, (struct publisher_observer){on_instance, on_commit, r});
+        publisher_observe(options->publisher,
+                          (struct publisher_observer){on_instance, on_commit, r});
         return r;
 }
 

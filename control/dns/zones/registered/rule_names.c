@@ -11,7 +11,8 @@
 
 typedef int (*add_fn)(struct rule *rule, const char *owner);
 
-__attribute__((format(printf, 2, 3))) static void append(char name[RULE_NAME_MAX], const char *format, ...)
+__attribute__((format(printf, 2, 3))) static void append(char name[RULE_NAME_MAX],
+                                                         const char *format, ...)
 {
         const size_t length = strlen(name);
         va_list arguments;
@@ -28,16 +29,19 @@ static void append_label(char name[RULE_NAME_MAX], const char *text, size_t leng
         bool is_changed = length == 0 || length >= sizeof(label);
 
         for (size_t i = 0; i < length && i < sizeof(label) - 1; i++) {
-                label[i] = (char)(text_is_letter(text[i]) || text_is_digit(text[i]) ? text[i] : '-');
+                label[i] =
+                    (char)(text_is_letter(text[i]) || text_is_digit(text[i]) ? text[i] : '-');
                 is_changed |= label[i] != text[i];
         }
         if (is_changed)
-                append(name, "%.53s-%08x.", label, (uint32_t)svc_key_hash((const uint8_t *)text, length));
+                append(name, "%.53s-%08x.", label,
+                       (uint32_t)svc_key_hash((const uint8_t *)text, length));
         else
                 append(name, "%s.", label);
 }
 
-static void append_labels(char name[RULE_NAME_MAX], const char *prefix, const char *text, const char *separator)
+static void append_labels(char name[RULE_NAME_MAX], const char *prefix, const char *text,
+                          const char *separator)
 {
         do {
                 const size_t length = strcspn(text, separator);
@@ -60,7 +64,8 @@ void rule_host_name(const struct rule *rule, char out[RULE_NAME_MAX])
                 return;
         }
         if (rule->is_3gpp || values[RULE_TOPOLOGY] != NULL)
-                append(out, "%s.", values[RULE_TOPOLOGY] != NULL ? values[RULE_TOPOLOGY] : "topoff");
+                append(out, "%s.",
+                       values[RULE_TOPOLOGY] != NULL ? values[RULE_TOPOLOGY] : "topoff");
         if (values[RULE_INTERFACE] != NULL)
                 append(out, "%s.", values[RULE_INTERFACE]);
         else
@@ -76,11 +81,17 @@ void rule_host_name(const struct rule *rule, char out[RULE_NAME_MAX])
 static const char *well_known_labels(const char *service)
 {
         static const char *const labels[][2] = {
-            {"SIP+D2U", "_sip._udp"}, {"SIP+D2T", "_sip._tcp"}, {"SIP+D2S", "_sip._sctp"},
-            {"SIPS+D2T", "_sips._tcp"}, {"SIPS+D2S", "_sips._sctp"},
-            {"AAA+D2T", "_diameter._tcp"}, {"AAA+D2S", "_diameter._sctp"},
-            {":diameter.tcp", "_diameter._tcp"}, {":diameter.sctp", "_diameter._sctp"},
-            {":diameter.tls.tcp", "_diameters._tcp"}, {":diameter.dtls.sctp", "_diameters._sctp"},
+            {"SIP+D2U", "_sip._udp"},
+            {"SIP+D2T", "_sip._tcp"},
+            {"SIP+D2S", "_sip._sctp"},
+            {"SIPS+D2T", "_sips._tcp"},
+            {"SIPS+D2S", "_sips._sctp"},
+            {"AAA+D2T", "_diameter._tcp"},
+            {"AAA+D2S", "_diameter._sctp"},
+            {":diameter.tcp", "_diameter._tcp"},
+            {":diameter.sctp", "_diameter._sctp"},
+            {":diameter.tls.tcp", "_diameters._tcp"},
+            {":diameter.dtls.sctp", "_diameters._sctp"},
         };
         const char *protocol = strncasecmp(service, "aaa", 3) == 0 ? strchr(service, ':') : NULL;
 

@@ -11,12 +11,13 @@
 #define DEFAULT_RANK 100u
 
 static const char *const keys[RULE_KEY_COUNT] = {
-    [RULE_NAME] = "name", [RULE_APN] = "apn", [RULE_TAC] = "tac", [RULE_MME] = "mme",
-    [RULE_NUMBER] = "number", [RULE_SERVICE] = "service", [RULE_FLAG] = "flag",
-    [RULE_ORDER] = "order", [RULE_PREFERENCE] = "preference", [RULE_REGEXP] = "regexp",
-    [RULE_SRV] = "srv", [RULE_PRIORITY] = "priority", [RULE_PORT] = "port", [RULE_NODE] = "node",
-    [RULE_INTERFACE] = "interface", [RULE_TOPOLOGY] = "topology", [RULE_HOST] = "host",
-    [RULE_ADDRESS] = "address", [RULE_ZONE] = "zone",
+    [RULE_NAME] = "name",         [RULE_APN] = "apn",       [RULE_TAC] = "tac",
+    [RULE_MME] = "mme",           [RULE_NUMBER] = "number", [RULE_SERVICE] = "service",
+    [RULE_FLAG] = "flag",         [RULE_ORDER] = "order",   [RULE_PREFERENCE] = "preference",
+    [RULE_REGEXP] = "regexp",     [RULE_SRV] = "srv",       [RULE_PRIORITY] = "priority",
+    [RULE_PORT] = "port",         [RULE_NODE] = "node",     [RULE_INTERFACE] = "interface",
+    [RULE_TOPOLOGY] = "topology", [RULE_HOST] = "host",     [RULE_ADDRESS] = "address",
+    [RULE_ZONE] = "zone",
 };
 
 const char *rule_number(const char *text, uint16_t *out)
@@ -130,13 +131,15 @@ static int check_service(struct rule *rule)
 
 static int check_host(struct rule *rule)
 {
-        const char *topology = rule->values[RULE_TOPOLOGY], *interface = rule->values[RULE_INTERFACE];
+        const char *topology = rule->values[RULE_TOPOLOGY],
+                   *interface = rule->values[RULE_INTERFACE];
 
         if (topology != NULL && strcmp(topology, "topon") != 0 && strcmp(topology, "topoff") != 0)
                 return rule_fail(rule, "topology must be topon or topoff");
         if (interface != NULL && strchr(interface, '.') != NULL)
                 return rule_fail(rule, "interface must be one label");
-        return rule->values[RULE_HOST] != NULL ? forbid(rule, RULE_NODE, RULE_TOPOLOGY, "with host") : 0;
+        return rule->values[RULE_HOST] != NULL ? forbid(rule, RULE_NODE, RULE_TOPOLOGY, "with host")
+                                               : 0;
 }
 
 int rule_parse(struct rule *rule, const char *text)
@@ -151,8 +154,9 @@ int rule_parse(struct rule *rule, const char *text)
                            ? rule_fail(rule, "service is missing")
                            : forbid(rule, RULE_NAME, RULE_PORT, "without service");
         // Instances of several orders may share their SRV records, so the priority follows.
-        if (check_service(rule) < 0 || set_number(rule, RULE_PORT, instance->port, &rule->port) < 0 ||
-            set_flag(rule) < 0 || set_number(rule, RULE_ORDER, DEFAULT_RANK, &rule->order) < 0 ||
+        if (check_service(rule) < 0 ||
+            set_number(rule, RULE_PORT, instance->port, &rule->port) < 0 || set_flag(rule) < 0 ||
+            set_number(rule, RULE_ORDER, DEFAULT_RANK, &rule->order) < 0 ||
             set_number(rule, RULE_PRIORITY, rule->order, &rule->priority) < 0)
                 return -EINVAL;
         // TS 29.303 takes 65535 minus the preference as a statistical weight.

@@ -17,13 +17,15 @@ static int resolve_name(struct rule *rule, const char *text, struct dns_name *ou
                 return 0;
         for (const char *at = text + is_wildcard; *at != '\0'; at++)
                 if (!text_is_letter(*at) && !text_is_digit(*at) && strchr("-_.", *at) == NULL)
-                        return rule_fail(rule, "'%.255s' cannot have the character '%c'", text, *at);
+                        return rule_fail(rule, "'%.255s' cannot have the character '%c'", text,
+                                         *at);
         if (dns_name_from_text(out, text) == 0) {
                 dns_name_lower(out);
                 if (auth_name_below(out->wire, apex) >= 0)
                         return 0;
                 if (text[strlen(text) - 1] == '.')
-                        return rule_fail(rule, "'%s' is outside the zone %s", text, rule->zone->name);
+                        return rule_fail(rule, "'%s' is outside the zone %s", text,
+                                         rule->zone->name);
                 out->length--;
                 if (dns_name_append_wire(out, apex->wire, apex->length) == 0)
                         return 0;
@@ -57,10 +59,12 @@ static int add_record(struct rule *rule, const char *owner, struct dns_name *nam
                 return rule_fail(rule, "an instance has at most %u records", RULE_RECORDS_MAX);
         if (*owner == '*' && type != DNS_TYPE_NAPTR && rule->flag != 0)
                 return rule_fail(rule, "the target '%s' cannot be a wildcard", owner);
-        if (auth_zone_of(&job->set->auth, name->wire, rule->zone->view)->layers[0] != zone->layers[0])
+        if (auth_zone_of(&job->set->auth, name->wire, rule->zone->view)->layers[0] !=
+            zone->layers[0])
                 return rule_fail(rule, "'%s' belongs to a zone below %s", owner, rule->zone->name);
         if (is_static(rule, name, type))
-                return rule_fail(rule, "static records of %s answer for '%s'", rule->zone->name, owner);
+                return rule_fail(rule, "static records of %s answer for '%s'", rule->zone->name,
+                                 owner);
         record_list_add(&job->records, zone->layers[zone->static_count], name->wire,
                         (size_t)name->length - zone->apex.length, &record, 0);
         return 0;
@@ -70,8 +74,9 @@ static int add_address(struct rule *rule, const char *host, const struct lictor_
 {
         if (address->family == 0)
                 return 0;
-        return add_record(rule, host, &rule->host, address->family == 4 ? DNS_TYPE_A : DNS_TYPE_AAAA,
-                          address->bytes, address->family == 4 ? 4 : 16);
+        return add_record(rule, host, &rule->host,
+                          address->family == 4 ? DNS_TYPE_A : DNS_TYPE_AAAA, address->bytes,
+                          address->family == 4 ? 4 : 16);
 }
 
 // A target must not be an alias (RFC 2782), so the instance's own host name becomes the target.
@@ -79,7 +84,8 @@ static int adopt_host_name(struct rule *rule, const char *name)
 {
         for (unsigned key = RULE_NODE; key <= RULE_HOST; key++)
                 if (rule->values[key] != NULL)
-                        return rule_fail(rule, "the instance has no IP address for the host's name");
+                        return rule_fail(rule,
+                                         "the instance has no IP address for the host's name");
         if (dns_name_from_text(&rule->host, name) < 0)
                 return rule_fail(rule, "the instance's address is no IP address or host name");
         dns_name_lower(&rule->host);
@@ -95,7 +101,8 @@ static int add_host(struct rule *rule)
         rule_host_name(rule, host);
         if (list == NULL) {
                 if (instance->cname != NULL || instance->ipv4.family + instance->ipv6.family == 0)
-                        return adopt_host_name(rule, instance->cname != NULL ? instance->cname : "");
+                        return adopt_host_name(rule,
+                                               instance->cname != NULL ? instance->cname : "");
                 if (add_address(rule, host, &instance->ipv4) < 0)
                         return -EINVAL;
                 return add_address(rule, host, &instance->ipv6);
@@ -180,7 +187,8 @@ static bool is_wanted(const struct zone *zone, const char *wanted)
         struct dns_name labels;
 
         return wanted == NULL ||
-               (dns_name_from_text(&labels, wanted) == 0 && labels.length <= zone->auth.apex.length &&
+               (dns_name_from_text(&labels, wanted) == 0 &&
+                labels.length <= zone->auth.apex.length &&
                 dns_equals_lower(labels.wire, zone->auth.apex.wire, labels.length - 1u));
 }
 
