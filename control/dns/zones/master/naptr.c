@@ -20,19 +20,38 @@ static char *cut(char *text, char delimiter)
         return NULL;
 }
 
+// returns  the length of the character class that a text begins with, or 0.
+static size_t class_length(const char *text)
+{
+        static const char *const classes[] = {"[:alnum:]", "[:alpha:]", "[:blank:]", "[:cntrl:]",
+                                              "[:digit:]", "[:graph:]", "[:lower:]", "[:print:]",
+                                              "[:punct:]", "[:space:]", "[:upper:]", "[:xdigit:]"};
+
+        for (size_t i = 0; i < ARRAY_LEN(classes); i++)
+                if (strncmp(text, classes[i], strlen(classes[i])) == 0)
+                        return strlen(classes[i]);
+        return 0;
+}
+
 // @at  behind a '['. returns  its ']', or NULL.
 static const char *end_of_set(const char *at)
 {
-        at += *at == '^';
-        for (const char *first = at; *at != '\0'; at++) {
-                if (*at == ']' && at > first)
-                        return at;
-                if (at[0] == '[' && at[1] == ':')
-                        at = strchr(at, ']');
-                if (at == NULL || (at[1] == '-' && at[2] != ']' && at[2] < at[0]))
-                        break;
+        const char *const first = at + (*at == '^');
+        size_t length;
+
+        for (at = first; *at != ']' || at == first; at += length) {
+                if (*at == '\0' || (*at == '-' && at > first && at[1] != ']'))
+                        return NULL;
+                if (at[0] == '[' && strchr(":.=", at[1]) != NULL)
+                        length = class_length(at);
+                else if (at[1] == '-' && at[2] != ']')
+                        length = (uint8_t)at[2] >= (uint8_t)at[0] && at[2] != '[' ? 3 : 0;
+                else
+                        length = 1;
+                if (length == 0)
+                        return NULL;
         }
-        return NULL;
+        return at;
 }
 
 // @at  behind a '{'. returns  its '}', or NULL.
