@@ -9,6 +9,7 @@ endfunction()
 lictor_micro(table)
 lictor_micro(answer)
 lictor_micro(frames)
+lictor_micro(zones)
 
 if(TARGET lictor-control)
   lictor_micro(clients)
