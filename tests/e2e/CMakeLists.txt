@@ -16,6 +16,7 @@ if(TARGET lictor)
     contract
     connect
     checks_rpc
+    first_minutes
     lifecycle
     privileges
     security

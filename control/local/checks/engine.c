@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "control/base/late/late.h"
 #include "control/local/ask/transfer.h"
 #include "control/local/ask/trust.h"
 #include "control/local/checks/internal.h"
@@ -73,6 +74,8 @@ static void run(struct check_runner *runner)
         ret = prepare(runner);
         if (ret == 0)
                 ops->begin(runner);
+        else if (ret == -ENOMEM)
+                check_fail(runner, "%s", late_curl_error());
         else
                 check_fail(runner, "%s", check_errno_text(-ret, reason, sizeof(reason)));
 }
