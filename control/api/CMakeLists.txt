@@ -1,14 +1,3 @@
-# The web interface's page as a C array, made again whenever the page changes.
-set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ui/index.html)
-file(READ ui/index.html page HEX)
-string(REGEX REPLACE "(..)" "0x\\1, " page "${page}")
-file(CONFIGURE OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/ui_page.c CONTENT
-"#include \"control/api/ui_page.h\"
-
-const char api_ui_page[] = {${page}};
-const size_t api_ui_page_size = sizeof(api_ui_page);
-")
-
 lictor_shell(ct_api
   SOURCES
     agent_beat.c
@@ -63,9 +52,7 @@ lictor_shell(ct_api
     txn.c
     tag_set.c
     translate.c
-    ui.c
     ui_data.c
-    ${CMAKE_CURRENT_BINARY_DIR}/ui_page.c
     upstream.c
     upstream_answer.c
     upstream_autopilot.c
@@ -87,3 +74,4 @@ add_subdirectory(grpc)
 add_subdirectory(insight)
 add_subdirectory(tokens)
 add_subdirectory(traffic)
+add_subdirectory(ui/serve)

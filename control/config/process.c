@@ -89,8 +89,11 @@ static void set_sockets(struct build *build)
 static int set_ui(struct build *build)
 {
         const json_t *merged = build->merged;
-        bool enabled = setting_bool(merged, "ui_config.enabled",
-                                    setting_bool(merged, "ui", build->config->dev_mode));
+        const char *dir =
+            setting_string(merged, "ui_config.dir", setting_string(merged, "ui_dir", ""));
+        bool enabled =
+            *dir != '\0' || setting_bool(merged, "ui_config.enabled",
+                                         setting_bool(merged, "ui", build->config->dev_mode));
         const char *path = setting_string(merged, "ui_config.content_path",
                                           setting_string(merged, "ui_content_path", "ui"));
         size_t length;

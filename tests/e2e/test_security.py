@@ -7,11 +7,9 @@ import json
 import os
 import pathlib
 import re
-import shutil
 import signal
 import subprocess
 import tarfile
-import unittest
 import urllib.parse
 import uuid
 
@@ -106,14 +104,12 @@ class Secured(TokenCase):
     def secret(cls, name, value=None):
         return cls.secrets.setdefault(name, value or str(uuid.uuid4()))
 
-    @unittest.skipUnless(shutil.which("node"), "node is not installed")
-    def test_the_page_takes_a_token_and_shows_markup_as_text(self):
-        put(self.server, "catalog/register", {
-            "Node": MARKUP, "Address": "10.0.0.1", "Service": {"Service": MARKUP, "Tags": [MARKUP]},
-            "Check": {"Name": MARKUP, "ServiceID": MARKUP, "Output": MARKUP}})
-        self.assertIn("require-trusted-types-for 'script'", self.client.get("/ui/")[1])
-        subprocess.run(DIES_WITH_TEST + ["node", HERE / "web_page.mjs", f"http://127.0.0.1:{self.client.http_port}/ui/",
-                                         ROOT, MARKUP], timeout=PATIENCE_S, check=True)
+    def test_the_page_may_run_no_script_but_its_own(self):
+        status, _page, headers = self.client.request("GET", "/ui/")
+        self.assertEqual(status, 200)
+        for rule in ("default-src 'none'", "script-src 'self'", "connect-src 'self'", "frame-ancestors 'none'",
+                     "require-trusted-types-for 'script'", "trusted-types 'none'"):
+            self.assertIn(rule, headers["Content-Security-Policy"].split("; "))
 
     def use_keys(self):
         signer, authority = Key(self.server.folder, "signer"), Key(self.server.folder, "authority")

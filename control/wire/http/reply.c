@@ -140,6 +140,15 @@ void http_reply_recalled(struct http_request *request, struct http_answer *answe
         request->match.route = answer->route;
 }
 
+// A handler that sets Content-Encoding has compressed the body itself.
+static bool is_encoded(const struct http_request *request)
+{
+        static const char name[] = "Content-Encoding";
+
+        return request->headers != NULL &&
+               memmem(request->headers, request->headers_len, name, sizeof(name)) != NULL;
+}
+
 void http_reply_bytes(struct http_request *request, unsigned status, const char *content_type,
                       char *take_data, size_t len)
 {
@@ -152,7 +161,8 @@ void http_reply_bytes(struct http_request *request, unsigned status, const char 
         }
         if (status >= 400 && strncmp(content_type, "text/", 5) == 0)
                 request->error = strndup(take_data, len < ERROR_LEN_MAX ? len : ERROR_LEN_MAX);
-        compressed = request->takes_gzip && http_compress(request->server, &take_data, &len);
+        compressed = request->takes_gzip && !is_encoded(request) &&
+                     http_compress(request->server, &take_data, &len);
         answer = create(status);
         if (answer == NULL) {
                 free(take_data);

@@ -1,0 +1,106 @@
+// The lists of services and of nodes: what each row says, and in which order.
+import type { Counts, NodeSummary, ServiceSummary, Status } from "./catalog";
+import { compareText, figure, plural } from "./format";
+import { byStatus, gist, worstOf } from "./health";
+
+export interface Row {
+  key: string;
+  label: string;
+  /** Where the row leads. */
+  page: "service" | "node";
+  name: string;
+  Status: Status;
+  counts: Counts;
+  why: string;
+  where: string;
+  since?: number;
+  /** The node whose check is a service's only trouble. */
+  blamedNode?: string;
+  /** What a search looks through. */
+  terms: () => string;
+}
+
+/** From this many services that suffer only from the same node, one row stands for all. */
+const FOLD_MIN = 4;
+
+const andMore = (first = "", count = 1) =>
+  count > 1 ? `${first} and ${figure(count - 1)} more` : first;
+
+export function serviceRow(service: ServiceSummary): Row {
+  const { Name, Worst, Nodes, Kind, Tags = [] } = service;
+  const nodeCount = service.NodeCount ?? Nodes.length;
+  const row: Row = {
+    key: `service/${Name}`,
+    label: Name,
+    page: "service",
+    name: Name,
+    Status: worstOf(service),
+    counts: service,
+    why: (Kind ? [Kind, ...Tags] : Tags).join(", "),
+    where: nodeCount > 1 ? plural(nodeCount, "node") : (Nodes[0] ?? ""),
+    terms: () => [Name, Kind, Worst?.Node, ...Tags, ...Nodes].join(" "),
+  };
+  if (!Worst) return row;
+  return {
+    ...row,
+    why: (Worst.Service ? "" : "Node: ") + (gist(Worst.Output) || Worst.Name),
+    where: andMore(Worst.Node, service.BadNodes),
+    since: Worst.Since,
+    blamedNode: service.Own ? undefined : Worst.Node,
+  };
+}
+
+export function nodeRow(node: NodeSummary): Row {
+  const { Name, Worst, Address, Version, Status } = node;
+  const trouble =
+    Worst && (Worst.Service ? `${Worst.Service}: ` : "") + (gist(Worst.Output) || Worst.Name);
+  return {
+    key: `node/${Name}`,
+    label: Name,
+    page: "node",
+    name: Name,
+    Status,
+    counts: node,
+    why: trouble ?? (Version ? `Version ${Version}` : ""),
+    where: Address,
+    since: Worst?.Since,
+    terms: () => [Name, Address, Version].join(" "),
+  };
+}
+
+/** Failing, warning, healthy; own trouble before a node's; what broke last first; by name. */
+export const worstFirst = (a: Row, b: Row) =>
+  byStatus(a, b) ||
+  Number(!!a.blamedNode) - Number(!!b.blamedNode) ||
+  (b.since ?? 0) - (a.since ?? 0) ||
+  compareText(a.label, b.label);
+
+function foldedRow(node: string, first: Row, group: Row[]): Row {
+  const sum = (member: keyof Counts) => group.reduce((n, row) => n + (row.counts[member] ?? 0), 0);
+  return {
+    ...first,
+    key: `node/${node}`,
+    label: `${plural(group.length, "service")} on ${node}`,
+    page: "node",
+    name: node,
+    where: node,
+    counts: { Passing: sum("Passing"), Warning: sum("Warning"), Critical: sum("Critical") },
+  };
+}
+
+/** Keeps one full disk from burying the list under all the services of its node. */
+export function foldByNode(rows: Row[]): Row[] {
+  const groups = new Map<string, Row[]>();
+  for (const row of rows) {
+    if (!row.blamedNode) continue;
+    if (!groups.has(row.blamedNode)) groups.set(row.blamedNode, []);
+    groups.get(row.blamedNode)?.push(row);
+  }
+  if (groups.size === 0) return rows;
+  return rows.flatMap((row) => {
+    const node = row.blamedNode ?? "";
+    const group = groups.get(node) ?? [];
+    if (group.length < FOLD_MIN) return row;
+    return row === group[0] ? foldedRow(node, row, group) : [];
+  });
+}

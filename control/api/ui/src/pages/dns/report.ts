@@ -1,0 +1,46 @@
+// The answer of /v1/lictor/workers.
+
+/** One value a second, the oldest first. */
+export type Series = number[];
+
+export interface Worker {
+  Name: string;
+  Answered: Series;
+  Slow: Series;
+  Busy: Series;
+  Rcodes: Record<string, Series>;
+  Drops: Record<string, Series>;
+  Totals: { Answered: number; Slow: number; Drops: Record<string, number> };
+}
+
+export interface Report {
+  Node: string;
+  Workers: Worker[];
+  Ports: {
+    Name: string;
+    Driver: string;
+    Up: boolean;
+    Losses: number;
+    Problem?: string;
+    Conflict?: string;
+  }[];
+  Interfaces?: { Name: string; XDP: boolean; Reason?: string }[];
+  TCP: { Connections: number; Answered: number };
+  Table: { Entries: number; MemoryBytes: number; HugePages: boolean; Commits: number };
+}
+
+export const SECONDS = 120;
+
+export const sum = (values: number[]) => values.reduce((a, b) => a + b, 0);
+
+export const latest = (series: Series) => series.at(-1) ?? 0;
+
+/** The sum for each name over all workers and seconds, the largest first. */
+export function sumByName(workers: Record<string, Series>[]): [string, number][] {
+  const sums = new Map<string, number>();
+  for (const [name, series] of workers.flatMap((worker) => Object.entries(worker))) {
+    const words = name.replaceAll("_", " ");
+    sums.set(words, (sums.get(words) ?? 0) + sum(series));
+  }
+  return [...sums].sort((a, b) => b[1] - a[1]);
+}
