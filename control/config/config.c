@@ -5,6 +5,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "control/config/dataplane_ports.h"
 #include "control/config/internal.h"
 
 // Moves a file's "service" or "check" into the list of its "services" or "checks".
@@ -355,6 +356,7 @@ void config_swap_reloadable(struct config *running, struct config *fresh)
         SWAP(running->follow, fresh->follow);
         SWAP(running->node_meta, fresh->node_meta);
         SWAP(running->node_meta_count, fresh->node_meta_count);
+        config_swap_ports(&running->dataplane, &fresh->dataplane);
         SWAP(running->reflect, fresh->reflect);
         SWAP(running->dataplane.guard, fresh->dataplane.guard);
         SWAP(running->panic_share, fresh->panic_share);

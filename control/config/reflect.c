@@ -8,8 +8,10 @@
 
 #include "control/base/bytes/ascii.h"
 #include "control/config/internal.h"
+#include "dataplane/packet/trunk.h"
 #include "dataplane/port/net_address.h"
 #include "dataplane/reflect/reflect.h"
+#include "dataplane/runtime/networks/network_config.h"
 #include "lictor/bytes.h"
 
 static bool has_address(const struct reflect_binding *binding, const struct net_address *address)
@@ -34,44 +36,58 @@ static bool is_broadcast(const struct reflect_binding *binding, const struct net
 }
 
 // returns  what is wrong, or NULL.
-static const char *find_conflict(const struct runtime_port_config *port,
+static const char *find_conflict(const struct network *network,
                                  const struct reflect_binding *binding)
 {
-        struct net_address address;
-
-        if (port->gateway != NULL && net_address_parse(port->gateway, &address) == 0 &&
-            has_address(binding, &address))
+        if (has_address(binding, &network->gateways[binding->ip_version == 6]))
                 return "address is a port's gateway";
-        for (size_t i = 0; i < port->address_count; i++) {
-                if (net_address_parse(port->addresses[i], &address) < 0)
-                        continue;
-                if (has_address(binding, &address))
+        for (size_t i = 0; i < network->address_count; i++) {
+                if (has_address(binding, &network->addresses[i]))
                         return "address belongs to a port; a service needs one of its own";
-                if (is_broadcast(binding, &address))
+                if (is_broadcast(binding, &network->addresses[i]))
                         return "address is the broadcast address of a port's subnet";
         }
+        return NULL;
+}
+
+// returns  what is wrong with the binding at *index, or NULL.
+static const char *find_fault(const struct config *config, size_t *index)
+{
+        const struct config_reflect *reflect = &config->reflect;
+        bool is_served[TRUNK_ID_COUNT] = {false};
+        struct network network;
+        const char *fault;
+
+        for (size_t p = 0; p < config->dataplane.port_count; p++) {
+                for (size_t n = 0; network_config_get(&config->dataplane.ports[p], n, &network);
+                     n++) {
+                        is_served[network.vlan] |= network.address_count > 0;
+                        for (*index = 0; *index < reflect->count; ++*index)
+                                if ((fault = find_conflict(&network, &reflect->bindings[*index])) !=
+                                    NULL)
+                                        return fault;
+                }
+        }
+        for (*index = 0; *index < reflect->count; ++*index)
+                if (!is_served[reflect->bindings[*index].vlan])
+                        return "vlan must name a VLAN in which a port has an address";
         return NULL;
 }
 
 int config_reflect_check(const struct config *config, char *error, size_t error_size)
 {
         const struct config_reflect *reflect = &config->reflect;
+        size_t i;
+        const char *fault = find_fault(config, &i);
 
         if (reflect->count > 0 && config->dataplane.driver != RUNTIME_DPDK)
                 return error_set(error, error_size,
                                  "dataplane.reflect needs \"driver\": \"dpdk\"; "
                                  "ports.health works with any driver");
-        for (size_t i = 0; i < reflect->count; i++) {
-                const json_t *entry = json_array_get(reflect->entries, i);
-                const char *fault = NULL;
-
-                for (size_t k = 0; fault == NULL && k < config->dataplane.port_count; k++)
-                        fault = find_conflict(&config->dataplane.ports[k], &reflect->bindings[i]);
-                if (fault != NULL)
-                        return error_set(error, error_size, "dataplane.reflect[%zu] (\"%s\"): %s",
-                                         i, setting_string(entry, "address", ""), fault);
-        }
-        return 0;
+        if (fault == NULL)
+                return 0;
+        return error_set(error, error_size, "dataplane.reflect[%zu] (\"%s\"): %s", i,
+                         setting_string(json_array_get(reflect->entries, i), "address", ""), fault);
 }
 
 // returns  what is wrong, or NULL.
@@ -126,6 +142,8 @@ static const char *set_probes(const json_t *entry, struct reflect_binding *b)
                 return "udp_port 7784 is S-BFD's; set sbfd_discriminator instead";
         if (discriminator < 0 || discriminator > UINT32_MAX)
                 return "sbfd_discriminator must be between 1 and 4294967295, or 0 for none";
+        if (!read_port(entry, "vlan", &b->vlan) || b->vlan > TRUNK_ID_MAX)
+                return "vlan must be between 1 and 4094, or 0 for none";
         b->sbfd_discriminator = (uint32_t)discriminator;
         return NULL;
 }

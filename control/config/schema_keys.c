@@ -219,15 +219,36 @@ static const struct schema_field dataplane_reflect_fields[] = {
     INT("agent_port"),
     INT("udp_port"),
     INT("sbfd_discriminator"),
+    INT("vlan"),
     END,
 };
 
 static const struct schema_field probe_fields[] = {
     STRINGS("allowed_prefixes"), INT("rate"), INT("target_rate"), DURATION("max_backoff"), END};
 
+static const struct schema_field vlan_fields[] = {INT("id"),
+                                                  STRINGS("addresses"),
+                                                  STRING("gateway"),
+                                                  STRING("gateway6"),
+                                                  STRING("exception"),
+                                                  INT("mtu"),
+                                                  END};
+
+static const struct schema_field bond_fields[] = {STRING("mode"), STRINGS("members"), END};
+
 static const struct schema_field dataplane_port_fields[] = {
-    STRING("device"),    STRING("mac"), STRINGS("addresses"), STRING("gateway"), INT("queues"),
-    STRING("exception"), END,
+    STRING("device"),
+    STRING("mac"),
+    STRINGS("addresses"),
+    STRING("gateway"),
+    INT("queues"),
+    STRING("gateway6"),
+    INT("mtu"),
+    INT("vlan"),
+    OBJECTS("vlans", vlan_fields),
+    OBJECT("bond", bond_fields),
+    STRING("exception"),
+    END,
 };
 
 static const struct schema_field guard_fields[] = {

@@ -9,6 +9,7 @@
 
 #include "control/config/settings.h"
 #include "dataplane/port/device_backing.h"
+#include "dataplane/runtime/networks/network_config.h"
 
 #define CAP(name) (UINT64_C(1) << CAP_##name)
 #define FOR_XDP                                                                                    \
@@ -40,6 +41,19 @@ static uint64_t needed_by_device(const char *device)
         return FOR_HARDWARE;
 }
 
+static uint64_t needed_by_port(const struct runtime_port_config *port)
+{
+        uint64_t needed = port->bond.member_count == 0 ? needed_by_device(port->device) : 0;
+        struct network network;
+
+        for (size_t i = 0; i < port->bond.member_count; i++)
+                needed |= needed_by_device(port->bond.members[i]);
+        for (size_t i = 0; network_config_get(port, i, &network); i++)
+                if (network.interface[0] != '\0')
+                        needed |= CAP(NET_ADMIN);
+        return needed;
+}
+
 static bool has_low_port(const struct config *config)
 {
         const char *name;
@@ -66,11 +80,8 @@ static uint64_t needed_by(const struct config *config)
         const struct runtime_config *dataplane = &config->dataplane;
         uint64_t needed = dataplane->driver == RUNTIME_AUTO ? FOR_XDP : 0;
 
-        for (size_t i = 0; i < dataplane->port_count; i++) {
-                needed |= needed_by_device(dataplane->ports[i].device);
-                if (dataplane->ports[i].exception != NULL)
-                        needed |= CAP(NET_ADMIN);
-        }
+        for (size_t i = 0; i < dataplane->port_count; i++)
+                needed |= needed_by_port(&dataplane->ports[i]);
         if (has_low_port(config))
                 needed |= CAP(NET_BIND_SERVICE);
         if (!has_ping_sockets())

@@ -14,12 +14,14 @@
 #include "control/dns/resolver.h"
 #include "control/dns/shared_failover.h"
 #include "control/dns/zones/zones.h"
+#include "control/local/probes/probes.h"
 #include "control/local/services/local.h"
 #include "control/start/check.h"
 #include "control/start/notify.h"
 #include "control/start/start_internal.h"
 #include "control/wire/tls/context.h"
 #include "dataplane/plane/plane.h"
+#include "dataplane/runtime/networks/network_change.h"
 
 // Reads files, which may lie on a disk that hangs, and parses what may be thousands of services.
 static int build_again(const struct config_input *input, struct config **out, char *error,
@@ -52,7 +54,7 @@ static int apply_again(struct agent *agent, char *error, size_t error_size)
         int ret;
 
         snprintf(error, error_size, "out of memory");
-        // A reload brings new bound addresses, but the ports and the driver stay.
+        // A reload brings new bound addresses, but the driver stays, and so may a port.
         ret = config_reflect_check(agent->config, error, error_size);
         if (ret == 0)
                 ret = front_configure(agent, error, error_size);
@@ -92,6 +94,7 @@ struct reloading {
         struct reloading *next;
         struct config *fresh;
         struct tls_files *tls_files;
+        struct network_change *networks;
         struct zone_set *zones;
         int result;
         char error[1024];
@@ -112,8 +115,40 @@ static void build_in_pool(uv_work_t *work)
         if (reloading->result == 0)
                 reloading->result = zone_set_load(reloading->fresh, &reloading->zones,
                                                   reloading->error, sizeof(reloading->error));
+        if (reloading->result == 0)
+                reloading->result = network_change_prepare(
+                    &reloading->agent->config->dataplane, &reloading->fresh->dataplane,
+                    &reloading->networks,
+                    &(struct port_error){reloading->error, sizeof(reloading->error)});
         if (reloading->result < 0)
                 config_destroy(reloading->fresh);
+}
+
+static void warn_of_fixed_ports(const struct agent *agent, const struct runtime_config *fresh)
+{
+        const struct runtime_config *running = &agent->config->dataplane;
+
+        if (running->port_count != fresh->port_count)
+                log_warn(agent->log, "agent.dataplane",
+                         "Adding or removing a port needs a restart");
+        for (size_t i = 0; i < running->port_count; i++)
+                if (network_config_match(&running->ports[i], fresh) == NULL)
+                        log_warn(
+                            agent->log, "agent.dataplane",
+                            "Port stays as it was, since its change needs a restart: device=%s",
+                            running->ports[i].device);
+}
+
+static void finish_networks(struct reloading *reloading)
+{
+        struct agent *agent = reloading->agent;
+
+        if (reloading->networks == NULL)
+                return;
+        network_change_finish(agent->stopping ? NULL : agent->runtime, reloading->networks,
+                              reloading->result == 0);
+        if (!agent->stopping)
+                probes_reroute(agent->probes);
 }
 
 static void take_over(struct reloading *reloading)
@@ -130,12 +165,15 @@ static void take_over(struct reloading *reloading)
         }
         if (reloading->result < 0) {
                 config_swap_reloadable(agent->config, reloading->fresh);
+                if (agent->runtime != NULL)
+                        (void)runtime_set_guard(agent->runtime, &agent->config->dataplane.guard);
                 return;
         }
         agent->log->level = agent->config->log_level;
         zones_serve(agent->zones, reloading->zones);
         reloading->zones = NULL;
         tokens_reload(agent->tokens);
+        warn_of_fixed_ports(agent, &reloading->fresh->dataplane);
 }
 
 static void begin(struct reloading *reloading);
@@ -155,6 +193,7 @@ static void on_built(uv_work_t *work, int status)
                 }
                 config_destroy(reloading->fresh);
         }
+        finish_networks(reloading);
         tls_files_free(reloading->tls_files);
         zones_discard(agent->zones, reloading->zones);
         agent_tell_ready(agent);

@@ -30,8 +30,10 @@ int memif_ring_init(struct memif_ring *ring, enum memif_direction direction,
                                              (sizeof(struct memif_descriptor) << place.log2_size));
         if (shared == NULL || __atomic_load_n(&shared->cookie, __ATOMIC_RELAXED) != MEMIF_COOKIE)
                 return -EINVAL;
-        *ring = (struct memif_ring){
-            .shared = shared, .regions = regions, .mask = (uint16_t)((1u << place.log2_size) - 1)};
+        *ring = (struct memif_ring){.shared = shared,
+                                    .regions = regions,
+                                    .slot.bytes = VIRTQUEUE_SLOT_BYTES,
+                                    .mask = (uint16_t)((1u << place.log2_size) - 1)};
         if (direction == MEMIF_FROM_CLIENT)
                 __atomic_store_n(&shared->flags, MEMIF_NO_INTERRUPT, __ATOMIC_RELAXED);
         return 0;
@@ -119,8 +121,11 @@ static inline bool gather(const struct memif_ring *ring, unsigned *next, unsigne
                 const struct buffer buffer = buffer_of(ring, d);
 
                 goes_on = (__atomic_load_n(&d->flags, __ATOMIC_RELAXED) & MEMIF_NEXT) != 0;
-                is_whole =
-                    is_whole && buffer.data != NULL && buffer.length <= VIRTQUEUE_SLOT_BYTES - at;
+                is_whole = is_whole && buffer.data != NULL;
+                if (is_whole && buffer.length > ring->slot.bytes - at) {
+                        slot_count_oversized(ring->slot);
+                        is_whole = false;
+                }
                 if (is_whole) {
                         copy_frame(slot + at, buffer.data, buffer.length);
                         at += buffer.length;
@@ -140,8 +145,7 @@ __attribute__((flatten)) unsigned memif_ring_receive(struct memif_ring *ring, ui
         unsigned next = 0, count = 0;
 
         while (next < end && next < n) {
-                if (gather(&r, &next, end, slots + (size_t)count * VIRTQUEUE_SLOT_BYTES,
-                           &lengths[count]))
+                if (gather(&r, &next, end, slots + (size_t)count * r.slot.bytes, &lengths[count]))
                         count++;
                 else
                         __atomic_store_n(dropped, *dropped + 1, __ATOMIC_RELAXED);

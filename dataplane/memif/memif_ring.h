@@ -50,6 +50,7 @@ struct memif_place {
 struct memif_ring {
         struct memif_shared *shared;
         const struct guest_region *regions;
+        struct slot_size slot; /* as in a virtqueue */
         uint16_t mask;
         uint16_t head; /* the client's, when last looked at */
         uint16_t tail;

@@ -25,6 +25,10 @@ struct frame_host {
         uint8_t ipv6_count;
         uint8_t ipv4[FRAME_ADDRESS_MAX][4];
         uint8_t ipv6[FRAME_ADDRESS_MAX][16];
+        bool is_confined; /* to its VLAN: the kernel gets nothing for other unicast addresses */
+        uint16_t vlan;    /* of the frames that it originates; 0: untagged */
+        const struct trunk
+            *trunk; /* chooses each frame's host in a burst; NULL: this one has all */
 };
 
 enum frame_verdict {
@@ -45,6 +49,9 @@ enum frame_verdict {
         FRAME_DROP_BAD_ARP,
         FRAME_DROP_BAD_ICMP,
         FRAME_DROP_UNHANDLED, /* well-formed, not ours, and no kernel interface */
+        FRAME_DROP_UNKNOWN_VLAN,
+        FRAME_DROP_DOUBLE_TAG,
+        FRAME_DROP_OVERSIZED,
         FRAME_VERDICT_COUNT
 };
 
@@ -93,6 +100,11 @@ bool frame_classify_plain(const struct frame_host *host, uint16_t port, const ui
                           uint16_t length, uint16_t capacity, struct frame_checksums checksums,
                           struct frame_info *info);
 
+/** frame_classify_plain for a frame that is known to have a VLAN tag. */
+bool frame_classify_tagged(const struct frame_host *host, uint16_t port, const uint8_t *data,
+                           uint16_t length, uint16_t capacity, struct frame_checksums checksums,
+                           struct frame_info *info);
+
 /** frame_classify without its short way for plain queries. */
 enum frame_verdict frame_classify_any(const struct frame_host *host, uint8_t *data, uint16_t length,
                                       uint16_t capacity, struct frame_checksums checksums,
@@ -118,7 +130,7 @@ uint16_t frame_finish_answer(const struct frame_host *host, uint8_t *data,
                              const struct frame_info *info, uint16_t message_length, bool offload);
 
 #define FRAME_ANNOUNCEMENT_MAX  (4 * FRAME_ADDRESS_MAX)
-#define FRAME_ANNOUNCEMENT_SIZE 86u /* an advertisement with its option */
+#define FRAME_ANNOUNCEMENT_SIZE 90u /* a tagged advertisement with its option */
 
 struct frame_announcement {
         uint16_t length;

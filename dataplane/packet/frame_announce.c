@@ -1,5 +1,6 @@
 #include "dataplane/packet/checksum.h"
 #include "dataplane/packet/frame_internal.h"
+#include "dataplane/packet/trunk.h"
 
 static uint8_t *begin(struct frame_announcement *a, const struct frame_host *host,
                       const uint8_t *destination, uint16_t ethertype, uint16_t length)
@@ -79,5 +80,7 @@ unsigned frame_announce(const struct frame_host *host,
                 write_solicitation(&out[n++], host, host->ipv6[i]);
                 write_advertisement(&out[n++], host, host->ipv6[i]);
         }
+        for (unsigned i = 0; i < n; i++)
+                out[i].length = trunk_push_tag(out[i].bytes, out[i].length, host->vlan);
         return n;
 }

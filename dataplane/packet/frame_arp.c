@@ -50,7 +50,7 @@ enum frame_verdict frame_classify_arp(const struct frame_packet *p)
         if (operation == ARP_REPLY || memcmp(arp + ARP_SENDER_IP, arp + ARP_TARGET_IP, 4) == 0)
                 return frame_leave(p, FRAME_DROP_UNHANDLED);
         if (!frame_is_our_ipv4(p->host, arp + ARP_TARGET_IP))
-                return frame_leave(p, FRAME_DROP_NOT_FOR_US);
+                return frame_leave_foreign(p, false);
         answer(p->host, p->data, arp);
         p->info->frame_length = (uint16_t)(p->info->l2_length + ARP_LENGTH);
         return FRAME_REPLY;

@@ -1,11 +1,5 @@
 #include "dataplane/packet/frame_internal.h"
 
-static bool is_vlan(uint16_t ethertype)
-{
-        return ethertype == ETHERTYPE_VLAN || ethertype == ETHERTYPE_QINQ ||
-               ethertype == ETHERTYPE_QINQ_OLD;
-}
-
 // Not inline, so that the loop over plain frames keeps its registers.
 __attribute__((noinline)) enum frame_verdict
 frame_classify_any(const struct frame_host *host, uint8_t *data, uint16_t length, uint16_t capacity,
@@ -33,7 +27,7 @@ frame_classify_any(const struct frame_host *host, uint8_t *data, uint16_t length
                 return FRAME_DROP_BAD_SOURCE;
 
         ethertype = load_be16(data + ETHER_TYPE);
-        for (unsigned tags = 0; is_vlan(ethertype) && tags < VLAN_TAGS_MAX; tags++) {
+        for (unsigned tags = 0; frame_is_tag(ethertype) && tags < VLAN_TAGS_MAX; tags++) {
                 if (length < l2_length + VLAN_LENGTH)
                         return FRAME_DROP_SHORT;
                 ethertype = load_be16(data + l2_length + 2);
@@ -84,6 +78,9 @@ const char *frame_verdict_name(enum frame_verdict verdict)
             [FRAME_DROP_BAD_ARP] = "bad_arp",
             [FRAME_DROP_BAD_ICMP] = "bad_icmp",
             [FRAME_DROP_UNHANDLED] = "unhandled",
+            [FRAME_DROP_UNKNOWN_VLAN] = "unknown_vlan",
+            [FRAME_DROP_DOUBLE_TAG] = "double_tag",
+            [FRAME_DROP_OVERSIZED] = "oversized",
         };
 
         return (unsigned)verdict < FRAME_VERDICT_COUNT ? names[verdict] : "unknown";

@@ -52,7 +52,7 @@ uint16_t frame_finish_changed(const struct frame_host *host, uint8_t *data,
                               const struct frame_info *info, uint16_t message_length,
                               uint16_t sum_change)
 {
-        uint8_t *ip = data + ETHER_LENGTH, *udp = ip + IPV4_LENGTH;
+        uint8_t *ip = data + info->l2_length, *udp = ip + IPV4_LENGTH;
         uint16_t udp_length = (uint16_t)(UDP_LENGTH + message_length);
         uint16_t asked_length = (uint16_t)(UDP_LENGTH + info->message_length);
         // The length is summed twice, for it stands in the pseudo-header too (RFC 1624).
@@ -63,7 +63,7 @@ uint16_t frame_finish_changed(const struct frame_host *host, uint8_t *data,
         frame_turn_ether(host, data);
         turn_ipv4(ip, udp_length, false);
         turn_udp(udp, udp_length, udp_checksum(sum));
-        return (uint16_t)(ETHER_LENGTH + IPV4_LENGTH + udp_length);
+        return (uint16_t)(info->l2_length + IPV4_LENGTH + udp_length);
 }
 
 static uint64_t turn_ipv6(uint8_t *ip, uint16_t udp_length)

@@ -90,6 +90,26 @@ static inline enum frame_verdict frame_leave(const struct frame_packet *p,
         return p->host->has_exception ? FRAME_EXCEPTION : without_exception;
 }
 
+/* A packet for an address that is not ours. The kernel would answer for those of other VLANs. */
+static inline enum frame_verdict frame_leave_foreign(const struct frame_packet *p,
+                                                     bool is_link_scoped)
+{
+        return p->host->is_confined && !is_link_scoped ? FRAME_DROP_NOT_FOR_US
+                                                       : frame_leave(p, FRAME_DROP_NOT_FOR_US);
+}
+
+/* A packet of which only so many bytes are there: ports cut what their buffers do not hold. */
+static inline enum frame_verdict frame_refuse_cut(const struct frame_packet *p, uint16_t available)
+{
+        return available > p->host->mtu ? FRAME_DROP_OVERSIZED : FRAME_DROP_BAD_IP_HEADER;
+}
+
+static inline bool frame_is_tag(uint16_t ethertype)
+{
+        return ethertype == ETHERTYPE_VLAN || ethertype == ETHERTYPE_QINQ ||
+               ethertype == ETHERTYPE_QINQ_OLD;
+}
+
 /* Another station uses an address of ours: the length bytes at offset. */
 static inline enum frame_verdict frame_contest(const struct frame_packet *p, size_t offset,
                                                uint16_t length)

@@ -30,13 +30,14 @@ enum frame_verdict frame_classify_ipv4(const struct frame_packet *p)
         header_length = (uint16_t)((ip[0] & 0x0f) * 4);
         total_length = load_be16(ip + IPV4_TOTAL_LENGTH);
         // Bytes behind total_length are Ethernet padding.
-        if (ip[0] >> 4 != 4 || header_length < IPV4_LENGTH || total_length < header_length ||
-            total_length > available)
+        if (ip[0] >> 4 != 4 || header_length < IPV4_LENGTH || total_length < header_length)
                 return FRAME_DROP_BAD_IP_HEADER;
+        if (total_length > available)
+                return frame_refuse_cut(p, available);
         if (!header_checksum_good(p, ip, header_length))
                 return FRAME_DROP_BAD_IP_CHECKSUM;
         if (!frame_is_our_ipv4(p->host, ip + IPV4_DESTINATION))
-                return frame_leave(p, FRAME_DROP_NOT_FOR_US);
+                return frame_leave_foreign(p, ip[IPV4_DESTINATION] >= 224);
         // Our address in a frame to a group: RFC 1122 3.3.6 wants silence.
         if (!p->unicast)
                 return FRAME_DROP_NOT_FOR_US;

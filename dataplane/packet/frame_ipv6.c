@@ -70,8 +70,10 @@ enum frame_verdict frame_classify_ipv6(const struct frame_packet *p)
         if (available < IPV6_LENGTH)
                 return FRAME_DROP_SHORT;
         length = load_be16(ip + IPV6_PAYLOAD_LENGTH);
-        if (ip[0] >> 4 != 6 || length > available - IPV6_LENGTH)
+        if (ip[0] >> 4 != 6)
                 return FRAME_DROP_BAD_IP_HEADER;
+        if (length > available - IPV6_LENGTH)
+                return frame_refuse_cut(p, available);
 
         p->info->ip_version = 6;
         p->info->l3_length = IPV6_LENGTH;
@@ -84,7 +86,7 @@ enum frame_verdict frame_classify_ipv6(const struct frame_packet *p)
                 return frame_leave(p, FRAME_DROP_NOT_FOR_US);
         }
         if (!frame_is_our_ipv6(p->host, ip + IPV6_DESTINATION))
-                return frame_leave(p, FRAME_DROP_NOT_FOR_US);
+                return frame_leave_foreign(p, load_be16(ip + IPV6_DESTINATION) == 0xfe80);
         if (!p->unicast)
                 return FRAME_DROP_NOT_FOR_US;
         if (next_header == PROTOCOL_UDP)

@@ -3,7 +3,7 @@
 #include "dataplane/packet/checksum.h"
 #include "dataplane/packet/frame_internal.h"
 
-#define PLAIN_HEADERS (ETHER_LENGTH + IPV4_LENGTH + UDP_LENGTH)
+#define PLAIN_HEADERS (IPV4_LENGTH + UDP_LENGTH)
 
 // Addresses, UDP header and the shortest question for a service are at least so many words.
 #define SUMMED_WORDS 5u
@@ -21,15 +21,16 @@ static inline bool is_right(uint64_t sum)
 
 // Whether the frame is to our MAC, from one other station, and UDP in an unfragmented IPv4 packet
 // without options.
-static inline bool has_plain_headers(const struct frame_host *host, const uint8_t *data)
+static inline bool has_plain_headers(const struct frame_host *host, const uint8_t *data,
+                                     const uint8_t *ip)
 {
         const uint64_t mac = WORD(255, 255, 255, 255, 255, 255), group = WORD([ETHER_SOURCE] = 1);
         const uint64_t us = load_u64(host) & mac;
 
         return (load_u64(data) & (mac | group)) == us &&
                (load_u64(data + ETHER_SOURCE) & mac) != us &&
-               (load_u64(data + ETHER_TYPE) & WORD(255, 255, 255)) == WORD(8, 0, 0x45) &&
-               (load_u64(data + ETHER_LENGTH + IPV4_FRAGMENT) & WORD(0x3f, 255, 0, 255)) ==
+               (load_u64(ip - 2) & WORD(255, 255, 255)) == WORD(8, 0, 0x45) &&
+               (load_u64(ip + IPV4_FRAGMENT) & WORD(0x3f, 255, 0, 255)) ==
                    WORD(0, 0, 0, PROTOCOL_UDP);
 }
 
@@ -58,20 +59,22 @@ static inline bool has_right_udp_checksum(const uint8_t *ip, size_t udp_length)
         return is_right(checksum_add_word(sum, checksum_load_last(end, (size_t)(end - at))));
 }
 
-bool frame_classify_plain(const struct frame_host *host, uint16_t port, const uint8_t *data,
-                          uint16_t length, uint16_t capacity, struct frame_checksums checksums,
-                          struct frame_info *info)
+// Compiled for each length of the Ethernet header, so that all offsets are constants.
+__attribute__((always_inline)) static inline bool
+classify(uint16_t l2_length, const struct frame_host *host, uint16_t port, const uint8_t *data,
+         uint16_t length, uint16_t capacity, struct frame_checksums checksums,
+         struct frame_info *info)
 {
-        const uint8_t *ip = data + ETHER_LENGTH;
+        const uint8_t *ip = data + l2_length;
         unsigned total_length, udp_length, room;
         bool must_sum;
 
-        if (length < PLAIN_HEADERS || !has_plain_headers(host, data) ||
+        if (length < l2_length + PLAIN_HEADERS || !has_plain_headers(host, data, ip) ||
             !is_for_us(host, port, ip) || checksums.ip == FRAME_CHECKSUM_BAD)
                 return false;
         total_length = load_be16(ip + IPV4_TOTAL_LENGTH);
         udp_length = load_be16(ip + IPV4_LENGTH + UDP_DATAGRAM_LENGTH);
-        if (total_length > (unsigned)length - ETHER_LENGTH || udp_length < UDP_LENGTH ||
+        if (total_length > (unsigned)length - l2_length || udp_length < UDP_LENGTH ||
             udp_length + IPV4_LENGTH > total_length)
                 return false;
         if (checksums.ip == FRAME_CHECKSUM_UNKNOWN && !is_right(checksum_ipv4_header(ip)))
@@ -82,18 +85,33 @@ bool frame_classify_plain(const struct frame_host *host, uint16_t port, const ui
         if (must_sum &&
             (checksums.udp == FRAME_CHECKSUM_BAD || !has_right_udp_checksum(ip, udp_length)))
                 return false;
-        room = (unsigned)capacity - ETHER_LENGTH;
+        room = (unsigned)capacity - l2_length;
         if (room > host->mtu)
                 room = host->mtu;
         if (room < IPV4_LENGTH + UDP_LENGTH)
                 return false;
-        info->l2_length = ETHER_LENGTH;
+        info->l2_length = l2_length;
         info->l3_length = IPV4_LENGTH;
-        info->message_offset = PLAIN_HEADERS;
+        info->message_offset = (uint16_t)(l2_length + PLAIN_HEADERS);
         info->message_length = (uint16_t)(udp_length - UDP_LENGTH);
         info->message_max = (uint16_t)(room - (IPV4_LENGTH + UDP_LENGTH));
         info->frame_length = 0;
         info->ip_version = 4;
         info->sum_known = must_sum;
         return true;
+}
+
+bool frame_classify_plain(const struct frame_host *host, uint16_t port, const uint8_t *data,
+                          uint16_t length, uint16_t capacity, struct frame_checksums checksums,
+                          struct frame_info *info)
+{
+        return classify(ETHER_LENGTH, host, port, data, length, capacity, checksums, info);
+}
+
+bool frame_classify_tagged(const struct frame_host *host, uint16_t port, const uint8_t *data,
+                           uint16_t length, uint16_t capacity, struct frame_checksums checksums,
+                           struct frame_info *info)
+{
+        return classify(ETHER_LENGTH + VLAN_LENGTH, host, port, data, length, capacity, checksums,
+                        info);
 }

@@ -48,3 +48,9 @@ enum presence_action presence_step(struct presence *p, uint64_t now_ms, enum pre
             now_ms + (p->announcements_left > 0 ? ANNOUNCEMENT_INTERVAL_MS : DEFENCE_INTERVAL_MS);
         return PRESENCE_ANNOUNCE;
 }
+
+void presence_renew(struct presence *p)
+{
+        p->announcements_left = ANNOUNCEMENT_COUNT;
+        p->announce_ms = 0;
+}

@@ -43,4 +43,7 @@ void presence_postpone(struct presence *p, uint64_t now_ms);
 /** Whether another station has lately claimed an address. */
 bool presence_is_contested(const struct presence *p, uint64_t now_ms);
 
+/** Announce as if the link had just come up: addresses have changed, or the way to them. */
+void presence_renew(struct presence *p);
+
 #endif

@@ -124,3 +124,10 @@ void device_backing_parse(const char *device, struct device_backing *out)
                 return;
         }
 }
+
+bool device_is_same(const char *a, const char *b)
+{
+        const size_t length = strcspn(a, ",");
+
+        return length == strcspn(b, ",") && strncmp(a, b, length) == 0;
+}

@@ -39,4 +39,7 @@ bool device_argument(const char *device, const char *key, char *out, size_t size
 /** Whether the driver of a device is net_NAME, or eth_NAME as it used to be called. */
 bool device_has_driver(const char *device, const char *name);
 
+/** Whether two devargs name one device. */
+bool device_is_same(const char *a, const char *b);
+
 #endif

@@ -40,51 +40,6 @@ static bool has_driver(const struct ethdev_setup *s, const char *name)
         return strcmp(s->info.driver_name, name) == 0;
 }
 
-// "net_tap0,iface=x" and "vdev:net_tap0" both name the device "net_tap0".
-static void device_name(const char *device, char *name, size_t size)
-{
-        snprintf(name, size, "%.*s", (int)strcspn(device, ","), device);
-}
-
-static int find_port(const char *device, uint16_t *id)
-{
-        char name[RTE_ETH_NAME_MAX_LEN];
-        struct rte_dev_iterator iterator;
-        uint16_t candidate;
-
-        device_name(device, name, sizeof(name));
-        if (rte_eth_dev_get_port_by_name(name, id) == 0)
-                return 0;
-        RTE_ETH_FOREACH_MATCHING_DEV(candidate, name, &iterator)
-        {
-                *id = candidate;
-                rte_eth_iterator_cleanup(&iterator);
-                return 0;
-        }
-        return -ENODEV;
-}
-
-static int probe(const char *device, uint16_t *id, const struct port_error *error)
-{
-        int ret;
-
-        if (find_port(device, id) == 0)
-                return 0;
-        eal_forget_error();
-        ret = rte_dev_probe(device);
-        if (ret == 0)
-                ret = find_port(device, id);
-        if (ret < 0)
-                return port_fail(
-                    error, ret,
-                    "dataplane: port %s: no such device or no right to it (%s); a virtual one is "
-                    "named after its driver, as net_tap0,iface=tap0, and may need CAP_NET_ADMIN; a "
-                    "PCI one must be bound to vfio-pci (dpdk-devbind.py --status) and --no-pci not "
-                    "be given",
-                    device, eal_first_error(strerror(-ret)));
-        return 0;
-}
-
 static int fail(const struct port_error *error, const struct ethdev_setup *s, int code,
                 const char *what)
 {
@@ -124,15 +79,20 @@ static int choose_queues(const struct ethdev_setup *s, const struct port_error *
         return 0;
 }
 
+static bool is_jumbo_tap(const struct ethdev_port *p)
+{
+        return p->backing.kind == BACKING_TAP && p->mtu > RTE_ETHER_MTU;
+}
+
 static void choose_configuration(struct ethdev_setup *s)
 {
         struct ethdev_port *p = s->port;
 
-        s->conf.rxmode.mtu = p->mtu;
+        s->conf.rxmode.mtu = ethdev_mtu_of_driver(p);
         s->conf.rxmode.offloads = s->info.rx_offload_capa & RX_CHECKSUMS;
         if (p->openings == 0)
-                p->fills_checksums =
-                    (s->info.tx_offload_capa & TX_CHECKSUMS) == TX_CHECKSUMS && !p->config.forwards;
+                p->fills_checksums = (s->info.tx_offload_capa & TX_CHECKSUMS) == TX_CHECKSUMS &&
+                                     !p->config.forwards && !is_jumbo_tap(p);
         // All packets of a queue come from its own pool and are never shared.
         if (!p->config.forwards)
                 s->conf.txmode.offloads =
@@ -140,6 +100,9 @@ static void choose_configuration(struct ethdev_setup *s)
                     (s->info.tx_offload_capa & RTE_ETH_TX_OFFLOAD_MBUF_FAST_FREE);
         else
                 s->conf.txmode.offloads = s->info.tx_offload_capa & RTE_ETH_TX_OFFLOAD_MULTI_SEGS;
+        // LACP's frames come from a pool of the driver's.
+        if (p->bond != NULL)
+                s->conf.txmode.offloads &= ~RTE_ETH_TX_OFFLOAD_MBUF_FAST_FREE;
         if (p->queue_count > 1 && ethdev_rss_fields(s->info.flow_type_rss_offloads) != 0) {
                 s->conf.rxmode.mq_mode = RTE_ETH_MQ_RX_RSS;
                 s->conf.rx_adv_conf.rss_conf.rss_hf =
@@ -153,7 +116,10 @@ static void choose_configuration(struct ethdev_setup *s)
 
 static unsigned pool_size(const struct ethdev_setup *s)
 {
-        return s->rx_descriptors + s->tx_descriptors + KERNEL_BUFFERS + 2 * POOL_CACHE +
+        const unsigned devices =
+            s->port->bond != NULL ? (unsigned)s->port->config.bond.member_count : 1;
+
+        return devices * (s->rx_descriptors + s->tx_descriptors) + KERNEL_BUFFERS + 2 * POOL_CACHE +
                PORT_BURST_MAX + s->port->config.spare_buffers +
                (has_driver(s, "net_af_xdp") ? AF_XDP_BUFFERS : 0);
 }
@@ -254,9 +220,9 @@ static int configure(struct ethdev_setup *s, const struct port_error *error)
 
         if (ret < 0)
                 return ret;
-        ret = p->openings > 0 ? 0 : rte_eth_dev_get_mtu(p->id, &p->mtu);
+        ret = p->openings > 0 ? 0 : ethdev_mtu_choose(p, &s->info, error);
         if (ret < 0)
-                return fail(error, s, ret, "cannot tell its MTU");
+                return ret;
         choose_configuration(s);
         ret = rte_eth_dev_configure(p->id, p->queue_count, p->queue_count, &s->conf);
         if (ret < 0)
@@ -299,7 +265,7 @@ static int set_identity(const struct ethdev_setup *s)
                 if (p->config.mac == NULL && is_tap_wire(s))
                         p->mac[5] ^= 1;
         }
-        if (p->config.mac != NULL && !is_tap_wire(s)) {
+        if (p->config.mac != NULL && !is_tap_wire(s) && p->bond == NULL) {
                 memcpy(mac.addr_bytes, p->mac, 6);
                 // A device that keeps its own MAC must pass all frames, or it would drop ours.
                 if (rte_eth_dev_default_mac_addr_set(p->id, &mac) < 0)
@@ -313,6 +279,7 @@ static int set_identity(const struct ethdev_setup *s)
 static void attach_queues(struct ethdev_port *p)
 {
         for (uint16_t i = 0; i < p->queue_count; i++) {
+                p->queues[i].tap_fd = p->interface.tap;
                 if (p->openings > 0)
                         ethdev_queue_attach(&p->queues[i], p->id, p->pools[i]);
                 else if (p->config.copies)
@@ -320,6 +287,10 @@ static void attach_queues(struct ethdev_port *p)
                 else
                         ethdev_queue_init(&p->queues[i], p->id, i, p->pools[i], p->fills_checksums,
                                           p->config.forwards);
+                if (p->openings == 0 && is_jumbo_tap(p))
+                        ethdev_queue_bypass_tap(&p->queues[i], p->interface.tap);
+                if (p->openings == 0 && p->config.bond.is_lacp)
+                        ethdev_queue_serve_lacp(&p->queues[i]);
         }
 }
 
@@ -332,6 +303,8 @@ static void watch_interface(struct ethdev_port *p, const struct ethdev_setup *s)
         if (p->backing.kind != BACKING_TAP || if_indextoname(s->info.if_index, name) == NULL)
                 return;
         interface_watch_begin(&p->interface, name, true);
+        if (p->config.mtu != 0)
+                (void)kernel_interface_up(name, p->mtu);
         // The port's addresses may be those of its exception interface, and it answers for them.
         if (is_tap_wire(s))
                 (void)kernel_interface_answer_for_itself(name);
@@ -382,8 +355,10 @@ static int start(struct ethdev_setup *s, const struct port_error *error)
 static int open_device(struct ethdev_port *p, const struct port_error *error)
 {
         struct ethdev_setup setup = {.port = p};
-        int ret = probe(p->device, &p->id, error);
+        int ret = p->bond != NULL ? bond_open(p->bond, p->device, p->config.mac, error) : 0;
 
+        if (ret == 0)
+                ret = ethdev_probe(p->device, &p->id, error);
         if (ret < 0)
                 return ret;
         p->is_open = true;
@@ -444,19 +419,12 @@ int ethdev_device_open(struct ethdev_port *p, const struct port_error *error)
 
 void ethdev_device_close(struct ethdev_port *p)
 {
-        struct rte_eth_dev_info info;
-        struct rte_device *device = NULL;
-
-        if (!p->is_open)
-                return;
         if (p->is_started)
                 (void)rte_eth_dev_stop(p->id);
-        if (rte_eth_dev_info_get(p->id, &info) == 0)
-                device = info.device;
-        (void)rte_eth_dev_close(p->id);
-        // Removed, so that the same device can be opened again.
-        if (device != NULL)
-                (void)rte_dev_remove(device);
+        if (p->is_open)
+                ethdev_remove(p->id);
+        if (p->bond != NULL)
+                bond_close_members(p->bond);
         p->is_started = false;
         p->is_open = false;
 }

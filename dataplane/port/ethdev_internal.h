@@ -23,6 +23,8 @@ struct ethdev_port {
         char device[ETHDEV_DEVICE_MAX];
         struct device_backing backing;
         struct interface_watch interface; /* with BACKING_INTERFACE and BACKING_TAP */
+        struct bond *bond;                /* NULL: a single device */
+        uint64_t receive_errors;          /* the device's, when last read */
         uint16_t id;
         uint16_t mtu;
         uint8_t mac[6];
@@ -61,5 +63,27 @@ bool ethdev_interrupts_are_stuck(const struct ethdev_port *p);
 /** Give attached queues the interrupts of their device, if it has any. */
 void ethdev_interrupts_connect(struct ethdev_port *p);
 void ethdev_interrupts_free(struct ethdev_port *p);
+
+/** Find a device, or have EAL open it. returns  0, or a negative errno with the error line. */
+int ethdev_probe(const char *device, uint16_t *id, const struct port_error *error);
+
+/** Close a stopped device, so that it can be probed again. */
+void ethdev_remove(uint16_t id);
+
+/** Asked before probing anew, as a driver that fails to open a device may keep some memory. */
+bool ethdev_backing_is_back(const struct device_backing *backing);
+
+struct rte_eth_dev_info;
+
+/**
+ * Suit the devargs to the configured MTU before the first probe, and set p->mtu after it.
+ * returns  0, or a negative errno with the error line written.
+ */
+int ethdev_mtu_prepare(struct ethdev_port *p, const struct port_error *error);
+int ethdev_mtu_choose(struct ethdev_port *p, const struct rte_eth_dev_info *info,
+                      const struct port_error *error);
+
+/** The MTU to configure the driver with. */
+uint16_t ethdev_mtu_of_driver(const struct ethdev_port *p);
 
 #endif

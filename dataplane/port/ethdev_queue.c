@@ -1,5 +1,6 @@
 #include "dataplane/port/ethdev_queue.h"
 
+#include <linux/if_tun.h>
 #include <netinet/in.h>
 #include <rte_ethdev.h>
 #include <rte_ip.h>
@@ -8,6 +9,7 @@
 #include <rte_tcp.h>
 #include <rte_udp.h>
 #include <string.h>
+#include <sys/uio.h>
 
 #include "dataplane/packet/checksum.h"
 #include "dataplane/port/mbuf_packet.h"
@@ -124,7 +126,7 @@ static bool ethdev_retain(struct port_queue *q, const struct port_packet *packet
 
 static bool ethdev_send_retained(struct port_queue *q, const struct port_retained *slot)
 {
-        return ethdev_send(q, &slot->packet, 1) == 1;
+        return queue_of(q)->attached->send(q, &slot->packet, 1) == 1;
 }
 
 static void ethdev_drop_retained(struct port_queue *q, const struct port_retained *slot)
@@ -167,6 +169,37 @@ static unsigned copying_send(struct port_queue *q, const struct port_packet take
         }
         sent = rte_eth_tx_burst(e->port_id, e->queue_id, mbufs, (uint16_t)count);
         rte_pktmbuf_free_bulk(&mbufs[sent], count - sent);
+        return sent;
+}
+
+// The bonding driver queues LACP's frames until the next burst is sent.
+static unsigned lacp_receive(struct port_queue *q, struct port_packet packets[], unsigned n)
+{
+        struct rte_mbuf *none = NULL;
+
+        (void)rte_eth_tx_burst(queue_of(q)->port_id, queue_of(q)->queue_id, &none, 0);
+        return ethdev_receive(q, packets, n);
+}
+
+static unsigned tap_send_copies(struct port_queue *q, const struct port_packet frames[], unsigned n)
+{
+        struct tun_pi header = {0};
+        unsigned sent = 0;
+
+        for (unsigned i = 0; i < n; i++) {
+                const struct iovec parts[] = {{&header, sizeof(header)},
+                                              {frames[i].data, frames[i].length}};
+
+                sent += writev(queue_of(q)->tap_fd, parts, ARRAY_LEN(parts)) > 0;
+        }
+        return sent;
+}
+
+static unsigned tap_send(struct port_queue *q, const struct port_packet take_packets[], unsigned n)
+{
+        const unsigned sent = tap_send_copies(q, take_packets, n);
+
+        ethdev_drop(q, take_packets, n);
         return sent;
 }
 
@@ -229,6 +262,37 @@ static const struct port_operations copying_operations = {
     .receive = copying_receive,
     .send = copying_send,
 };
+
+static const struct port_operations lacp_operations = {
+    .receive = lacp_receive,
+    .send = ethdev_send,
+    .send_copies = copying_send,
+    .drop = ethdev_drop,
+    .retain = ethdev_retain,
+    .send_retained = ethdev_send_retained,
+    .drop_retained = ethdev_drop_retained,
+};
+
+static const struct port_operations tap_operations = {
+    .receive = ethdev_receive,
+    .send = tap_send,
+    .send_copies = tap_send_copies,
+    .drop = ethdev_drop,
+    .retain = ethdev_retain,
+    .send_retained = ethdev_send_retained,
+    .drop_retained = ethdev_drop_retained,
+};
+
+void ethdev_queue_bypass_tap(struct ethdev_queue *q, int tap_fd)
+{
+        q->tap_fd = tap_fd;
+        q->base.operations = q->attached = &tap_operations;
+}
+
+void ethdev_queue_serve_lacp(struct ethdev_queue *q)
+{
+        q->base.operations = q->attached = &lacp_operations;
+}
 
 void ethdev_queue_detach(struct ethdev_queue *q)
 {

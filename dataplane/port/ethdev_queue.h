@@ -14,6 +14,7 @@ struct ethdev_queue {
         uint16_t port_id;
         uint16_t queue_id;
         bool forwards;
+        int tap_fd;          /* after ethdev_queue_bypass_tap */
         uint16_t lent_count; /* of a copying queue: mbufs of its last receive */
         struct rte_mempool *pool;
         struct rte_mbuf *lent[PORT_BURST_MAX];
@@ -32,6 +33,12 @@ void ethdev_queue_init(struct ethdev_queue *q, uint16_t port_id, uint16_t queue_
  */
 void ethdev_copying_queue_init(struct ethdev_queue *q, uint16_t port_id, uint16_t queue_id,
                                struct rte_mempool *pool);
+
+/** Have a new queue of net_tap, which sends no jumbo frames, write to the descriptor itself. */
+void ethdev_queue_bypass_tap(struct ethdev_queue *q, int tap_fd);
+
+/** Have a new queue of a bond send LACP's frames even while there is nothing else to send. */
+void ethdev_queue_serve_lacp(struct ethdev_queue *q);
 
 /**
  * Take a queue from its device: nothing is received any more and what is sent is dropped. The

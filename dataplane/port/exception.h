@@ -11,26 +11,17 @@
 
 #include <stddef.h>
 
-#include "dataplane/port/net_address.h"
 #include "dataplane/port/port_ethdev.h"
 
 struct exception_config {
         const char *interface_name;
         const uint8_t *mac;              /* of the port whose traffic it takes */
         const struct ethdev_port *pools; /* whose mbufs that traffic comes in; NULL: not in mbufs */
-        uint16_t mtu;
         unsigned queue_count;
-        const struct net_address *addresses;
-        size_t address_count;
-        const struct net_address *gateway; /* NULL: none */
 };
 
-/** Make the interface, address it and bring it up; it ends with ethdev_port_close. */
+/** Make the interface, without addresses; it ends with ethdev_port_close. */
 int exception_open(const struct exception_config *config, struct ethdev_port **out,
                    const struct port_error *error);
-
-/** The same for one that was deleted, or was not addressed. The contract of ethdev_port_reopen. */
-int exception_reopen(const struct exception_config *config, struct ethdev_port *port,
-                     const struct port_error *error);
 
 #endif

@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <ifaddrs.h>
+#include <linux/fib_rules.h>
 #include <linux/ip.h>
 #include <linux/rtnetlink.h>
 #include <net/if.h>
@@ -21,6 +22,7 @@ struct netlink_request {
                 struct ifinfomsg link;
                 struct ifaddrmsg address;
                 struct rtmsg route;
+                struct fib_rule_hdr rule;
         } body;
         uint8_t attributes[128];
 };
@@ -111,18 +113,18 @@ int kernel_interface_mtu(const char *name)
         return ret;
 }
 
-int kernel_interface_answer_for_itself(const char *name)
+static int enable_ipv4_setting(const char *name, uint16_t setting)
 {
         // An attribute holds one for the family, and that one its settings.
         const struct {
-                struct rtattr family, settings, ignore;
+                struct rtattr family, settings, entry;
                 uint32_t value;
         } nested = {
             .family = {.rta_len = sizeof(nested), .rta_type = AF_INET},
             .settings = {.rta_len = sizeof(nested) - offsetof(typeof(nested), settings),
                          .rta_type = IFLA_INET_CONF},
-            .ignore = {.rta_len = sizeof(nested) - offsetof(typeof(nested), ignore),
-                       .rta_type = IPV4_DEVCONF_ARP_IGNORE},
+            .entry = {.rta_len = sizeof(nested) - offsetof(typeof(nested), entry),
+                      .rta_type = setting},
             .value = 1,
         };
         struct netlink_request r;
@@ -134,12 +136,22 @@ int kernel_interface_answer_for_itself(const char *name)
         return exchange(&r);
 }
 
-int kernel_interface_add_address(const char *name, const struct net_address *address)
+int kernel_interface_answer_for_itself(const char *name)
+{
+        return enable_ipv4_setting(name, IPV4_DEVCONF_ARP_IGNORE);
+}
+
+static uint16_t flags_for(bool is_wanted)
+{
+        return is_wanted ? NLM_F_CREATE | NLM_F_EXCL : 0;
+}
+
+static int set_address(const char *name, const struct net_address *address, bool is_wanted)
 {
         struct netlink_request r;
-        int ret;
 
-        request_init(&r, RTM_NEWADDR, NLM_F_CREATE | NLM_F_EXCL, sizeof(r.body.address));
+        request_init(&r, is_wanted ? RTM_NEWADDR : RTM_DELADDR, flags_for(is_wanted),
+                     sizeof(r.body.address));
         r.body.address.ifa_family = family_of(address);
         r.body.address.ifa_prefixlen = address->prefix_length;
         // No duplicate address detection: the fast path already answers for the address.
@@ -147,8 +159,21 @@ int kernel_interface_add_address(const char *name, const struct net_address *add
         r.body.address.ifa_index = if_nametoindex(name);
         add_attribute(&r, IFA_LOCAL, address->bytes, length_of(address));
         add_attribute(&r, IFA_ADDRESS, address->bytes, length_of(address));
-        ret = exchange(&r);
+        return exchange(&r);
+}
+
+int kernel_interface_add_address(const char *name, const struct net_address *address)
+{
+        const int ret = set_address(name, address, true);
+
         return ret == -EEXIST ? 0 : ret;
+}
+
+int kernel_interface_remove_address(const char *name, const struct net_address *address)
+{
+        // Otherwise the first address of a subnet takes the others with it.
+        (void)enable_ipv4_setting(name, IPV4_DEVCONF_PROMOTE_SECONDARIES);
+        return set_address(name, address, false);
 }
 
 static bool is_address(const struct sockaddr *found, const struct net_address *wanted)
@@ -174,19 +199,46 @@ bool kernel_interface_has_address(const char *name, const struct net_address *ad
         return found;
 }
 
-int kernel_interface_add_gateway(const char *name, const struct net_address *gateway)
+int kernel_route_set(const char *name, struct kernel_route route, bool is_wanted)
 {
+        const uint32_t interface = if_nametoindex(name),
+                       table = route.table != 0 ? route.table : RT_TABLE_MAIN;
+        struct net_address address = route.gateway != NULL ? *route.gateway : *route.subnet;
         struct netlink_request r;
-        uint32_t interface = if_nametoindex(name), metric = KERNEL_INTERFACE_GATEWAY_METRIC;
 
-        request_init(&r, RTM_NEWROUTE, NLM_F_CREATE | NLM_F_EXCL, sizeof(r.body.route));
-        r.body.route.rtm_family = family_of(gateway);
-        r.body.route.rtm_table = RT_TABLE_MAIN;
+        if (interface == 0)
+                return -ENODEV;
+        request_init(&r, is_wanted ? RTM_NEWROUTE : RTM_DELROUTE, flags_for(is_wanted),
+                     sizeof(r.body.route));
+        r.body.route.rtm_family = family_of(&address);
         r.body.route.rtm_protocol = RTPROT_STATIC;
-        r.body.route.rtm_scope = RT_SCOPE_UNIVERSE;
         r.body.route.rtm_type = RTN_UNICAST;
-        add_attribute(&r, RTA_GATEWAY, gateway->bytes, length_of(gateway));
+        if (route.gateway == NULL) {
+                r.body.route.rtm_scope = RT_SCOPE_LINK;
+                r.body.route.rtm_dst_len = address.prefix_length;
+                for (unsigned bit = address.prefix_length; bit < 8 * sizeof(address.bytes); bit++)
+                        address.bytes[bit / 8] &= (uint8_t) ~(0x80u >> bit % 8);
+        }
+        add_attribute(&r, route.gateway != NULL ? RTA_GATEWAY : RTA_DST, address.bytes,
+                      length_of(&address));
         add_attribute(&r, RTA_OIF, &interface, sizeof(interface));
-        add_attribute(&r, RTA_PRIORITY, &metric, sizeof(metric));
+        add_attribute(&r, RTA_PRIORITY, &route.metric, sizeof(route.metric));
+        add_attribute(&r, RTA_TABLE, &table, sizeof(table));
+        return exchange(&r);
+}
+
+int kernel_rule_set(const struct net_address *source, uint32_t table, bool is_wanted)
+{
+        const uint32_t priority = KERNEL_INTERFACE_GATEWAY_METRIC; // before the main table's 32766
+        struct netlink_request r;
+
+        request_init(&r, is_wanted ? RTM_NEWRULE : RTM_DELRULE, flags_for(is_wanted),
+                     sizeof(r.body.rule));
+        r.body.rule.family = family_of(source);
+        r.body.rule.src_len = (uint8_t)(8 * length_of(source));
+        r.body.rule.action = FR_ACT_TO_TBL;
+        add_attribute(&r, FRA_SRC, source->bytes, length_of(source));
+        add_attribute(&r, FRA_PRIORITY, &priority, sizeof(priority));
+        add_attribute(&r, FRA_TABLE, &table, sizeof(table));
         return exchange(&r);
 }

@@ -23,16 +23,29 @@ int kernel_interface_answer_for_itself(const char *name);
 /** Give it an address with its prefix. returns 0, also when it is there already. */
 int kernel_interface_add_address(const char *name, const struct net_address *address);
 
+/** Take an address from it, and none with it. returns 0 or a negative errno. */
+int kernel_interface_remove_address(const char *name, const struct net_address *address);
+
 /** Whether it has that address, whatever the prefix. */
 bool kernel_interface_has_address(const char *name, const struct net_address *address);
 
 /*
- * The metric of our default route: higher than those of network managers, so that the route by
+ * The least metric of our default routes: above those of network managers, so that the route by
  * which the host is managed comes first.
  */
 #define KERNEL_INTERFACE_GATEWAY_METRIC 20000u
 
-/** A default route through gateway, of that metric. returns 0, or -EEXIST when there is one. */
-int kernel_interface_add_gateway(const char *name, const struct net_address *gateway);
+struct kernel_route {
+        const struct net_address *gateway; /* of a default route; or else */
+        const struct net_address *subnet;  /* any address in one that is on the link */
+        uint32_t table;                    /* 0: the main one */
+        uint32_t metric;
+};
+
+/** Add or remove a route by it. returns 0 or a negative errno: -EEXIST when its place is taken. */
+int kernel_route_set(const char *name, struct kernel_route route, bool is_wanted);
+
+/** Likewise the rule that packets from an address are routed by a table. */
+int kernel_rule_set(const struct net_address *source, uint32_t table, bool is_wanted);
 
 #endif

@@ -9,6 +9,7 @@
 struct memif_device {
         char path[108]; /* as in a UNIX socket's address */
         uint32_t id;
+        uint16_t mtu; /* not from the devargs; 0: the default */
         bool has_mac;
         uint8_t mac[6];
 };

@@ -17,7 +17,7 @@ static unsigned memif_receive(struct port_queue *q, struct port_packet packets[]
         if (ring == NULL)
                 return 0;
         n = memif_ring_receive(ring, m->slots, lengths, n, &m->dropped);
-        slots_describe(m->slots, lengths, packets, n);
+        slots_describe(m->slots, m->slot.bytes, lengths, packets, n);
         return n;
 }
 
@@ -63,7 +63,7 @@ static const struct port_operations memif_operations = {
     .drop_retained = slots_drop_retained,
 };
 
-int memif_queue_init(struct memif_queue *q)
+int memif_queue_init(struct memif_queue *q, uint16_t mtu)
 {
         *q = (struct memif_queue){
             .base = {.operations = &memif_operations,
@@ -72,7 +72,8 @@ int memif_queue_init(struct memif_queue *q)
                      .carries_frames = true},
             .interrupt_fd = -1,
             .kick_fd = -1,
-            .slots = slots_create(),
+            .slot = {slots_bytes(mtu), &q->base.oversized},
+            .slots = slots_create(slots_bytes(mtu)),
         };
         return q->slots == NULL ? -ENOMEM : rx_interrupt_init(&q->kicks, set_kicks);
 }

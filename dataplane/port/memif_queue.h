@@ -19,12 +19,13 @@ struct memif_queue {
         int interrupt_fd; /* of the ring to the client; -1: none */
         int kick_fd;      /* of the ring from the client; -1: none */
         struct rx_interrupt kicks;
-        uint64_t dropped; /* frames of the client that could not be read; the worker writes */
+        uint64_t dropped;      /* frames of the client that could not be read; the worker writes */
+        struct slot_size slot; /* for the ring from the peer */
         uint8_t *slots;
 };
 
 /** Without rings: nothing is received and what is sent is dropped. returns 0 or -errno. */
-int memif_queue_init(struct memif_queue *q);
+int memif_queue_init(struct memif_queue *q, uint16_t mtu);
 void memif_queue_fini(struct memif_queue *q);
 
 #endif

@@ -81,3 +81,12 @@ int net_mac_parse(const char *text, uint8_t out[6])
         }
         return (out[0] & 1) != 0 || memcmp(out, zero, 6) == 0 ? -EINVAL : 0;
 }
+
+bool net_address_contains(const struct net_address *prefix, const struct net_address *address)
+{
+        const unsigned bytes = prefix->prefix_length / 8u, bits = prefix->prefix_length % 8u;
+
+        return prefix->family == address->family &&
+               memcmp(prefix->bytes, address->bytes, bytes) == 0 &&
+               (bits == 0 || (prefix->bytes[bytes] ^ address->bytes[bytes]) >> (8 - bits) == 0);
+}

@@ -21,4 +21,7 @@ int net_address_parse(const char *text, struct net_address *out);
 /** Parse "02:00:00:00:00:02". returns  0, or -EINVAL also for group and all-zero addresses. */
 int net_mac_parse(const char *text, uint8_t out[6]);
 
+/** Whether an address is in the subnet of @prefix. */
+bool net_address_contains(const struct net_address *prefix, const struct net_address *address);
+
 #endif

@@ -33,6 +33,13 @@ int ethdev_port_open(const struct ethdev_config *config, struct ethdev_port **ou
                 p->nodes[i] = config->nodes != NULL ? config->nodes[i] : SOCKET_ID_ANY;
         ret = xdp_queues_choose(config, p->device, sizeof(p->device), error);
         if (ret == 0)
+                ret = ethdev_mtu_prepare(p, error);
+        if (ret == 0 && config->bond.member_count > 0) {
+                p->config.interrupts = false;
+                p->bond = bond_create(&config->bond, error);
+                ret = p->bond != NULL ? 0 : -ENODEV;
+        }
+        if (ret == 0)
                 ret = ethdev_device_open(p, error);
         if (ret < 0) {
                 ethdev_port_close(p);
@@ -51,6 +58,7 @@ void ethdev_port_close(struct ethdev_port *take_port)
         ethdev_device_close(take_port);
         ethdev_device_free_pools(take_port);
         ethdev_interrupts_free(take_port);
+        free(take_port->bond);
         free(take_port);
 }
 
@@ -65,21 +73,13 @@ enum presence_link ethdev_port_link(const struct ethdev_port *port)
 {
         if (!port->is_open)
                 return PRESENCE_GONE;
+        if (port->bond != NULL)
+                return bond_link(port->bond);
         if (port->backing.kind == BACKING_INTERFACE || port->backing.kind == BACKING_TAP)
                 return interface_watch_link(&port->interface);
         if (has_driver_link(port))
                 return PRESENCE_UP;
         return port->backing.kind == BACKING_PEER ? PRESENCE_GONE : PRESENCE_DOWN;
-}
-
-// Asked first, as a driver that fails to open a device may keep some of its memory.
-static bool is_back(const struct device_backing *backing)
-{
-        if (backing->kind == BACKING_INTERFACE)
-                return if_nametoindex(backing->name) != 0;
-        // An abstract address has no file to look at.
-        return backing->kind != BACKING_PEER || backing->name[0] == '@' ||
-               socket_path_is_open(backing->name) == 1;
 }
 
 int ethdev_port_reopen(struct ethdev_port *port, const struct port_error *error)
@@ -95,7 +95,8 @@ int ethdev_port_reopen(struct ethdev_port *port, const struct port_error *error)
                 TSAN_ACQUIRE(SVC_READER_SYNC);
                 ethdev_device_close(port);
         }
-        if (!is_back(&port->backing))
+        if (port->bond != NULL ? !bond_is_back(port->bond)
+                               : !ethdev_backing_is_back(&port->backing))
                 return -EAGAIN;
         ret = ethdev_device_open(port, error);
         return ret == 0 && ethdev_port_link(port) == PRESENCE_GONE ? -EAGAIN : ret;
@@ -128,9 +129,24 @@ const char *ethdev_port_driver(const struct ethdev_port *port)
         return rte_eth_dev_info_get(port->id, &info) == 0 ? info.driver_name : "unknown";
 }
 
-const char *ethdev_port_shared_interface(const struct ethdev_port *port)
+// net_tap has one receive error: a frame that is longer than its buffer.
+static void count_oversized(struct ethdev_port *port)
 {
-        return port->backing.is_shared ? port->backing.name : NULL;
+        struct rte_eth_stats stats;
+
+        if (rte_eth_stats_get(port->id, &stats) < 0)
+                return;
+        if (stats.ierrors > port->receive_errors)
+                __atomic_fetch_add(&port->queues[0].base.oversized,
+                                   stats.ierrors - port->receive_errors, __ATOMIC_RELAXED);
+        port->receive_errors = stats.ierrors;
+}
+
+unsigned ethdev_port_keep(struct ethdev_port *port)
+{
+        if (port->is_open && port->backing.kind == BACKING_TAP)
+                count_oversized(port);
+        return port->is_open && port->bond != NULL ? bond_keep(port->bond) : 0;
 }
 
 bool ethdev_port_has_neighbours(const struct ethdev_port *port)

@@ -7,6 +7,7 @@
 #include <stdint.h>
 
 #include "dataplane/packet/presence.h"
+#include "dataplane/port/bond.h"
 #include "dataplane/port/ethdev_rss.h"
 #include "dataplane/port/port.h"
 #include "dataplane/port/port_error.h"
@@ -18,6 +19,8 @@ struct ethdev_port;
 struct ethdev_config {
         const char *device;              /* devargs of a vdev, or a PCI address */
         const uint8_t *mac;              /* NULL: the device's own */
+        uint16_t mtu;                    /* 0: the device's own */
+        struct bond_config bond;         /* its members are borrowed for the opening */
         unsigned queue_count;            /* at least 1 */
         unsigned queue_max;              /* at least queue_count: what can be served at most */
         unsigned spare_buffers;          /* a queue's buffers held outside the device's rings */
@@ -66,8 +69,11 @@ uint16_t ethdev_port_mtu(const struct ethdev_port *port);
 /** DPDK's name of the driver, as "net_tap". */
 const char *ethdev_port_driver(const struct ethdev_port *port);
 
-/** The kernel interface it listens in on, whose packets the kernel gets as well; NULL: none. */
-const char *ethdev_port_shared_interface(const struct ethdev_port *port);
+/**
+ * Look after a bond's members, and count what the driver has dropped.
+ * returns  a bit for each member that has traffic. context  the thread of reopen, regularly.
+ */
+unsigned ethdev_port_keep(struct ethdev_port *port);
 
 /** Whether other stations may be at its other end, which captures have none of. */
 bool ethdev_port_has_neighbours(const struct ethdev_port *port);

@@ -103,6 +103,7 @@ static bool publish_rings(struct memif_port *port)
                         if (memif_ring_init(&q->rings[d], d, port->regions,
                                             port->session.places[d][i]) < 0)
                                 return false;
+                        q->rings[d].slot = q->slot;
                         atomic_store(&q->published[d], &q->rings[d]);
                 }
                 rx_interrupt_connect(&q->kicks, q->kick_fd);
@@ -219,7 +220,7 @@ static int start(struct memif_port *port)
         int ret = 0;
 
         for (unsigned i = 0; i < port->queue_count; i++)
-                if (memif_queue_init(&port->queues[i]) < 0)
+                if (memif_queue_init(&port->queues[i], port->device.mtu) < 0)
                         return -ENOMEM;
         memcpy(address.sun_path, port->device.path, sizeof(address.sun_path));
         port->stop_fd = eventfd(0, EFD_CLOEXEC);

@@ -16,8 +16,8 @@
 #define NO_DEVICE  (-1)
 #define RING_COUNT (2u * VHOST_QUEUE_MAX)
 
-// No offloads: what the guest sends is whole, and so are the answers. No mergeable buffers: the
-// frames of our MTU fit one, and neither side then has to look at the other's header.
+// No offloads: what the guest sends is whole, and so are the answers. Mergeable buffers only for
+// jumbo frames: without them neither side has to look at the other's header.
 #define FEATURES                                                                                   \
         (1ull << VIRTIO_F_VERSION_1 | 1ull << VIRTIO_F_ANY_LAYOUT | 1ull << VIRTIO_F_IN_ORDER |    \
          1ull << VIRTIO_NET_F_CTRL_VQ | 1ull << VHOST_USER_F_PROTOCOL_FEATURES)
@@ -38,6 +38,8 @@ struct vhost_port {
         bool is_ready[RING_COUNT];
         struct guest_memory memory;
         uint16_t header_length;
+        bool is_jumbo;
+        bool merges;
         struct vhost_queue queues[];
 };
 
@@ -165,6 +167,8 @@ static void publish_ring(struct vhost_port *port, unsigned index)
         if (virtqueue_init(&ring->queue, index % 2 == 0 ? VIRTQUEUE_TO_GUEST : VIRTQUEUE_FROM_GUEST,
                            &rings, &port->memory, port->header_length, position) < 0)
                 return;
+        ring->queue.slot = port->queues[index / 2].slot;
+        ring->queue.merges = port->merges;
         ring->call_fd = vring.callfd;
         vhost_ring_publish(ring);
         if (index % 2 == 1)
@@ -178,7 +182,8 @@ static void publish(struct vhost_port *port)
         withdraw(port);
         if (!port->is_running || rte_vhost_get_negotiated_features(port->device_id, &features) < 0)
                 return;
-        port->header_length = (features >> VIRTIO_F_VERSION_1 & 1) != 0 ? 12 : 10;
+        port->merges = (features >> VIRTIO_NET_F_MRG_RXBUF & 1) != 0;
+        port->header_length = port->merges || (features >> VIRTIO_F_VERSION_1 & 1) != 0 ? 12 : 10;
         if (!read_memory(port))
                 return;
         for (unsigned i = 0; i < 2 * port->queue_count; i++)
@@ -282,7 +287,8 @@ static const struct rte_vhost_device_ops device_callbacks = {
 
 static int start(struct vhost_port *port, bool is_client, const struct port_error *error)
 {
-        const uint64_t features = FEATURES | (port->queue_count > 1 ? 1ull << VIRTIO_NET_F_MQ : 0);
+        const uint64_t features = FEATURES | (port->is_jumbo ? 1ull << VIRTIO_NET_F_MRG_RXBUF : 0) |
+                                  (port->queue_count > 1 ? 1ull << VIRTIO_NET_F_MQ : 0);
 
         eal_forget_error();
         if (rte_vhost_driver_register(port->path, is_client ? RTE_VHOST_USER_CLIENT : 0) < 0)
@@ -320,9 +326,10 @@ int vhost_port_open(const struct vhost_device *device, struct vhost_port **out,
                 return port_fail(error, -ENOMEM, "dataplane: port %s: no memory", device->path);
         memcpy(port->path, device->path, sizeof(port->path));
         port->queue_count = device->queue_count;
+        port->is_jumbo = device->mtu > VHOST_MTU;
         port->device_id = NO_DEVICE;
         for (unsigned i = 0; i < port->queue_count && ret == 0; i++)
-                ret = vhost_queue_init(&port->queues[i]);
+                ret = vhost_queue_init(&port->queues[i], device->mtu);
         if (ret < 0)
                 ret = port_fail(error, ret, "dataplane: port %s: %s", device->path, strerror(-ret));
         else if (!registry_replace(NULL, port))

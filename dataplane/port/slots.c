@@ -4,24 +4,32 @@
 
 #include "lictor/bytes.h"
 
-uint8_t *slots_create(void)
+uint16_t slots_bytes(uint16_t mtu)
 {
-        const size_t bytes = (size_t)PORT_BURST_MAX * VIRTQUEUE_SLOT_BYTES;
+        // An odd number of cache lines, with one to spare for Ethernet's header and tags.
+        const unsigned bytes = ((mtu / 64u + 2) | 1) * 64;
+
+        return (uint16_t)(bytes > VIRTQUEUE_SLOT_BYTES ? bytes : VIRTQUEUE_SLOT_BYTES);
+}
+
+uint8_t *slots_create(uint16_t slot_bytes)
+{
+        const size_t bytes = (size_t)PORT_BURST_MAX * slot_bytes;
         uint8_t *slots = aligned_alloc(LICTOR_CACHE_LINE, bytes);
 
         return slots == NULL ? NULL : memset(slots, 0, bytes);
 }
 
-void slots_describe(uint8_t *slots, const uint16_t lengths[], struct port_packet packets[],
-                    unsigned n)
+void slots_describe(uint8_t *slots, uint16_t slot_bytes, const uint16_t lengths[],
+                    struct port_packet packets[], unsigned n)
 {
         for (size_t i = 0; i < n; i++) {
                 struct port_packet *p = &packets[i];
 
-                p->data = slots + i * VIRTQUEUE_SLOT_BYTES;
+                p->data = slots + i * slot_bytes;
                 p->handle = NULL;
                 p->length = lengths[i];
-                p->capacity = VIRTQUEUE_SLOT_BYTES;
+                p->capacity = slot_bytes;
                 p->checksums = (struct frame_checksums){0};
                 p->l2_length = 0;
                 p->l3_length = 0;

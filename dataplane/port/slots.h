@@ -9,12 +9,15 @@
 #include "dataplane/port/port.h"
 #include "dataplane/virtio/virtqueue.h"
 
-/** PORT_BURST_MAX slots of VIRTQUEUE_SLOT_BYTES, to be given to free(); NULL without memory. */
-uint8_t *slots_create(void);
+/** The size of a slot for an MTU: VIRTQUEUE_SLOT_BYTES or more. */
+uint16_t slots_bytes(uint16_t mtu);
+
+/** PORT_BURST_MAX slots, to be given to free(); NULL without memory. */
+uint8_t *slots_create(uint16_t slot_bytes);
 
 /** Describe the frames in the first n slots. */
-void slots_describe(uint8_t *slots, const uint16_t lengths[], struct port_packet packets[],
-                    unsigned n);
+void slots_describe(uint8_t *slots, uint16_t slot_bytes, const uint16_t lengths[],
+                    struct port_packet packets[], unsigned n);
 
 /* For struct port_operations. */
 void slots_drop(struct port_queue *q, const struct port_packet take_packets[], unsigned n);

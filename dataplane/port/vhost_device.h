@@ -4,6 +4,7 @@
 /** Which vhost-user devices are served by our own driver, as their devargs say. */
 
 #include <stdbool.h>
+#include <stdint.h>
 
 #define VHOST_PATH_MAX  108u /* of a UNIX socket's address */
 #define VHOST_QUEUE_MAX 64u
@@ -12,6 +13,7 @@ struct vhost_device {
         char path[VHOST_PATH_MAX];
         unsigned number; /* net_vhost7 */
         unsigned queue_count;
+        uint16_t mtu;   /* not from the devargs; 0: the default */
         bool is_client; /* the peer owns the socket */
 };
 

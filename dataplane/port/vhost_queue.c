@@ -39,7 +39,7 @@ static unsigned vhost_receive(struct port_queue *q, struct port_packet packets[]
         // While frames come, vhost_send() signals for the answers; then it is done here.
         if (count == 0 && to != NULL)
                 signal_guest(&v->to_guest, to, true);
-        slots_describe(v->slots, lengths, packets, count);
+        slots_describe(v->slots, v->slot.bytes, lengths, packets, count);
         return count;
 }
 
@@ -83,7 +83,7 @@ static const struct port_operations vhost_operations = {
     .drop_retained = slots_drop_retained,
 };
 
-int vhost_queue_init(struct vhost_queue *q)
+int vhost_queue_init(struct vhost_queue *q, uint16_t mtu)
 {
         *q = (struct vhost_queue){
             .base =
@@ -95,7 +95,8 @@ int vhost_queue_init(struct vhost_queue *q)
                 },
             .from_guest.call_fd = -1,
             .to_guest.call_fd = -1,
-            .slots = slots_create(),
+            .slot = {slots_bytes(mtu), &q->base.oversized},
+            .slots = slots_create(slots_bytes(mtu)),
         };
         return q->slots == NULL ? -ENOMEM : rx_interrupt_init(&q->kicks, set_kicks);
 }

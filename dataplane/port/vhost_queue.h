@@ -22,12 +22,13 @@ struct vhost_queue {
         struct vhost_ring from_guest;
         struct vhost_ring to_guest;
         struct rx_interrupt kicks; /* of from_guest */
-        uint64_t dropped; /* frames of the guest that could not be read; the worker writes */
-        uint8_t *slots;   /* PORT_BURST_MAX of VIRTQUEUE_SLOT_BYTES */
+        uint64_t dropped;      /* frames of the guest that could not be read; the worker writes */
+        struct slot_size slot; /* for the ring from the peer */
+        uint8_t *slots;        /* PORT_BURST_MAX of that size */
 };
 
 /** Without rings: nothing is received and what is sent is dropped. returns 0 or -errno. */
-int vhost_queue_init(struct vhost_queue *q);
+int vhost_queue_init(struct vhost_queue *q, uint16_t mtu);
 void vhost_queue_fini(struct vhost_queue *q);
 
 /** Give the worker a ring whose queue and call_fd are set. context  any one thread. */

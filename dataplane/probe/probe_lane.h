@@ -44,6 +44,7 @@ struct probe_target {
         /* The last known MAC in the first six bytes, and PROBE_HOP_FAILED. Never returns to 0. */
         const _Atomic uint64_t *next_hop;
         const struct worker_unit *unit; /* by which its lcore sends */
+        uint16_t vlan;
 };
 
 /* Results in a row that change the health; each at least 1. */

@@ -4,18 +4,34 @@
 #include <sys/eventfd.h>
 #include <time.h>
 
+#include "dataplane/packet/trunk.h"
 #include "dataplane/worker/burst.h"
 #include "dataplane/worker/worker.h"
 
 // A worker that has packets reads the clock only once in so many turns.
 #define BUSY_TURNS 16u
 
-static bool take_frame(struct probe_lane *lane, struct port_packet *packet, uint8_t *fate)
+static bool has_source(const struct frame_host *host, const struct probe_flow *flow)
 {
+        const bool is_ipv4 = flow->ip_version == 4;
+
+        for (unsigned i = 0; i < (is_ipv4 ? host->ipv4_count : host->ipv6_count); i++)
+                if (memcmp(is_ipv4 ? host->ipv4[i] : host->ipv6[i], flow->local,
+                           is_ipv4 ? 4 : 16) == 0)
+                        return true;
+        return false;
+}
+
+static bool take_frame(struct probe_lane *lane, const struct frame_host *host,
+                       struct port_packet *packet, uint8_t *fate)
+{
+        // The reader ignores the MACs, so a tag is skipped by beginning that much later.
+        const size_t tag = host->vlan != 0 ? TRUNK_TAG_LENGTH : 0;
         struct probe_reply reply;
         enum probe_match match;
 
-        if (!probe_read_reply(packet->data, packet->length, &reply))
+        if (!probe_read_reply(packet->data + tag, packet->length - tag, &reply) ||
+            (host->is_confined && !has_source(host, &reply.flow)))
                 return false;
         match = probe_slots_match(&lane->shared->slots, &reply);
         counter_add(&lane->counters.replies[match], 1);
@@ -24,7 +40,8 @@ static bool take_frame(struct probe_lane *lane, struct port_packet *packet, uint
                 return false;
         *fate = BURST_DROP;
         if (reply.flow.kind == PROBE_TCP && reply.outcome == PROBE_PASSED) {
-                packet->length = probe_write_reset(&reply, packet->data);
+                packet->length = trunk_push_tag(
+                    packet->data, probe_write_reset(&reply, packet->data), host->vlan);
                 *fate = BURST_SEND;
         }
         return true;
@@ -42,7 +59,7 @@ static uint32_t take(struct handler *self, const struct frame_host *host, struct
 
                 if (packet->length >= sizeof(host->mac) &&
                     memcmp(packet->data, host->mac, sizeof(host->mac)) == 0 &&
-                    take_frame(&prober->lane, packet, &b->fates[i]))
+                    take_frame(&prober->lane, host, packet, &b->fates[i]))
                         taken |= 1u << i;
         }
         return taken;
@@ -52,7 +69,7 @@ static uint32_t take(struct handler *self, const struct frame_host *host, struct
 static unsigned send_run(struct probe_lane *lane, struct probe *const probes[], unsigned count)
 {
         const struct worker_unit *unit = probes[0]->target->unit;
-        uint8_t bytes[PROBE_VISITS_MAX][PROBE_FRAME_MAX];
+        uint8_t bytes[PROBE_VISITS_MAX][PROBE_FRAME_MAX + TRUNK_TAG_LENGTH];
         struct port_packet frames[PROBE_VISITS_MAX];
         unsigned n, sent;
 
@@ -64,6 +81,7 @@ static unsigned send_run(struct probe_lane *lane, struct probe *const probes[], 
                 frames[n] = (struct port_packet){.data = bytes[n]};
                 frames[n].length = probe_write_request(&p->flow, p->cookie, unit->host->mac,
                                                        (const uint8_t *)&mac, bytes[n]);
+                frames[n].length = trunk_push_tag(bytes[n], frames[n].length, p->target->vlan);
         }
         sent = port_operations(unit->queue)->send_copies(unit->queue, frames, n);
         for (unsigned i = 0; i < n; i++)

@@ -42,6 +42,7 @@ size_t reflect_agent_line(struct reflect_health health, char out[REFLECT_LINE_MA
 struct reflect_binding {
         uint8_t address[16]; /* IPv4 in the first four bytes, then zeros */
         uint8_t ip_version;
+        uint16_t vlan; /* of the hosts that have it */
         uint16_t tcp_port;
         uint16_t http_port;
         uint16_t agent_port;
@@ -62,7 +63,13 @@ struct reflect_table *reflect_table_create(const struct reflect_binding bindings
 void reflect_table_set_health(struct reflect_table *table, size_t index,
                               struct reflect_health health);
 
-/** frame_announce() for one binding. returns  0 from the number of bindings on. */
+size_t reflect_table_count(const struct reflect_table *table);
+
+/**
+ * frame_announce() for one binding.
+ * @host    any of the port's.
+ * returns  0 from the number of bindings on, and on a port without its VLAN.
+ */
 unsigned reflect_announce(const struct reflect_table *table, size_t index,
                           const struct frame_host *host,
                           struct frame_announcement out[FRAME_ANNOUNCEMENT_MAX]);

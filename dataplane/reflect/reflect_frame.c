@@ -29,7 +29,7 @@ static bool find_binding(struct reflect_packet *p, const uint8_t *address)
         const struct reflect_entry *entry =
             reflect_table_find(p->env->table, p->ip_version, address);
 
-        if (entry == NULL)
+        if (entry == NULL || entry->binding.vlan != p->env->host->vlan)
                 return false;
         p->binding = &entry->binding;
         p->health = atomic_load_explicit(&entry->health, memory_order_relaxed);

@@ -1,6 +1,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
+#include "dataplane/packet/trunk.h"
 #include "dataplane/reflect/reflect_internal.h"
 
 #define SLOT_BITS  14u
@@ -69,6 +70,7 @@ const struct reflect_entry *reflect_table_find(const struct reflect_table *table
 struct frame_host reflect_host(const struct frame_host *port, const struct reflect_binding *binding)
 {
         struct frame_host host = {.mtu = port->mtu,
+                                  .vlan = binding->vlan,
                                   .ipv4_count = binding->ip_version == 4,
                                   .ipv6_count = binding->ip_version == 6};
 
@@ -87,5 +89,12 @@ unsigned reflect_announce(const struct reflect_table *table, size_t index,
         if (index >= table->count)
                 return 0;
         bound = reflect_host(host, &table->entries[index].binding);
+        if (host->trunk != NULL ? host->trunk->places[bound.vlan] == 0 : bound.vlan != 0)
+                return 0;
         return frame_announce(&bound, out);
+}
+
+size_t reflect_table_count(const struct reflect_table *table)
+{
+        return table->count;
 }

@@ -72,7 +72,7 @@ static bool announce(const struct reflect_table *table, size_t index,
                      const struct worker_unit *unit)
 {
         struct frame_announcement frames[FRAME_ANNOUNCEMENT_MAX];
-        const unsigned count = reflect_announce(table, index, unit->host, frames);
+        const unsigned count = reflect_announce(table, index, worker_unit_host(unit), frames);
 
         for (unsigned i = 0; i < count; i++) {
                 const struct port_packet packet = {.data = frames[i].bytes,
@@ -80,7 +80,7 @@ static bool announce(const struct reflect_table *table, size_t index,
 
                 (void)port_operations(unit->queue)->send_copies(unit->queue, &packet, 1);
         }
-        return count > 0;
+        return index < reflect_table_count(table);
 }
 
 static unsigned announce_next(struct handler *self, struct worker *w)

@@ -1,13 +1,10 @@
 #include "dataplane/runtime/dpdk_port.h"
 
 #include <errno.h>
-#include <netinet/in.h>
 #include <rte_ether.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/socket.h>
-#include <unistd.h>
 
 #include "dataplane/port/device_backing.h"
 #include "dataplane/worker/idle.h"
@@ -16,41 +13,14 @@
 
 #define TAP_QUEUE_MAX 16u // of DPDK's net_tap, which drives the kernel interface
 
-static int parse_addresses(struct dpdk_port *p, const struct runtime_port_config *config,
-                           const struct port_error *error)
-{
-        struct frame_host *host = &p->host;
-
-        if (config->address_count > ARRAY_LEN(p->addresses))
-                return port_fail(error, -E2BIG,
-                                 "dataplane: port %s: %zu addresses; at most %u of each family",
-                                 config->device, config->address_count, FRAME_ADDRESS_MAX);
-        for (size_t i = 0; i < config->address_count; i++) {
-                struct net_address *a = &p->addresses[p->address_count++];
-
-                if (net_address_parse(config->addresses[i], a) < 0)
-                        return port_fail(error, -EINVAL,
-                                         "dataplane: port %s: \"%s\" is no address of one "
-                                         "host; write it as \"10.99.0.2/24\" or \"fd00::2/64\"",
-                                         config->device, config->addresses[i]);
-                if ((a->family == 4 ? host->ipv4_count : host->ipv6_count) == FRAME_ADDRESS_MAX)
-                        return port_fail(error, -E2BIG,
-                                         "dataplane: port %s: more than %u IPv%u addresses",
-                                         config->device, FRAME_ADDRESS_MAX, a->family);
-                if (a->family == 4)
-                        memcpy(host->ipv4[host->ipv4_count++], a->bytes, 4);
-                else
-                        memcpy(host->ipv6[host->ipv6_count++], a->bytes, 16);
-        }
-        return 0;
-}
-
 static int open_ethdev(struct dpdk_port *p, const struct runtime_port_config *config,
                        const uint8_t *mac, unsigned queue_max, const struct port_error *error)
 {
         struct ethdev_config wire = {
             .device = config->device,
             .mac = mac,
+            .mtu = config->mtu,
+            .bond = config->bond,
             .queue_count = config->queue_count,
             .queue_max = queue_max,
             .spare_buffers = SLOW_ITEM_COUNT,
@@ -91,19 +61,19 @@ static int open_vhost(struct dpdk_port *p, const struct runtime_port_config *con
                                  config->device, device->queue_count, queue_max);
         p->queue_count = device->queue_count;
         memcpy(p->host.mac, mac != NULL ? mac : by_number, sizeof(p->host.mac));
-        p->host.mtu = VHOST_MTU;
+        p->host.mtu = device->mtu = config->mtu != 0 ? config->mtu : VHOST_MTU;
         return vhost_port_open(device, &p->vhost, error);
 }
 
 static int open_memif(struct dpdk_port *p, const struct runtime_port_config *config,
-                      const struct memif_device *device, const uint8_t *mac,
+                      struct memif_device *device, const uint8_t *mac,
                       const struct port_error *error)
 {
         if (mac != NULL || device->has_mac)
                 memcpy(p->host.mac, mac != NULL ? mac : device->mac, sizeof(p->host.mac));
         else
                 rte_eth_random_addr(p->host.mac);
-        p->host.mtu = MEMIF_MTU;
+        p->host.mtu = device->mtu = config->mtu != 0 ? config->mtu : MEMIF_MTU;
         p->queue_count = config->queue_count;
         return memif_port_open(device, p->queue_count, &p->memif, error);
 }
@@ -148,60 +118,34 @@ static int open_wire(struct dpdk_port *p, const struct runtime_port_config *conf
 static int open_kernel(struct dpdk_port *p, const struct runtime_port_config *config,
                        const struct port_error *error)
 {
-        if (config->exception == NULL)
-                return 0;
-        snprintf(p->kernel_name, sizeof(p->kernel_name), "%s", config->exception);
-        p->exception = (struct exception_config){
-            .interface_name = p->kernel_name,
+        const struct exception_config exception = {
+            .interface_name = config->exception,
             .mac = p->host.mac,
             .pools = p->wire,
-            .mtu = p->host.mtu,
             .queue_count = p->queue_count,
-            .addresses = p->addresses,
-            .address_count = p->address_count,
         };
-        if (config->gateway != NULL) {
-                if (net_address_parse(config->gateway, &p->gateway) < 0)
-                        return port_fail(error, -EINVAL,
-                                         "dataplane: port %s: gateway \"%s\" is no address",
-                                         config->device, config->gateway);
-                p->exception.gateway = &p->gateway;
-        }
-        return exception_open(&p->exception, &p->kernel, error);
+
+        return networks_use_net_tap(config) ? exception_open(&exception, &p->kernel, error) : 0;
 }
 
-static bool is_the_kernels(const struct net_address *address)
+static int open_networks(struct dpdk_port *p, const struct runtime_port_config *config,
+                         const struct port_error *error)
 {
-        struct sockaddr_in v4 = {.sin_family = AF_INET};
-        struct sockaddr_in6 v6 = {.sin6_family = AF_INET6};
-        const bool is_v4 = address->family == 4;
-        int fd = socket(is_v4 ? AF_INET : AF_INET6, SOCK_DGRAM | SOCK_CLOEXEC, 0), ret;
-
-        memcpy(&v4.sin_addr, address->bytes, sizeof(v4.sin_addr));
-        memcpy(&v6.sin6_addr, address->bytes, sizeof(v6.sin6_addr));
-        ret = bind(fd, is_v4 ? (const struct sockaddr *)&v4 : (const struct sockaddr *)&v6,
-                   is_v4 ? sizeof(v4) : sizeof(v6));
-        if (fd >= 0)
-                close(fd);
-        return ret == 0;
-}
-
-// Without a guard the port is refused only where the kernel would answer, too.
-static int open_guard(struct dpdk_port *p, const struct port_error *error)
-{
-        const char *interface = p->wire == NULL ? NULL : ethdev_port_shared_interface(p->wire);
+        struct network_set *set;
         int ret;
 
-        packet_guard_close(p->guard);
-        p->guard = NULL;
-        if (interface == NULL)
-                return 0;
-        ret = packet_guard_open(interface, &p->host, p->addresses, p->address_count, &p->guard,
-                                error);
-        for (size_t i = 0; i < p->address_count && ret < 0; i++)
-                if (is_the_kernels(&p->addresses[i]))
-                        return ret;
-        return 0;
+        p->networks.port = &p->host;
+        p->networks.taps = taps_create(p->host.mac, p->host.mtu);
+        if (p->networks.taps == NULL)
+                return port_fail(error, -ENOMEM, "dataplane: port %s: no memory or descriptors",
+                                 config->device);
+        ret = network_set_prepare(config, NULL, &set, error);
+        if (ret < 0)
+                return ret;
+        networks_install(&p->networks, set);
+        ret = networks_complete(&p->networks, error);
+        port_guards_init(&p->guards, config);
+        return ret < 0 ? ret : port_guards_open(&p->guards, set, error);
 }
 
 int dpdk_port_open(const struct runtime_config *all, size_t index, unsigned queue_max,
@@ -221,14 +165,13 @@ int dpdk_port_open(const struct runtime_config *all, size_t index, unsigned queu
         p->interrupts =
             all->idle != RUNTIME_IDLE_POLL && all->max_idle_wake_us >= IDLE_BUDGET_SLEEP_US;
         p->shares_socket = shares_socket(all, config->device);
-        p->host.has_exception = config->exception != NULL;
-        ret = parse_addresses(p, config, error);
-        if (ret == 0)
-                ret = open_wire(p, config, queue_max, error);
+        p->networks.port_index = index;
+        p->status.member_count = (unsigned)config->bond.member_count;
+        ret = open_wire(p, config, queue_max, error);
         if (ret == 0)
                 ret = open_kernel(p, config, error);
         if (ret == 0)
-                ret = open_guard(p, error);
+                ret = open_networks(p, config, error);
         if (ret < 0) {
                 dpdk_port_close(p);
                 return ret;
@@ -239,7 +182,8 @@ int dpdk_port_open(const struct runtime_config *all, size_t index, unsigned queu
 
 void dpdk_port_close(struct dpdk_port *take_port)
 {
-        packet_guard_close(take_port->guard);
+        port_guards_close(&take_port->guards);
+        networks_fini(&take_port->networks);
         ethdev_port_close(take_port->kernel);
         ethdev_port_close(take_port->wire);
         vhost_port_close(take_port->vhost);
@@ -268,5 +212,16 @@ int dpdk_port_reopen(struct dpdk_port *port, const struct port_error *error)
 {
         int ret = ethdev_port_reopen(port->wire, error);
 
-        return ret < 0 ? ret : open_guard(port, error);
+        return ret < 0 ? ret : port_guards_open(&port->guards, port->networks.set, error);
+}
+
+void dpdk_port_change(struct dpdk_port *port, struct network_set *take_set)
+{
+        const struct network own = port->networks.set->states[0].network;
+
+        networks_install(&port->networks, take_set);
+        port->must_guard |= memcmp(&own, &take_set->states[0].network, sizeof(own)) != 0;
+        port->kernel_presence.reopen_ms = 0;
+        port->unannounced = 0;
+        presence_renew(&port->presence);
 }

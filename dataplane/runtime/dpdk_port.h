@@ -11,32 +11,29 @@
 #include "dataplane/port/exception.h"
 #include "dataplane/port/interface_watch.h"
 #include "dataplane/port/net_address.h"
-#include "dataplane/port/packet_guard.h"
 #include "dataplane/port/port_memif.h"
 #include "dataplane/port/port_vhost.h"
+#include "dataplane/runtime/networks/port_guards.h"
 #include "dataplane/runtime/runtime.h"
 
 struct dpdk_port {
         struct ethdev_port *wire;
         struct vhost_port *vhost;   /* instead of wire, with our own driver */
         struct memif_port *memif;   /* likewise */
-        struct ethdev_port *kernel; /* NULL: no kernel interface */
-        struct packet_guard *guard; /* of a wire that the kernel listens to as well */
+        struct ethdev_port *kernel; /* NULL: no kernel interface of net_tap's */
+        struct port_guards guards;  /* of a wire that the kernel listens to as well */
         unsigned queue_count;
         int nodes[ETHDEV_QUEUE_MAX];
-        bool interrupts;    /* are asked of DPDK's driver */
-        bool shares_socket; /* with another memif port, which only DPDK's driver can */
-        struct frame_host host;
-        struct net_address addresses[2 * FRAME_ADDRESS_MAX];
-        size_t address_count;
-        char kernel_name[64]; /* as configured, however long */
-        struct net_address gateway;
-        struct exception_config exception; /* its pointers are to the port's own */
+        bool interrupts;        /* are asked of DPDK's driver */
+        bool shares_socket;     /* with another memif port, which only DPDK's driver can */
+        struct frame_host host; /* what its networks have in common: no addresses */
+        struct networks networks;
 
         struct presence presence; /* this and the rest is the keeper's */
         struct presence kernel_presence;
-        bool is_claimed;    /* an address, by another station, since it was last looked at */
-        bool must_announce; /* its addresses, when the worker has time */
+        bool is_claimed;      /* an address, by another station, since it was last looked at */
+        unsigned unannounced; /* networks, which wait until the worker has time */
+        bool must_guard;      /* anew, for other addresses or members */
         bool is_kernel_incomplete;
         unsigned failures; /* to open a device, one after the other */
         struct runtime_port_status status;
@@ -60,5 +57,8 @@ enum presence_link dpdk_port_link(const struct dpdk_port *port);
 
 /** The contract of ethdev_port_reopen. */
 int dpdk_port_reopen(struct dpdk_port *port, const struct port_error *error);
+
+/** Install and announce a set of networks. context  the keeper, which then completes them. */
+void dpdk_port_change(struct dpdk_port *port, struct network_set *take_set);
 
 #endif

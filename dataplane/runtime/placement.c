@@ -30,7 +30,9 @@ static void list_demands(struct placement *p, const struct runtime_config *confi
         }
         for (size_t i = 0; i < config->port_count && i < RUNTIME_PORT_MAX; i++)
                 p->ports[p->port_count++] = (struct cpu_demand){
-                    config->ports[i].queue_count, device_node(config->ports[i].device)};
+                    config->ports[i].queue_count, device_node(config->ports[i].bond.member_count > 0
+                                                                  ? config->ports[i].bond.members[0]
+                                                                  : config->ports[i].device)};
 }
 
 void placement_init(struct placement *placement, struct runtime_config *config,

@@ -16,6 +16,7 @@
 
 #include "dataplane/dns/dns_burst.h"
 #include "dataplane/packet/frame.h"
+#include "dataplane/port/bond.h"
 #include "dataplane/worker/slow_path.h"
 #include "dataplane/worker/worker_counters.h"
 #include "lictor/dataplane.h"
@@ -29,6 +30,20 @@
 enum runtime_driver { RUNTIME_SOCKET, RUNTIME_DPDK, RUNTIME_AUTO };
 enum runtime_idle { RUNTIME_IDLE_ADAPTIVE, RUNTIME_IDLE_POLL };
 
+#define RUNTIME_MTU_MIN     576u
+#define RUNTIME_MTU_DEFAULT 1500u
+#define RUNTIME_MTU_MAX     9216u
+
+/* A further, tagged network of a port. */
+struct runtime_vlan_config {
+        uint16_t id;
+        uint16_t mtu; /* 0: the port's */
+        const char *const *addresses;
+        size_t address_count;
+        const char *gateway, *gateway6;
+        const char *exception; /* NULL: named after the port's, if that has one; "": none */
+};
+
 /* One DPDK port. Strings are borrowed for runtime_start. */
 struct runtime_port_config {
         const char *device;           /* devargs of a vdev, or a PCI address */
@@ -38,6 +53,12 @@ struct runtime_port_config {
         const char *gateway;   /* NULL or an address; the kernel interface's default route */
         unsigned queue_count;  /* receive queues, spread over the lcores */
         const char *exception; /* NULL or the name of a kernel interface to make */
+        const char *gateway6;  /* NULL, or IPv6's beside IPv4's */
+        uint16_t mtu;          /* 0: the device's */
+        uint16_t vlan;         /* of the addresses above; 0: untagged */
+        const struct runtime_vlan_config *vlans; /* NULL, and no vlan: any tags are answered */
+        size_t vlan_count;
+        struct bond_config bond;
 };
 
 struct runtime_config {
@@ -125,6 +146,8 @@ struct runtime_port_status {
         uint64_t losses;          /* times it was up no more */
         uint64_t reopened;        /* devices that went away and were opened anew */
         uint64_t kernel_reopened; /* likewise its kernel interface */
+        unsigned member_count;    /* of a bond */
+        unsigned active_members;  /* a bit for each that has traffic */
         char claim[96];           /* the latest: "address=10.99.0.2 mac=02:00:00:00:00:09" */
         char problem[512];        /* why a device cannot be opened anew; "" */
 };

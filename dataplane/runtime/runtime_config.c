@@ -3,6 +3,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "dataplane/port/device_backing.h"
+#include "dataplane/runtime/networks/network_config.h"
 #include "dataplane/runtime/runtime_internal.h"
 
 static int check_lcores(const struct runtime_config *c, const cpu_set_t *cpus,
@@ -31,13 +33,6 @@ static int check_lcores(const struct runtime_config *c, const cpu_set_t *cpus,
         return 0;
 }
 
-static bool is_same_device(const char *a, const char *b)
-{
-        const size_t length = strcspn(a, ",");
-
-        return length == strcspn(b, ",") && strncmp(a, b, length) == 0;
-}
-
 // Refuse a device or kernel interface that an earlier port has.
 static int check_twice(const struct runtime_config *c, size_t index, const struct port_error *error)
 {
@@ -45,7 +40,7 @@ static int check_twice(const struct runtime_config *c, size_t index, const struc
 
         for (size_t i = 0; i < index; i++) {
                 other = &c->ports[i];
-                if (is_same_device(port->device, other->device))
+                if (device_is_same(port->device, other->device))
                         return port_fail(error, -EINVAL,
                                          "dataplane: device %s is given to two ports; number "
                                          "virtual ones (net_tap0, net_tap1)",
@@ -86,7 +81,7 @@ static int check_ports(const struct runtime_config *c, const struct port_error *
                         return port_fail(error, -EINVAL,
                                          "dataplane: port %s: \"queues\" must be at least 1",
                                          port->device);
-                if (port->address_count == 0)
+                if (port->address_count == 0 && port->vlan_count == 0)
                         return port_fail(error, -EINVAL,
                                          "dataplane: port %s has no \"addresses\": add one, as "
                                          "\"10.99.0.2/24\"",
@@ -135,6 +130,8 @@ int runtime_config_check(const struct runtime_config *config, const cpu_set_t *c
 
         if (ret == 0)
                 ret = check_ports(config, error);
+        if (ret == 0 && config->driver == RUNTIME_DPDK)
+                ret = network_config_check(config, error);
         if (ret == 0)
                 ret = check_listen(config, error);
         return ret;

@@ -2,9 +2,9 @@
 #include <string.h>
 
 #include "dataplane/port/eal.h"
+#include "dataplane/port/slots.h"
 #include "dataplane/runtime/dpdk_port.h"
 #include "dataplane/runtime/runtime_internal.h"
-#include "dataplane/virtio/virtqueue.h"
 
 int runtime_eal_enter(void)
 {
@@ -57,7 +57,7 @@ static int open_ports(struct runtime *rt, const struct runtime_config *config,
         return ret;
 }
 
-static void give_queue(struct runtime_worker *rw, const struct dpdk_port *p, unsigned index)
+static int give_queue(struct runtime_worker *rw, const struct dpdk_port *p, unsigned index)
 {
         struct worker *w = rw->worker;
 
@@ -65,7 +65,12 @@ static void give_queue(struct runtime_worker *rw, const struct dpdk_port *p, uns
             .queue = dpdk_port_queue(p, index),
             .exception = p->kernel == NULL ? NULL : ethdev_port_queue(p->kernel, index),
             .host = &p->host,
+            .published = &p->networks.published,
+            .vlan_taps = taps_queue(p->networks.taps),
+            .reads_vlan_taps = index == 0,
+            .port_index = (uint8_t)p->networks.port_index,
         };
+        return index == 0 ? taps_set_wake(p->networks.taps, w->idle.wake_fd) : 0;
 }
 
 int runtime_dpdk_open(struct runtime *rt, const struct runtime_config *config,
@@ -85,8 +90,8 @@ int runtime_dpdk_open(struct runtime *rt, const struct runtime_config *config,
                 return ret;
         // Mbufs travel to the slow path themselves; other frames are copied.
         for (unsigned i = 0; i < rt->port_count; i++)
-                if (rt->ports[i]->wire == NULL)
-                        buffer_size = VIRTQUEUE_SLOT_BYTES;
+                if (rt->ports[i]->wire == NULL && slots_bytes(rt->ports[i]->host.mtu) > buffer_size)
+                        buffer_size = slots_bytes(rt->ports[i]->host.mtu);
         for (size_t i = 0; i < config->lcore_count; i++) {
                 struct runtime_worker *rw;
 
@@ -99,10 +104,11 @@ int runtime_dpdk_open(struct runtime *rt, const struct runtime_config *config,
                 rw->is_eal = true;
         }
         for (unsigned i = 0; i < rt->port_count; i++)
-                for (unsigned q = 0; q < rt->ports[i]->queue_count; q++)
-                        give_queue(&lcores[queue_spread_next(&spread, rt->placement.ports[i].node)],
-                                   rt->ports[i], q);
-        return 0;
+                for (unsigned q = 0; q < rt->ports[i]->queue_count && ret == 0; q++)
+                        ret = give_queue(
+                            &lcores[queue_spread_next(&spread, rt->placement.ports[i].node)],
+                            rt->ports[i], q);
+        return ret < 0 ? port_fail(error, ret, "dataplane: no descriptor: %s", strerror(-ret)) : 0;
 }
 
 struct worker *runtime_lcore(const struct runtime *rt, size_t index)

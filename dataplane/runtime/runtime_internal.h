@@ -40,6 +40,7 @@ struct runtime_keeper {
         bool is_running;
         pthread_mutex_t lock; /* of what follows and of the ports' status */
         pthread_cond_t wake;
+        struct network_change *changes; /* that wait, the oldest first */
         bool must_stop;
         bool has_ended;
 };

@@ -6,9 +6,11 @@
 
 #include "dataplane/port/thread.h"
 #include "dataplane/runtime/dpdk_port.h"
+#include "dataplane/runtime/networks/network_change.h"
 #include "dataplane/runtime/runtime_internal.h"
 
 #define LOOK_INTERVAL_MS    100u
+#define ANNOUNCE_PAUSE_MS   2u // between the networks of a port
 #define FAILURES_UNTIL_TOLD 3u
 // A driver may wait for a peer that hangs.
 #define STOP_TIMEOUT_MS 3000
@@ -44,12 +46,13 @@ static void note_claim(struct runtime *rt, const struct worker_claim *claim)
 static void announce(struct runtime *rt, struct dpdk_port *p)
 {
         struct port_queue *queue = dpdk_port_queue(p, 0);
+        const struct frame_host *hosts = p->networks.set->trunk.hosts;
 
-        for (unsigned w = 0; w < rt->worker_count && p->must_announce; w++)
+        for (unsigned w = 0; w < rt->worker_count && p->unannounced > 0; w++)
                 for (unsigned u = 0; u < rt->workers[w].worker->unit_count; u++)
                         if (rt->workers[w].worker->units[u].queue == queue)
-                                p->must_announce =
-                                    !worker_announce(rt->workers[w].worker, queue, &p->host);
+                                p->unannounced -= worker_announce(rt->workers[w].worker, queue,
+                                                                  &hosts[p->unannounced - 1]);
 }
 
 // To wait for a device is no failure, and one that is being taken away may fail once or twice.
@@ -62,7 +65,21 @@ static void note_reopening(struct runtime *rt, struct dpdk_port *p, int code, co
         pthread_mutex_lock(&rt->keeper.lock);
         snprintf(p->status.problem, sizeof(p->status.problem), "%s",
                  p->failures >= FAILURES_UNTIL_TOLD ? text : "");
-        *count += code == 0;
+        *count += code >= 0;
+        pthread_mutex_unlock(&rt->keeper.lock);
+}
+
+// Switches have to learn by which member the port is reached now.
+static void keep_members(struct runtime *rt, struct dpdk_port *p)
+{
+        const unsigned active = p->wire != NULL ? ethdev_port_keep(p->wire) : 0;
+
+        if (active == p->status.active_members)
+                return;
+        presence_renew(&p->presence);
+        p->must_guard = true;
+        pthread_mutex_lock(&rt->keeper.lock);
+        p->status.active_members = active;
         pthread_mutex_unlock(&rt->keeper.lock);
 }
 
@@ -75,7 +92,8 @@ static void keep_wire(struct runtime *rt, struct dpdk_port *p)
 
         switch (presence_step(&p->presence, now_ms, dpdk_port_link(p), p->is_claimed)) {
         case PRESENCE_ANNOUNCE:
-                p->must_announce = p->wire == NULL || ethdev_port_has_neighbours(p->wire);
+                if (p->wire == NULL || ethdev_port_has_neighbours(p->wire))
+                        p->unannounced = p->networks.set->count;
                 break;
         case PRESENCE_REOPEN:
                 ret = dpdk_port_reopen(p, &error);
@@ -95,14 +113,21 @@ static void keep_wire(struct runtime *rt, struct dpdk_port *p)
         pthread_mutex_unlock(&rt->keeper.lock);
 }
 
-// An interface that was made may still lack its addresses.
-static bool must_reopen_kernel(struct dpdk_port *p)
+// returns  how many interfaces were made anew, or a negative errno.
+static int complete_kernel(struct dpdk_port *p, const struct port_error *error)
 {
-        const uint64_t now_ms = monotonic_ms();
+        const bool is_gone = p->kernel != NULL && ethdev_port_link(p->kernel) == PRESENCE_GONE;
+        int ret = is_gone ? ethdev_port_reopen(p->kernel, error) : 0;
 
-        return presence_step(&p->kernel_presence, now_ms, ethdev_port_link(p->kernel), false) ==
-                   PRESENCE_REOPEN ||
-               (p->is_kernel_incomplete && now_ms >= p->kernel_presence.reopen_ms);
+        if (is_gone)
+                p->networks.set->states[0].is_complete = false;
+        if (ret == 0 && p->must_guard) {
+                ret = port_guards_open(&p->guards, p->networks.set, error);
+                p->must_guard = ret < 0;
+        }
+        if (ret == 0)
+                ret = networks_complete(&p->networks, error);
+        return ret < 0 ? ret : ret + is_gone;
 }
 
 static void keep_kernel(struct runtime *rt, struct dpdk_port *p)
@@ -111,26 +136,35 @@ static void keep_kernel(struct runtime *rt, struct dpdk_port *p)
         const struct port_error error = {.text = text, .size = sizeof(text)};
         int ret;
 
-        if (p->kernel == NULL || !must_reopen_kernel(p))
+        if (monotonic_ms() < p->kernel_presence.reopen_ms)
                 return;
-        ret = exception_reopen(&p->exception, p->kernel, &error);
+        ret = complete_kernel(p, &error);
+        if (ret == 0 && !p->is_kernel_incomplete)
+                return;
         p->is_kernel_incomplete = ret < 0;
         if (ret < 0)
                 presence_postpone(&p->kernel_presence, monotonic_ms());
         note_reopening(rt, p, ret, text, &p->status.kernel_reopened);
 }
 
-static void look(struct runtime *rt)
+// returns  the milliseconds until the next look.
+static long look(struct runtime *rt)
 {
+        long pause_ms = LOOK_INTERVAL_MS;
         struct worker_claim claim;
 
+        network_changes_run(rt);
         for (unsigned i = 0; i < rt->worker_count; i++)
                 if (worker_take_claim(rt->workers[i].worker, &claim))
                         note_claim(rt, &claim);
         for (unsigned i = 0; i < rt->port_count; i++) {
+                keep_members(rt, rt->ports[i]);
                 keep_wire(rt, rt->ports[i]);
                 keep_kernel(rt, rt->ports[i]);
+                if (rt->ports[i]->unannounced > 0)
+                        pause_ms = ANNOUNCE_PAUSE_MS;
         }
+        return pause_ms;
 }
 
 static struct timespec after_ms(long ms)
@@ -150,14 +184,13 @@ static void *keep(void *argument)
         struct runtime_keeper *k = &rt->keeper;
 
         pthread_mutex_lock(&k->lock);
-        while (!k->must_stop) {
+        while (!k->must_stop || k->changes != NULL) {
                 struct timespec next;
 
                 pthread_mutex_unlock(&k->lock);
-                look(rt);
-                next = after_ms(LOOK_INTERVAL_MS);
+                next = after_ms(look(rt));
                 pthread_mutex_lock(&k->lock);
-                if (!k->must_stop)
+                if (!k->must_stop && k->changes == NULL)
                         pthread_cond_timedwait(&k->wake, &k->lock, &next);
         }
         k->has_ended = true;

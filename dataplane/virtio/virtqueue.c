@@ -35,6 +35,7 @@ int virtqueue_init(struct virtqueue *vq, enum virtqueue_direction direction,
             .next_used = position.used,
             // Buffers may have been used before the guest had an interrupt to give.
             .is_unsignalled = true,
+            .slot.bytes = VIRTQUEUE_SLOT_BYTES,
             .memory = *memory,
         };
         __atomic_store_n(&vq->used->flags, VIRTQ_NO_NOTIFY, __ATOMIC_RELAXED);
@@ -71,7 +72,7 @@ static inline struct virtqueue_chain check_chain(struct virtqueue *vq, uint16_t 
         d = virtqueue_read_descriptor(vq, head);
         if (d.flags != vq->plain_flags || d.length < vq->header_length)
                 return chain;
-        if (vq->plain_flags == 0 && d.length > vq->header_length + VIRTQUEUE_SLOT_BYTES)
+        if (vq->plain_flags == 0 && d.length > (uint32_t)vq->header_length + vq->slot.bytes)
                 return chain;
         chain.length = d.length;
         chain.data = locate(vq, d.address, d.length);
@@ -167,7 +168,7 @@ unsigned virtqueue_receive(struct virtqueue *vq, uint8_t *slots, uint16_t length
         for (unsigned i = 0; i < n; i++) {
                 const struct virtqueue_chain *chain =
                     &vq->staged[(vq->first_staged + i) % VIRTQUEUE_STAGE];
-                uint8_t *slot = slots + (size_t)count * VIRTQUEUE_SLOT_BYTES;
+                uint8_t *slot = slots + (size_t)count * vq->slot.bytes;
 
                 if (chain->data != NULL) {
                         lengths[count] = (uint16_t)(chain->length - vq->header_length);
@@ -203,6 +204,51 @@ static inline uint32_t fill_chain(const struct virtqueue *vq, const struct virtq
         return total;
 }
 
+static inline const struct virtqueue_chain *staged_at(const struct virtqueue *vq, unsigned i)
+{
+        return &vq->staged[(vq->first_staged + i) % VIRTQUEUE_STAGE];
+}
+
+// Spread a frame over as many chains as it takes; the header counts them (virtio 1.2, 5.1.6.4).
+static bool send_merged(struct virtqueue *vq, const uint8_t *frame, uint16_t length)
+{
+        uint32_t shares[VIRTQUEUE_BURST], left = (uint32_t)sizeof(header) + length;
+        uint8_t counted[sizeof(header)] = {0}, count = 0;
+        bool is_whole = true;
+
+        stage(vq, VIRTQUEUE_BURST - vq->staged_count);
+        for (; left > 0 && is_whole; count++) {
+                uint64_t room;
+
+                if (count == vq->staged_count)
+                        return false;
+                room = virtqueue_measure(vq, staged_at(vq, count)->head);
+                is_whole = room >= sizeof(header);
+                shares[count] = room < left ? (uint32_t)room : left;
+                left -= shares[count];
+        }
+        counted[10] = count;
+        for (unsigned i = 0; i < count && is_whole; i++) {
+                const uint16_t part = (uint16_t)(shares[i] - (i == 0 ? sizeof(header) : 0));
+
+                is_whole = virtqueue_scatter(vq, staged_at(vq, i)->head, i == 0 ? counted : NULL,
+                                             frame, part);
+                frame += part;
+        }
+        for (unsigned i = 0; i < count; i++)
+                use(vq, i, staged_at(vq, i)->head, is_whole ? shares[i] : 0);
+        publish(vq, count);
+        return is_whole;
+}
+
+static bool must_merge(const struct virtqueue *vq, const uint16_t lengths[], unsigned n)
+{
+        for (unsigned i = 0; i < n; i++)
+                if (staged_at(vq, i)->length < sizeof(header) + lengths[i])
+                        return true;
+        return false;
+}
+
 unsigned virtqueue_send(struct virtqueue *vq, const uint8_t *const frames[],
                         const uint16_t lengths[], unsigned n)
 {
@@ -216,9 +262,13 @@ unsigned virtqueue_send(struct virtqueue *vq, const uint8_t *const frames[],
                 n = vq->staged_count;
         if (n == 0)
                 return 0;
+        if (vq->merges && must_merge(vq, lengths, n)) {
+                for (unsigned i = 0; i < n && !vq->is_broken; i++)
+                        sent += send_merged(vq, frames[i], lengths[i]);
+                return sent;
+        }
         for (unsigned i = 0; i < n; i++) {
-                const struct virtqueue_chain *chain =
-                    &vq->staged[(vq->first_staged + i) % VIRTQUEUE_STAGE];
+                const struct virtqueue_chain *chain = staged_at(vq, i);
                 const uint32_t written = fill_chain(vq, chain, frames[i], lengths[i]);
 
                 use(vq, i, chain->head, written);

@@ -29,6 +29,18 @@
  * all do not compete for the same sets. The largest frame of an MTU of 1500 fits. */
 #define VIRTQUEUE_SLOT_BYTES 1728u
 
+/* The slots that frames are received into. */
+struct slot_size {
+        uint16_t bytes;
+        uint64_t *oversized; /* raised for each longer frame; a relaxed atomic, or NULL */
+};
+
+static inline void slot_count_oversized(struct slot_size size)
+{
+        if (size.oversized != NULL)
+                __atomic_store_n(size.oversized, *size.oversized + 1, __ATOMIC_RELAXED);
+}
+
 enum virtqueue_direction { VIRTQUEUE_FROM_GUEST, VIRTQUEUE_TO_GUEST };
 
 /* The guest's rings in our memory, whole. */
@@ -66,6 +78,8 @@ struct virtqueue {
         uint16_t next_used;
         uint16_t first_staged;
         uint16_t staged_count;
+        struct slot_size slot; /* VIRTQUEUE_SLOT_BYTES; may be set before the first use */
+        bool merges;           /* likewise: VIRTIO_NET_F_MRG_RXBUF was negotiated */
         bool is_broken;
         bool is_unsignalled; /* buffers may have been used and nobody told the guest */
         struct guest_region recent;
@@ -88,7 +102,7 @@ struct virtqueue_position virtqueue_position(const struct virtqueue *vq);
 
 /**
  * Copy up to n frames out of the guest's buffers and give those back.
- * @slots    n slots of VIRTQUEUE_SLOT_BYTES; frame i lies at the beginning of slot i.
+ * @slots    n slots of the queue's size; frame i lies at the beginning of slot i.
  * @n        at most VIRTQUEUE_BURST.
  * @dropped  raised by the chains that held no frame; a relaxed atomic.
  * returns  how many frames.

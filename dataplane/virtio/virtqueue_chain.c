@@ -63,8 +63,12 @@ bool virtqueue_gather(const struct virtqueue *vq, uint16_t head, uint8_t *slot, 
         uint64_t skip = vq->header_length, at = 0;
         struct pieces p;
 
-        if (!walk(vq, head, &p) || p.length < skip || p.length - skip > VIRTQUEUE_SLOT_BYTES)
+        if (!walk(vq, head, &p) || p.length < skip)
                 return false;
+        if (p.length - skip > vq->slot.bytes) {
+                slot_count_oversized(vq->slot);
+                return false;
+        }
         for (unsigned i = 0; i < p.count; i++) {
                 const struct piece *piece = &p.piece[i];
                 const uint64_t skipped = skip < piece->length ? skip : piece->length;
@@ -102,10 +106,18 @@ static uint64_t put(const struct pieces *p, uint64_t at, const uint8_t *bytes, u
 bool virtqueue_scatter(const struct virtqueue *vq, uint16_t head, const uint8_t *header,
                        const uint8_t *frame, uint16_t length)
 {
+        const uint64_t header_length = header != NULL ? vq->header_length : 0;
         struct pieces p;
 
-        if (!walk(vq, head, &p) || p.length < (uint64_t)vq->header_length + length)
+        if (!walk(vq, head, &p) || p.length < header_length + length)
                 return false;
-        (void)put(&p, put(&p, 0, header, vq->header_length), frame, length);
+        (void)put(&p, put(&p, 0, header, header_length), frame, length);
         return true;
+}
+
+uint64_t virtqueue_measure(const struct virtqueue *vq, uint16_t head)
+{
+        struct pieces p;
+
+        return walk(vq, head, &p) ? p.length : 0;
 }

@@ -64,10 +64,13 @@ static inline struct virtqueue_descriptor virtqueue_read_descriptor(const struct
 bool virtqueue_gather(const struct virtqueue *vq, uint16_t head, uint8_t *slot, uint16_t *length);
 
 /**
- * Copy header and frame into a chain of any form.
+ * Copy a header, unless it is NULL, and a frame into a chain of any form.
  * returns  false when it is malformed or too small.
  */
 bool virtqueue_scatter(const struct virtqueue *vq, uint16_t head, const uint8_t *header,
                        const uint8_t *frame, uint16_t length);
+
+/** returns  the bytes of a chain of any form; 0 when it is malformed. */
+uint64_t virtqueue_measure(const struct virtqueue *vq, uint16_t head);
 
 #endif

@@ -2,6 +2,8 @@
 
 #include <assert.h>
 
+#include "dataplane/packet/trunk.h"
+
 #include "dataplane/capture/dissect.h"
 
 // NOLINTNEXTLINE(misc-redundant-expression): two limits that happen to be equal
@@ -52,6 +54,7 @@ struct leftovers {
         struct handler *handlers; // which are offered them first
         uint32_t set;
         uint8_t verdicts[PORT_BURST_MAX];
+        uint8_t hosts[PORT_BURST_MAX]; // on a trunk
 };
 
 // Decide the fate of a frame that holds no query.
@@ -71,13 +74,36 @@ static void settle_frame(struct burst *b, unsigned i, enum frame_verdict verdict
         }
 }
 
+// returns  the frames that no handler takes.
+static uint32_t offer(struct burst *b, const struct frame_host *host, struct handler *handlers,
+                      uint32_t set)
+{
+        for (struct handler *h = handlers; h != NULL && set != 0; h = h->next)
+                set &= ~h->take(h, host, b, set);
+        return set;
+}
+
+// Each frame is offered with the host of its VLAN.
+static uint32_t offer_by_vlan(struct burst *b, const struct trunk *trunk,
+                              const struct leftovers *leftovers)
+{
+        uint32_t left = 0;
+
+        for (uint32_t set = leftovers->set; set != 0; set &= set - 1) {
+                const int i = __builtin_ctz(set);
+
+                left |= offer(b, &trunk->hosts[leftovers->hosts[i]], leftovers->handlers, 1u << i);
+        }
+        return left;
+}
+
 static void settle_leftovers(struct burst *b, const struct frame_host *host,
                              const struct leftovers *leftovers, struct runtime_counters *counters)
 {
-        uint32_t left = leftovers->set;
+        const uint32_t left = host->trunk != NULL
+                                  ? offer_by_vlan(b, host->trunk, leftovers)
+                                  : offer(b, host, leftovers->handlers, leftovers->set);
 
-        for (struct handler *h = leftovers->handlers; h != NULL && left != 0; h = h->next)
-                left &= ~h->take(h, host, b, left);
         for (uint32_t set = leftovers->set; set != 0; set &= set - 1) {
                 const unsigned i = (unsigned)__builtin_ctz(set);
 
@@ -94,8 +120,17 @@ STAGE bool classify_other(struct burst *b, unsigned i, const struct frame_host *
 {
         struct port_packet *p = &b->packets[i];
         struct frame_info *info = &b->infos[i];
-        enum frame_verdict verdict;
+        const struct trunk *trunk = host->trunk;
+        enum frame_verdict verdict = FRAME_DNS;
 
+        if (trunk != NULL) {
+                host = trunk_admit(trunk, p->data, p->length, &verdict);
+                if (host == NULL) {
+                        settle_frame(b, i, verdict, counters);
+                        return false;
+                }
+                leftovers->hosts[i] = (uint8_t)(host - trunk->hosts);
+        }
         for (struct handler *h = leftovers->handlers; h != NULL; h = h->next) {
                 if (h->absorb == NULL ||
                     !frame_classify_plain(host, h->udp_port, p->data, p->length, p->capacity,
@@ -124,16 +159,19 @@ struct queries {
 };
 
 static inline void classify_all(struct burst *b, const struct frame_host *host, struct queries *q,
-                                bool with_sources, struct leftovers *leftovers,
-                                struct runtime_counters *counters)
+                                bool with_sources, const struct trunk *trunk,
+                                struct leftovers *leftovers, struct runtime_counters *counters)
 {
         unsigned message_count = 0;
 
         for (unsigned i = 0; i < b->count; i++) {
                 struct port_packet *p = &b->packets[i];
                 struct frame_info *info = &b->infos[i];
-                const bool is_plain = frame_classify_plain(host, host->dns_port, p->data, p->length,
-                                                           p->capacity, p->checksums, info);
+                const bool is_plain =
+                    trunk != NULL ? trunk_classify_plain(trunk, p->data, p->length, p->capacity,
+                                                         p->checksums, info)
+                                  : frame_classify_plain(host, host->dns_port, p->data, p->length,
+                                                         p->capacity, p->checksums, info);
 
                 if (__builtin_expect(!is_plain, 0) &&
                     !classify_other(b, i, host, leftovers, counters))
@@ -151,15 +189,17 @@ static inline void classify_all(struct burst *b, const struct frame_host *host, 
         q->count = message_count;
 }
 
-// The loop is compiled twice, so that sources cost nothing where they are not needed.
+// The loop is compiled three times, so that VLANs and sources cost nothing where there are none.
 STAGE void classify(struct burst *b, const struct frame_host *host, struct queries *q,
                     bool with_sources, struct leftovers *leftovers,
                     struct runtime_counters *counters)
 {
-        if (with_sources)
-                classify_all(b, host, q, true, leftovers, counters);
+        if (host->trunk != NULL)
+                classify_all(b, host, q, with_sources, host->trunk, leftovers, counters);
+        else if (with_sources)
+                classify_all(b, host, q, true, NULL, leftovers, counters);
         else
-                classify_all(b, host, q, false, leftovers, counters);
+                classify_all(b, host, q, false, NULL, leftovers, counters);
 }
 
 #define SWAP(a, b)                                                                                 \

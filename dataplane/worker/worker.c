@@ -1,12 +1,14 @@
 #include "dataplane/worker/worker.h"
 
 #include <arpa/inet.h>
+#include <errno.h>
 #include <string.h>
 #include <sys/prctl.h>
 #include <time.h>
 
 #include "dataplane/capture/dissect.h"
 #include "dataplane/plane/plane.h"
+#include "dataplane/port/kernel/taps.h"
 #include "dataplane/worker/burst.h"
 #include "dataplane/worker/tapped_burst.h"
 
@@ -123,14 +125,22 @@ static void send_all(struct worker *w, struct port_queue *q, const struct port_p
 }
 
 static void send_to_kernel(struct worker *w, const struct worker_unit *u,
-                           const struct port_packet packets[], unsigned n)
+                           struct port_packet packets[], unsigned n)
 {
-        unsigned sent = 0;
+        unsigned sent = 0, left = 0;
 
-        if (u->exception != NULL)
-                sent = port_operations(u->exception)->send(u->exception, packets, n);
-        else
-                port_operations(u->queue)->drop(u->queue, packets, n);
+        for (unsigned i = 0; i < n; i++) {
+                const int ret =
+                    u->vlan_taps != NULL ? u->vlan_taps->send(u->vlan_taps, &packets[i]) : -ENODEV;
+
+                sent += ret == 0;
+                if (ret == -ENODEV && u->exception != NULL)
+                        packets[left++] = packets[i];
+                else
+                        port_operations(u->queue)->drop(u->queue, &packets[i], 1);
+        }
+        if (left > 0)
+                sent += port_operations(u->exception)->send(u->exception, packets, left);
         counter_add(&w->counters.exception_to_kernel, sent);
         counter_add(&w->counters.exception_dropped, n - sent);
 }
@@ -233,8 +243,8 @@ static inline void answer(struct worker *w, const struct worker_unit *u, const s
 
         b->has_tickets = guard != NULL;
         if (u->host != NULL)
-                burst_serve_frames(b, u->host, env, u->queue->fills_checksums, handlers_of(w),
-                                   guard, &w->counters);
+                burst_serve_frames(b, worker_unit_host(u), env, u->queue->fills_checksums,
+                                   handlers_of(w), guard, &w->counters);
         else
                 burst_answer_datagrams(b, u->queue, env, guard, &w->counters);
 }
@@ -307,6 +317,19 @@ static unsigned serve_kernel(struct worker *w, const struct worker_unit *u)
         return n;
 }
 
+static unsigned serve_vlan_taps(struct worker *w, const struct worker_unit *u)
+{
+        struct port_packet frames[PORT_BURST_MAX];
+        const unsigned n = u->vlan_taps->receive(u->vlan_taps, frames);
+
+        if (n == 0)
+                return 0;
+        counter_add(&w->counters.exception_from_kernel, n);
+        counter_add(&w->counters.send_dropped,
+                    n - port_operations(u->queue)->send_copies(u->queue, frames, n));
+        return n;
+}
+
 static void send_reply(struct worker *w, struct slow_item *item)
 {
         struct port_queue *q = item->queue;
@@ -347,6 +370,8 @@ unsigned worker_turn(struct worker *w)
                 moved += serve_queue(w, &w->units[i]);
                 if (w->units[i].exception != NULL)
                         moved += serve_kernel(w, &w->units[i]);
+                if (w->units[i].reads_vlan_taps && w->units[i].vlan_taps->readable != 0)
+                        moved += serve_vlan_taps(w, &w->units[i]);
         }
         for (struct handler *h = handlers_of(w); h != NULL; h = h->next)
                 if (h->turn != NULL)

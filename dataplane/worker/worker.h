@@ -29,7 +29,19 @@ struct worker_unit {
         struct port_queue *queue;
         struct port_queue *exception;  /* NULL without a kernel interface */
         const struct frame_host *host; /* NULL on datagram ports */
+        /* The host with the addresses of the moment, under RCU. NULL: they are those of host. */
+        const struct frame_host *_Atomic const *published;
+        struct taps_queue *vlan_taps; /* further kernel interfaces, or NULL */
+        bool reads_vlan_taps;         /* one unit of a port does */
+        uint8_t port_index;
 };
+
+/* Borrowed until the next quiescent state. */
+static inline const struct frame_host *worker_unit_host(const struct worker_unit *u)
+{
+        return u->published != NULL ? atomic_load_explicit(u->published, memory_order_acquire)
+                                    : u->host;
+}
 
 /* Another station that claims an address of a port's. */
 struct worker_claim {

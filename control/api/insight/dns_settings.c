@@ -6,6 +6,7 @@
 #include "control/agent/settings.h"
 #include "control/api/insight/insight_internal.h"
 #include "control/api/read.h"
+#include "dataplane/runtime/networks/network_config.h"
 
 // @address  may end with a prefix length.
 static void write_listener(struct json_writer *w, const char *address, int port)
@@ -32,8 +33,9 @@ static void put_listeners(const struct config *config, struct json_writer *w)
                         write_listener(w, host, config->ports.dns);
         }
         for (size_t i = 0; dataplane->driver == RUNTIME_DPDK && i < dataplane->port_count; i++) {
-                for (size_t n = 0; n < dataplane->ports[i].address_count; n++)
-                        write_listener(w, dataplane->ports[i].addresses[n], dataplane->dns_port);
+                for (size_t n = 0; network_config_address(&dataplane->ports[i], n) != NULL; n++)
+                        write_listener(w, network_config_address(&dataplane->ports[i], n),
+                                       dataplane->dns_port);
         }
         json_writer_end_array(w);
 }

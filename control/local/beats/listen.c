@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "control/local/beats/beats_internal.h"
+#include "dataplane/runtime/networks/network_config.h"
 #include "dataplane/worker/worker.h"
 
 static_assert(CONFIG_LISTEN_MAX <= BEAT_SOCKET_MAX, "every address gets a socket");
@@ -145,11 +146,13 @@ json_t *beats_addresses(const struct beats *beats)
 {
         const struct config *config = beats->options.config;
         json_t *list = json_array();
+        const char *text;
 
         for (size_t i = 0; i < beats->listen.count; i++)
                 add_listener(list, &beats->listen.addresses[i], config->advertise_address);
         for (size_t i = 0; i < config->dataplane.port_count; i++)
-                for (size_t a = 0; a < config->dataplane.ports[i].address_count; a++)
-                        add_address(list, config->dataplane.ports[i].addresses[a]);
+                for (size_t a = 0;
+                     (text = network_config_address(&config->dataplane.ports[i], a)) != NULL; a++)
+                        add_address(list, text);
         return list;
 }

@@ -6,6 +6,7 @@
 
 #include "control/base/bytes/ascii.h"
 #include "control/config/reflect.h"
+#include "dataplane/runtime/networks/network_config.h"
 #include "lictor/bytes.h"
 
 // How well an address of a port suits as the source; a subnet adds its prefix length.
@@ -16,15 +17,6 @@ struct search {
         unsigned rank;
         bool is_reserved; // the target is a port's own address, or a subnet's broadcast
 };
-
-static bool contains(const struct net_address *prefix, const struct net_address *address)
-{
-        const unsigned bytes = prefix->prefix_length / 8u, bits = prefix->prefix_length % 8u;
-
-        return prefix->family == address->family &&
-               memcmp(prefix->bytes, address->bytes, bytes) == 0 &&
-               (bits == 0 || (prefix->bytes[bytes] ^ address->bytes[bytes]) >> (8 - bits) == 0);
-}
 
 static bool is_own_or_broadcast(const struct net_address *own, const struct net_address *target)
 {
@@ -62,29 +54,30 @@ static bool read_target(const struct check_spec *spec, struct net_address *addre
                (address->family == 4 || has_brackets || spec->kind == CHECK_ICMP);
 }
 
-static void consider_port(const struct runtime_port_config *port, size_t index,
-                          struct search *search, struct probe_route *best)
+static void consider(const struct network *network, size_t index, struct search *search,
+                     struct probe_route *best)
 {
-        struct net_address own, gateway = {0};
+        const struct net_address gateway = network->gateways[search->target.family == 6];
 
-        if (port->gateway != NULL && net_address_parse(port->gateway, &gateway) < 0)
-                gateway.family = 0;
-        for (size_t i = 0; i < port->address_count; i++) {
+        for (size_t i = 0; i < network->address_count; i++) {
+                const struct net_address own = network->addresses[i];
                 unsigned rank = RANK_NONE;
 
-                if (net_address_parse(port->addresses[i], &own) < 0 ||
-                    own.family != search->target.family)
+                if (own.family != search->target.family)
                         continue;
-                if (contains(&own, &search->target)) {
+                if (net_address_contains(&own, &search->target)) {
                         rank = (unsigned)RANK_SUBNET + own.prefix_length;
                         search->is_reserved |= is_own_or_broadcast(&own, &search->target);
                 } else if (gateway.family == own.family) {
-                        rank = contains(&own, &gateway) ? RANK_BESIDE_GATEWAY : RANK_GATEWAY;
+                        rank = net_address_contains(&own, &gateway) ? RANK_BESIDE_GATEWAY
+                                                                    : RANK_GATEWAY;
                 }
                 if (rank <= search->rank)
                         continue;
                 search->rank = rank;
                 best->port = index;
+                best->vlan = network->vlan;
+                memcpy(best->interface, network->interface, sizeof(best->interface));
                 best->next_hop = rank >= RANK_SUBNET ? search->target : gateway;
                 memcpy(best->flow.local, own.bytes, sizeof(own.bytes));
         }
@@ -93,7 +86,7 @@ static void consider_port(const struct runtime_port_config *port, size_t index,
 static bool is_allowed(const struct config_probes *settings, const struct search *search)
 {
         for (size_t i = 0; i < settings->allowed_count; i++)
-                if (contains(&settings->allowed[i], &search->target))
+                if (net_address_contains(&settings->allowed[i], &search->target))
                         return true;
         return !settings->has_allowed && search->rank >= RANK_SUBNET;
 }
@@ -103,6 +96,7 @@ static const char *find(const struct config *config, const struct check_spec *sp
                         struct probe_route *out)
 {
         struct search search = {0};
+        struct network network;
 
         if (config->dataplane.driver != RUNTIME_DPDK)
                 return "dataplane.driver is not \"dpdk\"; leave Prober out to check through the "
@@ -112,7 +106,9 @@ static const char *find(const struct config *config, const struct check_spec *sp
                            ? "it is not the IP address of another host"
                            : "it is not the IP address and port of another host";
         for (size_t i = 0; i < config->dataplane.port_count; i++)
-                consider_port(&config->dataplane.ports[i], i, &search, out);
+                for (size_t n = 0; network_config_get(&config->dataplane.ports[i], n, &network);
+                     n++)
+                        consider(&network, i, &search, out);
         if (search.is_reserved)
                 return "it is a port's own address or a broadcast address";
         if (config_reflect_binds(config, &search.target))
@@ -122,7 +118,7 @@ static const char *find(const struct config *config, const struct check_spec *sp
                        "subnets)";
         if (search.rank == RANK_NONE)
                 return "it is in no port's subnet, and no port has a gateway for it";
-        if (config->dataplane.ports[out->port].exception == NULL)
+        if (out->interface[0] == '\0')
                 return "its port has no \"exception\" interface, on which the kernel finds next "
                        "hops";
         out->flow.ip_version = search.target.family;
@@ -143,4 +139,15 @@ int probe_route_find(const struct config *config, const struct check_spec *spec,
                 return 0;
         return error_set(error, error_size, "the data plane cannot probe \"%.64s\": %s",
                          spec->target, obstacle);
+}
+
+int probe_route_compare(const struct probe_route *a, const struct probe_route *b)
+{
+        int order = memcmp(&a->flow, &b->flow, offsetof(struct probe_flow, kind));
+
+        if (order == 0)
+                order = memcmp(&a->next_hop, &b->next_hop, sizeof(a->next_hop));
+        if (order == 0)
+                order = strcmp(a->interface, b->interface);
+        return order != 0 ? order : a->vlan - b->vlan;
 }

@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "control/base/bytes/memory.h"
-#include "control/local/probes/neighbours.h"
+#include "control/local/probes/next_hops.h"
 #include "control/local/probes/probe_route.h"
 #include "dataplane/probe/prober.h"
 #include "dataplane/worker/worker.h"
@@ -25,7 +25,7 @@
 #define LINK_WAIT_MS           30000u // from the agent's start
 
 struct target {
-        struct net_address address; // first: the key of the tree
+        struct probe_route route; // first: the key of the tree
         size_t references;
         struct neighbour *next_hop;
         struct probe_lane *lane;
@@ -41,6 +41,7 @@ struct probed_check {
         enum check_kind kind;
         const char *target_text;
         char *obstacle; // why it is not probed, or NULL
+        bool is_moving; // to be launched again when its lane returns it
         enum probe_health health;
         enum probe_outcome outcome;
 };
@@ -56,7 +57,7 @@ struct probes {
         void *targets;
         size_t next_lcore;
         uint64_t attached_ms;
-        struct neighbours *neighbours[RUNTIME_PORT_MAX];
+        struct next_hops *next_hops;
         struct probe_shared *shared; // NULL until the first check, and all below unset
         struct prober *probers;
         size_t lcore_count;
@@ -67,7 +68,7 @@ struct probes {
 
 static int compare_targets(const void *a, const void *b)
 {
-        return memcmp(a, b, sizeof(struct net_address));
+        return probe_route_compare(a, b);
 }
 
 static void release_target(struct probes *probes, struct target *target)
@@ -79,14 +80,21 @@ static void release_target(struct probes *probes, struct target *target)
         free(target);
 }
 
-static void free_check(struct probed_check *check)
+static void release_probe(struct probed_check *check)
 {
         if (check->target != NULL) {
                 probe_slot_release(&check->probes->shared->slots, check->probe.slot);
                 release_target(check->probes, check->target);
         }
-        LIST_REMOVE(check, link);
         free(check->obstacle);
+        check->target = NULL;
+        check->obstacle = NULL;
+}
+
+static void free_check(struct probed_check *check)
+{
+        release_probe(check);
+        LIST_REMOVE(check, link);
         free(check);
 }
 
@@ -125,6 +133,8 @@ static void report(const struct probed_check *check, uint64_t stamp_ns)
                                 describe(check, output), stamp_ns);
 }
 
+static void relaunch(struct probed_check *check);
+
 // returns  whether more may wait.
 static bool take_news(struct probe_lane *lane)
 {
@@ -134,7 +144,9 @@ static bool take_news(struct probe_lane *lane)
         for (count = 0; count < NEWS_PER_TURN && probe_lane_news(lane, &news); count++) {
                 struct probed_check *check = (struct probed_check *)news.probe;
 
-                if (news.is_returned) {
+                if (news.is_returned && check->is_moving) {
+                        relaunch(check);
+                } else if (news.is_returned) {
                         free_check(check);
                 } else if (!check->probe.is_retired) {
                         check->health = news.health;
@@ -231,26 +243,15 @@ static int start_probers(struct probes *probes)
         return 0;
 }
 
-static bool has_source(const struct frame_host *host, const struct probe_flow *flow)
-{
-        const bool is_ipv4 = flow->ip_version == 4;
-
-        for (unsigned i = 0; i < (is_ipv4 ? host->ipv4_count : host->ipv6_count); i++)
-                if (memcmp(is_ipv4 ? host->ipv4[i] : host->ipv6[i], flow->local,
-                           is_ipv4 ? 4 : 16) == 0)
-                        return true;
-        return false;
-}
-
 // Targets go in turn to the lcores that have a queue of their port.
-static int assign_lcore(struct probes *probes, const struct probe_flow *flow, struct target *target)
+static int assign_lcore(struct probes *probes, struct target *target)
 {
         for (size_t tried = 0; tried < probes->lcore_count; tried++) {
                 const size_t index = probes->next_lcore++ % probes->lcore_count;
                 const struct worker *w = runtime_lcore(probes->runtime, index);
 
                 for (unsigned i = 0; i < w->unit_count; i++) {
-                        if (has_source(w->units[i].host, flow)) {
+                        if (w->units[i].port_index == target->route.port) {
                                 target->lane = &probes->probers[index].lane;
                                 target->shared.unit = &w->units[i];
                                 return 0;
@@ -262,18 +263,16 @@ static int assign_lcore(struct probes *probes, const struct probe_flow *flow, st
 
 static int add_target(struct probes *probes, const struct probe_route *route, struct target *target)
 {
-        struct neighbours **table = &probes->neighbours[route->port];
-        int ret = assign_lcore(probes, &route->flow, target);
+        int ret = assign_lcore(probes, target);
 
-        if (ret == 0 && *table == NULL)
-                ret =
-                    neighbours_open(probes->loop, probes->log,
-                                    probes->config->dataplane.ports[route->port].exception, table);
+        if (ret == 0)
+                ret = next_hops_hold(&probes->next_hops, probes->loop, probes->log, route,
+                                     &target->next_hop);
         if (ret < 0)
                 return ret;
-        target->next_hop = neighbour_hold(*table, &route->next_hop);
-        if (target->next_hop == NULL || tsearch(target, &probes->targets, compare_targets) == NULL)
+        if (tsearch(target, &probes->targets, compare_targets) == NULL)
                 return -ENOMEM;
+        target->shared.vlan = route->vlan;
         target->shared.next_hop = neighbour_mac(target->next_hop);
         target->shared.pace.gap_ns = SECOND_NS / probes->config->probes.target_rate;
         return 0;
@@ -282,17 +281,15 @@ static int add_target(struct probes *probes, const struct probe_route *route, st
 static int lend_probe(struct probed_check *check, const struct probe_route *route)
 {
         struct probes *probes = check->probes;
-        struct net_address address = {.family = route->flow.ip_version};
         struct target *const *known, *target;
         int ret = probes->shared == NULL ? start_probers(probes) : 0;
 
         if (ret != 0)
                 return ret;
-        memcpy(address.bytes, route->flow.remote, sizeof(address.bytes));
-        known = tfind(&address, &probes->targets, compare_targets);
+        known = tfind(route, &probes->targets, compare_targets);
         target = known != NULL ? *known : memory_get_zeroed(1, sizeof(*target));
         if (target->references++ == 0) {
-                target->address = address;
+                target->route = *route;
                 ret = add_target(probes, route, target);
         }
         check->probe.flow = route->flow;
@@ -328,6 +325,39 @@ static void launch(struct probed_check *check)
         check->health = PROBE_CRITICAL;
         check->outcome = PROBE_UNSENT;
         report(check, uv_hrtime());
+}
+
+static void relaunch(struct probed_check *check)
+{
+        const struct probe fresh = {.interval_ms = check->probe.interval_ms,
+                                    .timeout_ms = check->probe.timeout_ms,
+                                    .thresholds = check->probe.thresholds};
+
+        check->probes->probed_count -= check->target != NULL;
+        release_probe(check);
+        check->probe = fresh;
+        check->is_moving = false;
+        launch(check);
+}
+
+void probes_reroute(struct probes *probes)
+{
+        for (struct probed_check *c = LIST_FIRST(&probes->checks); c != NULL;
+             c = LIST_NEXT(c, link)) {
+                const struct check_spec spec = {.kind = c->kind, .target = c->target_text};
+                struct probe_route route;
+                char error[OUTPUT_SIZE];
+
+                if (c->obstacle != NULL) {
+                        relaunch(c);
+                } else if (c->target != NULL && !c->probe.is_retired &&
+                           (probe_route_find(probes->config, &spec, &route, error, sizeof(error)) <
+                                0 ||
+                            probe_route_compare(&route, &c->target->route) != 0)) {
+                        c->is_moving = true;
+                        probe_retire(&c->probe);
+                }
+        }
 }
 
 static uint32_t clamp(uint64_t value, uint32_t low, uint32_t high)
@@ -388,6 +418,7 @@ void probes_stop(struct probed_check *take_check)
                 return;
         }
         take_check->probes->probed_count--;
+        take_check->is_moving = false;
         probe_retire(&take_check->probe);
 }
 
@@ -459,8 +490,7 @@ void probes_destroy(struct probes *take_probes)
                 next = LIST_NEXT(c, link);
                 free_check(c);
         }
-        for (size_t i = 0; i < RUNTIME_PORT_MAX; i++)
-                neighbours_close(take_probes->neighbours[i]);
+        next_hops_close(take_probes->next_hops);
         if (take_probes->shared != NULL) {
                 uv_timer_stop(&take_probes->link_timer);
                 uv_close((uv_handle_t *)&take_probes->wake, on_wake_closed);

@@ -59,4 +59,7 @@ void probes_stop(struct probed_check *take_check);
 /** Sum up the lcores' counters. returns  false if nothing was ever probed. */
 bool probes_count(const struct probes *probes, struct probe_counters *out, size_t *check_count);
 
+/** After a reload has changed the ports' networks: move the checks whose way is another now. */
+void probes_reroute(struct probes *probes);
+
 #endif

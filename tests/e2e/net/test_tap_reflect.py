@@ -119,7 +119,7 @@ class Reflect(TestCase):
                 ({"address": "10.99.0.255"}, {}, "broadcast"),
                 ({"address": "10.99.0.9"}, {"gateway": "10.99.0.9"}, "a port's gateway"),
                 ({"address": "10.99.0.9", "service_id": "a"}, {}, "needs a node"),
-                ({"address": "10.99.0.2"}, {"addresses": ["10.99.0.3/24"]}, "belongs to a port")):
+                ({"address": "10.99.0.2"}, {"addresses": ["10.99.0.3/24"], "queues": 2}, "belongs to a port")):
             self.agent.write("agent.json", {**self.agent.config, "dataplane": {
                 **running, "ports": [{**running["ports"][0], **port}], "reflect": [{**BINDING, **binding}]}})
             self.assertIn(text, self.agent.request("PUT", "/v1/agent/reload")[1] or "")
