@@ -10,5 +10,6 @@ lictor_shell(ct_api_insight
     why/explain.c
     why/instances.c
     why/records.c
+    why/zone.c
     workers.c
   DEPENDS PkgConfig::JANSSON PkgConfig::UV PkgConfig::URCU PkgConfig::DPDK PkgConfig::CURL)

@@ -80,3 +80,8 @@ struct zones_stats zones_stats(const struct zones *zones)
         }
         return stats;
 }
+
+bool zones_search(const struct zones *zones, const struct zones_search *search)
+{
+        return registered_search(zones->registered, search);
+}

@@ -6,10 +6,13 @@
  * (README.md). A set of zones is built apart and replaces the one in use as a whole.
  */
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
+struct auth_record;
 struct config;
+struct service_record;
 struct zone_set;
 struct zones;
 
@@ -51,5 +54,21 @@ struct zones_stats {
 };
 
 struct zones_stats zones_stats(const struct zones *zones);
+
+/* A search for the instances, healthy or not, whose rules ask for a name or a wildcard above it. */
+struct zones_search {
+        const struct auth_zone *zone;
+        const uint8_t *name; /* in that zone; in wire format and lower case */
+        uint16_t type;
+        void *arg;
+        /* The records of one instance follow each other. */
+        void (*found)(void *arg, const struct service_record *instance,
+                      const struct auth_record *record);
+        /* Called for each refused rule, whatever name it was for. */
+        void (*refused)(void *arg, const struct service_record *instance, const char *error);
+};
+
+/** Read the rules anew. returns  false if there are too many for one turn of the loop. */
+bool zones_search(const struct zones *zones, const struct zones_search *search);
 
 #endif

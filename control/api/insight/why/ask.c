@@ -10,6 +10,7 @@
 #include "control/api/read.h"
 #include "control/api/write.h"
 #include "control/state/store/address.h"
+#include "dataplane/dns/auth/auth.h"
 #include "dataplane/dns/dns_answer.h"
 #include "dataplane/plane/plane.h"
 
@@ -111,6 +112,7 @@ static void ask_as_worker(struct why *why)
         struct dns_random random = {uv_hrtime()};
         const struct dns_env env = why_worker_env(why, &random);
 
+        why->is_in_zone = auth_covers(&env, &why->job.message, &why->job.query);
         dns_respond(&env, &why->job.message, &why->job.query);
         why->is_punted = why->job.message.verdict == DNS_PUNT;
 }

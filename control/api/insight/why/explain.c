@@ -25,6 +25,11 @@ void why_note(struct why_report *report, const char *format, ...)
         va_end(arguments);
 }
 
+static bool is_foreign(const struct why *why)
+{
+        return why->job.query.action == DNS_SAY_FOREIGN && !why->is_in_zone;
+}
+
 static const char *made_by(const struct why_report *report)
 {
         const struct why *why = report->why;
@@ -40,7 +45,7 @@ static const char *made_by(const struct why_report *report)
                 return "the servers, through the control thread";
         if (action == DNS_SAY_CONNECT)
                 return "the control thread, which looks up the service's proxies";
-        if (action == DNS_LOOK_UP && report->env.zone->stale)
+        if ((action == DNS_LOOK_UP || why->is_in_zone) && report->env.zone->stale)
                 return "the control thread, which first asks the servers (allow_stale, max_stale)";
         if (why->has_subject && why->subject.kind == PUBLISHER_QUERY)
                 return "the control thread, which executes the query";
@@ -80,7 +85,7 @@ static void put_age(struct why_report *report)
                 copy.age_ms = age_of_peer_ms(agent, datacenter);
                 if (agent->front == NULL && agent_knows_datacenter(agent, datacenter))
                         why_note(report, "For its instances, ask with -datacenter=%s.", datacenter);
-        } else if (report->why->job.query.action == DNS_SAY_FOREIGN) {
+        } else if (is_foreign(report->why)) {
                 return;
         } else {
                 json_writer_put_uint(report->w, "Index", copy.index);
@@ -169,11 +174,13 @@ static const char *verdict_without_records(const struct why_report *report)
         const uint8_t rcode = why->job.message.rcode;
         char datacenter[64];
 
+        if (rcode == DNS_NOERROR && why->is_in_zone && !(load_be16(why->buffer + 2) & DNS_FLAG_AA))
+                return "The name is delegated to other name servers.";
         if (rcode == DNS_NOERROR)
                 return "The name exists, but has no record of this type.";
-        if (why->job.query.action == DNS_SAY_FOREIGN && !report->env.zone->recursion)
+        if (is_foreign(why) && !report->env.zone->recursion)
                 return "The name is outside the agent's domains, and there are no recursors.";
-        if (why->job.query.action == DNS_SAY_FOREIGN)
+        if (is_foreign(why))
                 return rcode == DNS_NXDOMAIN ? "The recursors do not know the name."
                                              : "No recursor gave an answer.";
         if (dns_question_datacenter(&why->job.query, datacenter))
@@ -186,7 +193,7 @@ static const char *verdict_without_records(const struct why_report *report)
                 return "The name has no known form, such as [TAG.]NAME.service, NAME.node or "
                        "NAME.query.";
         if (!why->has_subject)
-                return "Nothing is registered under this name.";
+                return "Nothing has this name.";
         if (why->subject.kind == PUBLISHER_NODE)
                 return "DNS knows no node of this name.";
         if (why->subject.kind == PUBLISHER_QUERY && !report->has_query)
@@ -247,12 +254,11 @@ static void put_answers(struct why_report *report)
 {
         const struct why *why = report->why;
         const json_t *first = json_array_get(report->answers, 0);
+        const int64_t ttl_s = why_ttl_s(why->buffer, why->job.message.length);
         struct json_writer *w = report->w;
 
-        if (first != NULL)
-                json_writer_put_int(w, "TTL", json_integer_value(json_object_get(first, "TTL")));
-        else if (why->job.query.action != DNS_SAY_FOREIGN && load_be16(why->buffer + 8) > 0)
-                json_writer_put_uint(w, "TTL", report->agent->config->dns.soa.min_ttl_s);
+        if (ttl_s >= 0)
+                json_writer_put_int(w, "TTL", ttl_s);
         // The records were made with the rights of DNS, and aliases may lead anywhere.
         if (first != NULL && (report->is_filtered ||
                               ((!why->has_subject || why->is_punted) && !why_reads_catalog(why)))) {
@@ -261,6 +267,9 @@ static void put_answers(struct why_report *report)
                     "The records are left out: your token may not read all that they could show.");
                 report->is_filtered = true;
                 json_array_clear(report->answers);
+        } else if (!is_foreign(why) && strcmp(json_text(first, "Type"), "CNAME") == 0) {
+                why_note(report, "The name is an alias. For its target: lictor why %s",
+                         json_text(first, "Data"));
         }
         note_limits(report);
         json_writer_key(w, "Answers");

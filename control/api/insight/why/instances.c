@@ -20,6 +20,7 @@ struct selection {
         struct why_report *report;
         const struct catalog_query *query; // or NULL
         bool is_mesh;
+        bool is_claim_answered;      // in a further zone
         const char *tag;             // in the name; "" without one
         const struct dns_view *view; // NULL unless it narrows the answer
         char view_tag[64];           // "": it is strict, and no instance has any of its tags
@@ -124,6 +125,10 @@ static const char *reason_of_served(const struct selection *s,
         const bool wants_address = why->type == DNS_TYPE_A || why->type == DNS_TYPE_AAAA;
         char text[INET6_ADDRSTRLEN];
 
+        if (why->is_in_zone)
+                return s->is_claim_answered
+                           ? NULL
+                           : "its record is hidden by a closer name, or does not fit";
         if (s->view != NULL &&
             (*s->view_tag == '\0' || !text_list_has(&service->tags, s->view_tag)))
                 return "it lacks the tag that the client's view selects";
@@ -207,6 +212,13 @@ static void judge(const struct selection *s, const struct service_record *record
         if ((reason == NULL ? report->answered_count
                             : report->instance_count - report->answered_count) <= LISTED_MAX)
                 write_instance(s, &record->service, &instance, reason);
+}
+
+void why_add_claimant(struct why_report *report, const struct service_record *record,
+                      bool has_answer)
+{
+        judge(&(struct selection){.report = report, .tag = "", .is_claim_answered = has_answer},
+              record);
 }
 
 static bool serves_tag(const struct why_report *report, const char *tag)
@@ -309,7 +321,9 @@ void why_put_instances(struct why_report *report)
 
         json_writer_key(report->w, "Instances");
         json_writer_begin_array(report->w);
-        if (report->why->has_subject && subject->kind == PUBLISHER_QUERY)
+        if (report->why->is_in_zone)
+                why_search_zone(report);
+        else if (report->why->has_subject && subject->kind == PUBLISHER_QUERY)
                 judge_query(report);
         else if (report->why->has_subject && subject->kind != PUBLISHER_NODE)
                 judge_all(&(struct selection){.report = report,

@@ -135,3 +135,12 @@ json_t *why_records(const uint8_t *message, uint16_t length)
         }
         return records;
 }
+
+int64_t why_ttl_s(const uint8_t *message, uint16_t length)
+{
+        const struct capture_packet packet = {
+            .bytes = message, .length = length, .message_length = length};
+        struct dissect_rr rr = {0};
+
+        return dissect_next_rr(&packet, &rr) && rr.type != DNS_TYPE_OPT ? (int64_t)rr.ttl_s : -1;
+}

@@ -16,4 +16,7 @@ uint16_t why_type_parse(const char *text);
 /** The answer section, as far as it can be read: objects with Name, Type, TTL and Data. */
 json_t *why_records(const uint8_t *message, uint16_t length);
 
+/** The TTL of the first record, which in a denial is the SOA's; -1 without one. */
+int64_t why_ttl_s(const uint8_t *message, uint16_t length);
+
 #endif

@@ -23,7 +23,8 @@ struct why {
         struct guard_address client;
         bool has_subject; // the name is of a node, service or query of this datacenter
         struct publisher_name subject;
-        bool is_punted; // workers hand it to the control thread
+        bool is_in_zone; // of dns_config.zones
+        bool is_punted;  // workers hand it to the control thread
         uint16_t udp_count;
         bool udp_is_truncated;
         uint8_t buffer[DNS_UDP_MAX];
@@ -56,5 +57,10 @@ void why_note(struct why_report *report, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 /** Write the member "Instances", and count them. */
 void why_put_instances(struct why_report *report);
+/** Write and count one whose rules ask for the name. */
+void why_add_claimant(struct why_report *report, const struct service_record *record,
+                      bool has_answer);
+/** zone.c: tell where a name of a further zone comes from, and add its claimants. */
+void why_search_zone(struct why_report *report);
 
 #endif

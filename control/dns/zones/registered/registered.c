@@ -12,8 +12,9 @@
 #define TAG_PREFIX  "naptr:"
 #define META_KEY    "naptr"
 #define META_PREFIX "naptr-"
-#define LOGGED_MAX  4u  // refusals of one instance
-#define SHOWN_MAX   160 // characters of a refused rule
+#define SEARCH_MAX  32768u // rules and records
+#define LOGGED_MAX  4u     // refusals of one instance
+#define SHOWN_MAX   160    // characters of a refused rule
 
 // An instance that has rules.
 struct claimant {
@@ -166,4 +167,66 @@ void registered_count(const struct registered *registered, struct zones_stats *s
         stats->registered_records = ordered_index_count(registered->claims.records);
         stats->refused_rules = registered->refused_count;
         stats->incomplete_names = registered->claims.incomplete_count;
+}
+
+// @owner  an auth_key().
+static bool covers(const struct zones_search *search, const uint8_t *owner)
+{
+        const struct auth_zone *zone = search->zone;
+        const uint8_t *labels = owner + AUTH_LAYER_BYTES, *name = search->name;
+        const uint8_t *apex = name + auth_name_below(name, &zone->apex);
+        ptrdiff_t length = (ptrdiff_t)auth_name_length(labels) - 1;
+
+        if (load_be16(owner) != zone->layers[zone->static_count])
+                return false;
+        if (labels[0] == 1 && labels[1] == '*' && apex - name > length - 2) {
+                labels += 2;
+                length -= 2;
+                while (apex - name > length)
+                        name += *name + 1;
+        }
+        return apex - name == length && memcmp(name, labels, (size_t)length) == 0;
+}
+
+// returns  the rules and records that it took.
+static size_t search_instance(const struct registered *r, const struct service_record *instance,
+                              const struct zones_search *search)
+{
+        struct rule_job job = {.set = r->claims.set, .service = &instance->service};
+        size_t position = 0, rule_count = 0;
+        const char *text;
+
+        (void)publisher_describe(r->options->publisher, instance, &job.instance);
+        for (; (text = next_rule(job.service, &position)) != NULL; rule_count++)
+                if (rule_apply(&job, text) < 0)
+                        search->refused(search->arg, instance, job.error);
+        for (size_t i = 0; i < job.records.count; i++) {
+                const struct ordered_entry *item = &job.records.items[i];
+                const struct auth_record record = record_unpack(item->key, item->key_len, 0);
+
+                if ((record.type == search->type || search->type == DNS_TYPE_ANY) &&
+                    covers(search, item->key))
+                        search->found(search->arg, instance, &record);
+        }
+        record_list_fini(&job.records);
+        return rule_count + job.attempts;
+}
+
+bool registered_search(const struct registered *registered, const struct zones_search *search)
+{
+        const struct claimant *claimant;
+        struct ordered_cursor cursor;
+        size_t work = 0;
+
+        ordered_index_seek(registered->claimants, NULL, 0, &cursor);
+        while ((claimant = ordered_cursor_next(&cursor, NULL, NULL)) != NULL && work < SEARCH_MAX) {
+                // Claimants lag behind the store while the publisher puts changes off.
+                const struct service_record *now =
+                    store_service_get(registered->options->store, claimant->record->service.node,
+                                      claimant->record->service.id);
+
+                if (now != NULL)
+                        work += search_instance(registered, now, search);
+        }
+        return claimant == NULL;
 }

@@ -16,5 +16,6 @@ struct registered *registered_create(const struct zones_options *options, struct
 void registered_destroy(struct registered *registered);
 
 void registered_count(const struct registered *registered, struct zones_stats *stats);
+bool registered_search(const struct registered *registered, const struct zones_search *search);
 
 #endif
