@@ -28,6 +28,7 @@ foreach(module
   state/mesh
   state/query
   state/store
+  state/summary
   state/tokens
   wire/consul
   wire/grpc
@@ -56,6 +57,7 @@ foreach(module
   cluster/snapshot
   cluster/subscribe
   cluster/upstream
+  agent/doctor
   agent/health
   agent/limits
   api

@@ -27,6 +27,8 @@ if(TARGET lictor)
     metrics
     names
     reports
+    summaries
+    why
     bad_input
     idle
     client_agent

@@ -1,0 +1,79 @@
+#include <criterion/criterion.h>
+#include <errno.h>
+#include <netdb.h>
+#include <string.h>
+
+#include "control/agent/doctor/doctor.h"
+#include "control/base/text/json_text.h"
+
+// A case names what differs from a good host.
+#pragma GCC diagnostic ignored "-Woverride-init"
+#define FACTS(...)                                                                                 \
+        {                                                                                          \
+                .is_server = true, .data_dir = "/d", .disk.free_mb = 9999, .socket_workers = 1,    \
+                .dns.count = 1, .capabilities = UINT64_MAX, .files_max = 65536, .cpu_count = 2,    \
+                .kernel = 6001, .clock = DOCTOR_CLOCK_SYNCHRONIZED, .has_leader = true,            \
+                .interface_count = 1, __VA_ARGS__                                                  \
+        }
+#define DPDK(...) FACTS(.driver = RUNTIME_DPDK, .device_count = 1, __VA_ARGS__)
+
+static const struct {
+        const char *rung, *trouble, *fix; // the topic of the only warning or failure
+        struct doctor_facts facts;
+} cases[] = {
+    {"sockets", "", "", FACTS(.driver = RUNTIME_SOCKET)},
+    {"none", "", "", FACTS(.dns.count = 0)},
+    {"af_xdp", "", "", FACTS(.driver = RUNTIME_AUTO)},
+    {"sockets", "AF_XDP", "setcap", FACTS(.driver = RUNTIME_AUTO, .capabilities = 0)},
+    {"sockets", "AF_XDP", "af_xdp.conf",
+     FACTS(.driver = RUNTIME_AUTO, .capabilities = 0, .is_service = true)},
+    {"sockets", "AF_XDP", "linux-image", FACTS(.driver = RUNTIME_AUTO, .kernel = 5008)},
+    {"sockets", "AF_XDP", "addresses",
+     FACTS(.driver = RUNTIME_AUTO, .interfaces = {{"br0", "bridge", 1500}})},
+    {"sockets", "AF_XDP", "e0 xdp off",
+     FACTS(.is_running = true, .choice_count = 1,
+           .choices = {{"e0", 0, "another XDP program is attached"}})},
+    {"dpdk", "", "", DPDK(.huge_wanted_mb = 512, .huge_free_mb = 512)},
+    {"dpdk", "huge pages", "nr_hugepages=7",
+     DPDK(.huge_wanted_mb = 512, .huge_free_mb = 510, .huge_pages_advised = 7)},
+    {"dpdk", "DPDK", "vfio-pci 3b:00.0",
+     DPDK(.devices = {{.name = "3b:00.0", .is_pci = true, .kernel_driver = "ice"}})},
+    {"dpdk", "DPDK", "setcap", DPDK(.devices = {{.name = "net_tap0"}}, .capabilities = 0)},
+    {"dpdk", "DPDK", "peer", DPDK(.is_running = true)},
+    {"dpdk", "limits", "tee '/c/zz-lcores.hcl'", DPDK(.last_lcore = 2, .config_dir = "/c")},
+    {"sockets", "limits", "prlimit", FACTS(.files_max = 1024)},
+    {"sockets", "clock", "set-ntp", FACTS(.clock = DOCTOR_CLOCK_FREE)},
+    {"sockets", "clock", "echo tsc", FACTS(.clock_source = "hpet", .has_tsc = true)},
+    {"sockets", "disk", "SSD", FACTS(.disk.median_sync_us = 10001)},
+    {"sockets", "", "", FACTS(.disk.median_sync_us = 10001, .is_server = false)},
+    {"sockets", "disk", "install -d", FACTS(.disk.error = EACCES)},
+    {"sockets", "disk", "du ", FACTS(.disk.free_mb = 100)},
+    {"sockets", "names", "ADDRESS s1", FACTS(.host_count = 1, .hosts = {{"s1", EAI_NONAME, 0}})},
+    {"sockets", "MTU", "wg0 mtu 1428", FACTS(.gossip = {"wg0", "", 1420})},
+    {"sockets", "ports", "cap_net_bind_service",
+     FACTS(.listener_count = 1, .listeners = {{.name = "dns", .error = EACCES}})},
+    {"sockets", "cluster", "members", FACTS(.is_running = true, .has_leader = false)},
+};
+
+Test(doctor, each_trouble_is_one_finding_with_a_command)
+{
+        for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+                json_t *report = doctor_judge(&cases[i].facts), *finding, *trouble = NULL;
+                size_t n;
+
+                json_array_foreach(json_object_get(report, "Findings"), n, finding)
+                {
+                        if (strcmp(json_text(finding, "Level"), "ok") == 0)
+                                continue;
+                        cr_expect_str_neq(json_text(finding, "Fix"), "", "case %zu", i);
+                        if (strcmp(json_text(finding, "Level"), "note") == 0)
+                                continue;
+                        cr_expect_null(trouble, "case %zu", i);
+                        trouble = finding;
+                }
+                cr_expect_str_eq(json_text(report, "Rung"), cases[i].rung, "case %zu", i);
+                cr_expect_str_eq(json_text(trouble, "Topic"), cases[i].trouble, "case %zu", i);
+                cr_expect_not_null(strstr(json_text(trouble, "Fix"), cases[i].fix), "case %zu", i);
+                json_decref(report);
+        }
+}

@@ -1,0 +1,10 @@
+#include "control/api/insight/why/records.h"
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+        if (size <= UINT16_MAX)
+                json_decref(why_records(data, (uint16_t)size));
+        return 0;
+}
