@@ -4,6 +4,7 @@ if(TARGET lictor)
     dns
     dns_clients
     dns_limits
+    zones
     kv
     recursors
     beats

@@ -36,6 +36,7 @@ struct zones_options {
         struct lictor_dataplane *dataplane;
 };
 
+/** Begin without any zone. */
 struct zones *zones_create(const struct zones_options *options);
 /** After the workers have ended, before the publisher does. NULL is allowed. */
 void zones_destroy(struct zones *zones);
@@ -53,6 +54,7 @@ struct zones_stats {
         uint64_t incomplete_names; /* with more registered records than a message holds */
 };
 
+/** All zero without zones, and for NULL. */
 struct zones_stats zones_stats(const struct zones *zones);
 
 /* A search for the instances, healthy or not, whose rules ask for a name or a wildcard above it. */

@@ -18,6 +18,7 @@ struct claims {
         size_t incomplete_count; /* of names that lack records in the table */
 };
 
+/** @set  borrowed. */
 void claims_init(struct claims *claims, struct zone_set *set);
 /** Free all claims without changing the table. */
 void claims_fini(struct claims *claims);

@@ -15,6 +15,7 @@ struct registered *registered_create(const struct zones_options *options, struct
 /** The set keeps its entries, for those who still read it. NULL is allowed. */
 void registered_destroy(struct registered *registered);
 
+/** Fill in the figures that concern registrations. */
 void registered_count(const struct registered *registered, struct zones_stats *stats);
 bool registered_search(const struct registered *registered, const struct zones_search *search);
 

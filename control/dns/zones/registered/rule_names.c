@@ -18,6 +18,7 @@ __attribute__((format(printf, 2, 3))) static void append(char name[RULE_NAME_MAX
         va_list arguments;
 
         va_start(arguments, format);
+        // NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): va_start is right above
         vsnprintf(name + length, RULE_NAME_MAX - length, format, arguments);
         va_end(arguments);
 }
