@@ -52,8 +52,9 @@ static void sum_up(struct drop_report *report, const struct runtime *runtime,
                 sums[UNSENT] += c->send_dropped;
                 sums[KERNEL] += c->exception_dropped;
         }
-        // Frames for other hosts are ordinary on a shared wire.
+        // Frames for other hosts and VLANs are ordinary on a shared wire.
         sums[FRAME_DROP_NOT_FOR_US] = 0;
+        sums[FRAME_DROP_UNKNOWN_VLAN] = 0;
 }
 
 void drop_report_run(struct drop_report *report, struct runtime *runtime, const struct log *log,

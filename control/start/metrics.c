@@ -144,6 +144,20 @@ static void add_workers(struct metric_list *list, const struct runtime *runtime)
         free(workers);
 }
 
+static void add_members(struct metric_list *list, const struct runtime_port_status *port)
+{
+        for (unsigned i = 0; i < port->member_count; i++) {
+                struct metric *metric = metric_add(
+                    list, METRIC_GAUGE, "lictor.dataplane.bond_member_active",
+                    "1 while a member of a bond carries traffic.", port->active_members >> i & 1);
+                char member[12];
+
+                snprintf(member, sizeof(member), "%u", i);
+                metric_label(metric, "port", port->name);
+                metric_label(metric, "member", member);
+        }
+}
+
 static void add_ports(struct metric_list *list, struct runtime *runtime)
 {
         struct runtime_port_status port;
@@ -159,6 +173,7 @@ static void add_ports(struct metric_list *list, struct runtime *runtime)
                                         "Devices opened in place of one that was gone.",
                                         port.reopened),
                              "port", port.name);
+                add_members(list, &port);
         }
 }
 

@@ -40,6 +40,22 @@ static unsigned tell_device(const struct runtime_port_status *told,
         return lines;
 }
 
+static unsigned tell_members(const struct runtime_port_status *told,
+                             const struct runtime_port_status *now, const struct log *log)
+{
+        const unsigned changed = told->active_members ^ now->active_members;
+
+        for (unsigned i = 0; i < now->member_count; i++) {
+                const bool is_active = (now->active_members >> i & 1) != 0;
+
+                if ((changed >> i & 1) != 0)
+                        log_write(log, is_active ? LOG_LEVEL_INFO : LOG_LEVEL_WARN, MODULE,
+                                  "Bond member is %s: port=%s member=%u",
+                                  is_active ? "active" : "inactive", now->name, i);
+        }
+        return changed != 0;
+}
+
 static unsigned tell_claim(const struct runtime_port_status *told,
                            const struct runtime_port_status *now, const struct log *log)
 {
@@ -64,7 +80,7 @@ void port_report(struct port_told *told, const struct runtime_port_status *now,
         if (told->lines >= LINES_A_MINUTE)
                 return;
         told->lines += tell_link(&told->status, now, log) + tell_device(&told->status, now, log) +
-                       tell_claim(&told->status, now, log);
+                       tell_members(&told->status, now, log) + tell_claim(&told->status, now, log);
         told->status = *now;
 }
 

@@ -28,23 +28,18 @@ class Flood:
 
 
 @contextmanager
-def bridge(namespace, device, log_path, queues=1):
-    """testpmd between a DPDK device and the kernel's interface client0, inside the namespace."""
+def forwarder(namespace, device, other, log_path, *options):
+    """testpmd between two DPDK devices, inside the namespace."""
     cpu = cpus()[1]
     command = ["ip", "netns", "exec", namespace.name, "dpdk-testpmd", "--no-pci", "--no-huge",
                "--no-shconf", "-m", "128", "--no-telemetry", "--lcores", f"0@{cpu},1@{cpu}",
-               "--vdev", device, "--vdev", "net_tap0,iface=client0", "--", "--auto-start",
+               "--vdev", device, "--vdev", other, "--", "--auto-start",
                "--nb-cores=1", "--total-num-mbufs=16384", "--forward-mode=io",
-               f"--rxq={queues}", f"--txq={queues}",
+               *options,
                "--no-lsc-interrupt", "--stats-period=3600"]
     with open(log_path, "wb") as log:
         process = subprocess.Popen(DIES_WITH_TEST + command, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
-    shown = ["ip", "-n", namespace.name, "link", "show", "client0"]
     try:
-        if not eventually(lambda: subprocess.run(shown, capture_output=True, check=False)
-                          .returncode == 0, PATIENCE_S):
-            with open(log_path, encoding="utf-8", errors="replace") as file:
-                raise AssertionError(f"testpmd did not start:\n{file.read()}")
         yield
     finally:
         process.terminate()
@@ -53,3 +48,15 @@ def bridge(namespace, device, log_path, queues=1):
         except subprocess.TimeoutExpired:
             process.kill()
             process.wait()
+
+
+@contextmanager
+def bridge(namespace, device, log_path, queues=1):
+    """testpmd between a DPDK device and the kernel's interface client0, inside the namespace."""
+    shown = ["ip", "-n", namespace.name, "link", "show", "client0"]
+    with forwarder(namespace, device, "net_tap0,iface=client0", log_path, f"--rxq={queues}", f"--txq={queues}"):
+        if not eventually(lambda: subprocess.run(shown, capture_output=True, check=False)
+                          .returncode == 0, PATIENCE_S):
+            with open(log_path, encoding="utf-8", errors="replace") as file:
+                raise AssertionError(f"testpmd did not start:\n{file.read()}")
+        yield
