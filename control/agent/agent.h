@@ -146,6 +146,7 @@ struct agent {
         bool joined;   /* another member of the datacenter, or itself by its address */
         bool leaving;  /* control->leave was called */
         bool stopping; /* agent_shutdown was called */
+        bool retired;  /* only DNS still runs, until a successor takes over */
         void (*left)(void *arg);
         void *left_arg;
         bool loop_open;
@@ -159,6 +160,7 @@ struct agent {
         struct reloading *reloading; /* the reload under way, and those that wait for it */
         struct chore *chores;        /* a list */
         struct loop_meter *loop_meter;
+        struct upgrade *upgrade;
         struct notifier *notifier; /* NULL without a service manager */
 };
 

@@ -305,3 +305,8 @@ int api_inject(struct api *api, const struct http_injection *injection, struct h
 {
         return http_server_inject(api->http, injection, out);
 }
+
+bool api_drain(struct api *api)
+{
+        return http_server_drain(api->http);
+}

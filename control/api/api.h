@@ -53,4 +53,7 @@ void api_set_limits(struct api *api);
 /** As http_server_listen_inside(). */
 int api_listen_inside(struct api *api, char *name, size_t name_size);
 
+/** As http_server_drain(). */
+bool api_drain(struct api *api);
+
 #endif

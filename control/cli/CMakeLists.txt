@@ -89,6 +89,7 @@ lictor_shell(ct_cli
     tls_cert.c
     tls_certificate.c
     tls_files.c
+    upgrade.c
     validate.c
     version.c
     watch.c

@@ -9,6 +9,7 @@
 #include "control/cli/hints/hints.h"
 #include "control/start/privileges.h"
 #include "control/start/start.h"
+#include "control/start/upgrade/upgrade.h"
 #include "lictor/version.h"
 
 // How long the end of the agent waits for a reader of its last lines.
@@ -89,6 +90,7 @@ static void report_failure(const struct log *log, const char *error)
         snprintf(line, sizeof(line), "==> %s\n", error);
         log_flush(log, LAST_LINES_MS);
         log_print(log, true, line);
+        successor_fail(error);
 }
 
 static void print_hint(const struct log *log, const struct config_ports *ports, const char *error)
@@ -177,10 +179,11 @@ static int build_and_run(const struct agent_flags *flags)
             .log = &log,
         };
         struct config_report report;
-        int ret = config_build(&options.input, &options.config, &report), status = 1;
+        int ret = successor_build_config(&options.input, &options.config, &report), status = 1;
 
         if (ret < 0) {
                 fprintf(stderr, "==> %s\n", report.error != NULL ? report.error : strerror(-ret));
+                successor_fail(report.error != NULL ? report.error : strerror(-ret));
         } else if (log_level_parse(options.config->log_level_text, &log.level) < 0) {
                 fprintf(stderr,
                         "==> Invalid log level: %s. Valid log levels are: [TRACE DEBUG INFO WARN "
@@ -208,7 +211,12 @@ int command_agent(int argc, char *const argv[])
 
         if (status >= 0)
                 return status;
-        status = build_and_run(&flags);
+        status = successor_begin(argv);
+        if (status < 0)
+                fprintf(stderr, "==> cannot take over from the old process: %s\n",
+                        strerror(-status));
+        status = status < 0 ? 1 : build_and_run(&flags);
+        successor_end();
         agent_flags_fini(&flags);
         return status;
 }

@@ -95,6 +95,7 @@ int command_snapshot_save(int argc, char *const argv[]);
 int command_tls_ca_create(int argc, char *const argv[]);
 int command_tls_cert_create(int argc, char *const argv[]);
 int command_troubleshoot_ports(int argc, char *const argv[]);
+int command_upgrade(int argc, char *const argv[]);
 int command_validate(int argc, char *const argv[]);
 int command_version(int argc, char *const argv[]);
 int command_watch(int argc, char *const argv[]);
@@ -112,7 +113,7 @@ extern const struct flag_set acl_why_flag_set, agent_flag_set, autopilot_get_con
     peering_token_flag_set, reload_flag_set, rtt_flag_set, services_deregister_flag_set,
     services_export_flag_set, services_register_flag_set, snapshot_inspect_flag_set,
     snapshot_restore_flag_set, snapshot_save_flag_set, tls_ca_create_flag_set,
-    tls_cert_create_flag_set, troubleshoot_ports_flag_set, validate_flag_set, version_flag_set,
-    watch_flag_set;
+    tls_cert_create_flag_set, troubleshoot_ports_flag_set, upgrade_flag_set, validate_flag_set,
+    version_flag_set, watch_flag_set;
 
 #endif

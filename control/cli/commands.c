@@ -197,6 +197,7 @@ const struct command commands[] = {
     GROUP("tls", "Builtin helpers for creating certificates", tls),
     COMMAND("top", "Show what an agent is doing, live", top),
     GROUP("troubleshoot", "Tools to find faults in the network", troubleshoot),
+    COMMAND("upgrade", "Replaces the running agent without a gap in DNS", upgrade),
     COMMAND("validate", "Validate config files/directories", validate),
     COMMAND("version", "Prints the Lictor version", version),
     COMMAND("watch", "Watch for changes in the cluster", watch),

@@ -124,6 +124,9 @@ static int add_all(const struct config_input *input, json_t *merged, struct line
 {
         int ret = 0;
 
+        if (input->merged != NULL)
+                return json_object_update_new(merged, json_deep_copy(input->merged)) < 0 ? -ENOMEM
+                                                                                         : 0;
         if (input->automatic != NULL) {
                 json_t *settings = automatic_settings(input->automatic);
 

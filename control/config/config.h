@@ -259,6 +259,8 @@ struct config_input {
         size_t interface_count;
         /* What to advertise when the settings leave that open; NULL: found in the interfaces. */
         const char *own_address;
+        /* Another configuration's merged settings, in place of all sources; may be NULL. */
+        const json_t *merged;
 };
 
 /** Parse -config-format; NULL or "" is CONFIG_FORMAT_BY_NAME. returns 0 or -EINVAL. */

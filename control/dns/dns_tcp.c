@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "control/base/process/listeners.h"
 #include "control/dns/tcp_internal.h"
 #include "lictor/address.h"
 
@@ -72,7 +73,7 @@ static int listen_on(struct dns_tcp *tcp, const struct sockaddr_storage *address
         listener->handle.data = tcp;
         tcp->listener_count++;
         tcp->handle_count++;
-        ret = uv_tcp_bind(&listener->handle, (const struct sockaddr *)address, flags);
+        ret = listener_bind_tcp(&listener->handle, (const struct sockaddr *)address, flags);
         if (ret == 0)
                 ret = uv_listen((uv_stream_t *)&listener->handle, TCP_BACKLOG, on_connection);
         listener->port = bound_port(&listener->handle);
@@ -121,6 +122,19 @@ void dns_tcp_guard(struct dns_tcp *tcp, struct runtime *runtime)
         tcp->runtime = runtime;
 }
 
+static void close_listeners(struct dns_tcp *tcp)
+{
+        while (tcp->listener_count > 0)
+                uv_close((uv_handle_t *)&tcp->listeners[--tcp->listener_count].handle,
+                         on_handle_closed);
+}
+
+bool dns_tcp_drain(struct dns_tcp *tcp)
+{
+        close_listeners(tcp);
+        return tcp->connection_count == 0;
+}
+
 void dns_tcp_stop(struct dns_tcp *tcp)
 {
         if (tcp == NULL)
@@ -128,8 +142,7 @@ void dns_tcp_stop(struct dns_tcp *tcp)
         tcp->stopping = true;
         while (tcp->oldest != NULL)
                 tcp_connection_close(tcp->oldest);
-        for (size_t i = 0; i < tcp->listener_count; i++)
-                uv_close((uv_handle_t *)&tcp->listeners[i].handle, on_handle_closed);
+        close_listeners(tcp);
         uv_close((uv_handle_t *)&tcp->timer, on_handle_closed);
 }
 

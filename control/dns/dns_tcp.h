@@ -11,6 +11,7 @@
  * is closed.
  */
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/socket.h>
@@ -62,5 +63,8 @@ unsigned dns_tcp_connections(const struct dns_tcp *tcp);
 
 /** Counters since the start. */
 void dns_tcp_stats(const struct dns_tcp *tcp, struct dns_tcp_stats *out);
+
+/** Accept no more. returns  whether all clients have gone. */
+bool dns_tcp_drain(struct dns_tcp *tcp);
 
 #endif

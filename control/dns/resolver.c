@@ -21,6 +21,7 @@ struct dns_resolver {
         struct recursor *recursor;
         struct dns_random random;
         struct dns_job *jobs;
+        struct dns_deputy deputy; // ask is NULL without one
 };
 
 // The host names an answer leads to, looked up one after the other.
@@ -331,6 +332,35 @@ static void resolve_virtual(struct dns_job *job)
                 finish_alone(job);
 }
 
+static void on_delegated(void *arg, const uint8_t *answer, size_t len)
+{
+        struct dns_job *job = arg;
+
+        job->delegated = NULL;
+        job->message.verdict = DNS_DROP_NO_ROOM;
+        if (len >= DNS_HEADER_LENGTH)
+                pass_on(job, answer, len);
+        else
+                finish(job);
+}
+
+static void delegate(struct dns_job *job)
+{
+        job->delegated = job->resolver->deputy.ask(job->resolver->deputy.arg, job, on_delegated);
+        if (job->delegated == NULL)
+                on_delegated(job, NULL, 0);
+}
+
+static bool needs_servers(const struct dns_job *job)
+{
+        struct publisher_name name;
+        char datacenter[64];
+
+        return is_stale(job) || job->query.action == DNS_SAY_VIRTUAL ||
+               dns_question_datacenter(&job->query, datacenter) ||
+               (dns_question_name(&job->query, &name) && name.kind == PUBLISHER_QUERY);
+}
+
 static void resolve(struct dns_job *job)
 {
         const struct dns_elsewhere *elsewhere = &job->resolver->config.elsewhere;
@@ -425,6 +455,8 @@ void dns_resolver_take(struct dns_job *job)
         resolver->jobs = job;
         if (job->message.verdict != DNS_PUNT)
                 chase_hosts(job);
+        else if (resolver->deputy.ask != NULL && needs_servers(job))
+                delegate(job);
         else if (is_stale(job))
                 renew(job);
         else
@@ -460,6 +492,36 @@ void dns_resolver_stats(const struct dns_resolver *resolver, struct recursor_sta
         recursor_stats(resolver->recursor, out);
 }
 
+static void cancel_server_call(const struct dns_resolver *resolver, struct dns_job *job)
+{
+        if (job->elsewhere != NULL)
+                resolver->config.elsewhere.cancel(job->elsewhere);
+        if (job->wait != NULL)
+                job->wait->job = NULL;
+        if (job->failover != NULL)
+                resolver->config.failover.cancel(job->failover);
+        if (job->virtual_ip != NULL)
+                resolver->config.virtual_ips.cancel(job->virtual_ip);
+        job->elsewhere = job->failover = job->virtual_ip = job->wait = NULL;
+}
+
+void dns_resolver_delegate(struct dns_resolver *resolver, const struct dns_deputy *deputy)
+{
+        resolver->deputy = *deputy;
+        for (struct dns_job *job = resolver->jobs, *next; job != NULL; job = next) {
+                next = job->next;
+                if (job->call != NULL)
+                        continue;
+                cancel_server_call(resolver, job);
+                delegate(job);
+        }
+}
+
+bool dns_resolver_is_idle(const struct dns_resolver *resolver)
+{
+        return resolver->jobs == NULL;
+}
+
 void dns_resolver_stop(struct dns_resolver *resolver)
 {
         if (resolver == NULL)
@@ -468,14 +530,9 @@ void dns_resolver_stop(struct dns_resolver *resolver)
                 struct dns_job *job = resolver->jobs;
 
                 recursor_cancel(job->call);
-                if (job->elsewhere != NULL)
-                        resolver->config.elsewhere.cancel(job->elsewhere);
-                if (job->wait != NULL)
-                        job->wait->job = NULL;
-                if (job->failover != NULL)
-                        resolver->config.failover.cancel(job->failover);
-                if (job->virtual_ip != NULL)
-                        resolver->config.virtual_ips.cancel(job->virtual_ip);
+                cancel_server_call(resolver, job);
+                if (job->delegated != NULL)
+                        resolver->deputy.cancel(job->delegated);
                 job->message.verdict = DNS_DROP_NO_ROOM;
                 finish(job);
         }

@@ -80,6 +80,7 @@ struct dns_job {
         void *elsewhere;           /* a call to another datacenter */
         void *failover;            /* likewise */
         void *virtual_ip;          /* a call to the servers */
+        void *delegated;           /* a call to the deputy */
         struct dns_job_wait *wait; /* for a renewal */
         enum dns_when_stale when_stale;
         bool unreached; /* the name's datacenter did not answer */
@@ -110,5 +111,19 @@ bool dns_resolver_answer(struct dns_job *job);
 
 /** Finish a job by other means, then call its done, perhaps before return. */
 void dns_resolver_take(struct dns_job *job);
+
+/* Another process that answers in place of this one's servers; as struct dns_elsewhere. */
+struct dns_deputy {
+        void *arg;
+        void *(*ask)(void *arg, struct dns_job *job,
+                     void (*done)(void *job, const uint8_t *answer, size_t len));
+        void (*cancel)(void *take_call);
+};
+
+/** Give a deputy all questions that need servers, those under way included. @deputy  copied. */
+void dns_resolver_delegate(struct dns_resolver *resolver, const struct dns_deputy *deputy);
+
+/** Whether every job has ended. */
+bool dns_resolver_is_idle(const struct dns_resolver *resolver);
 
 #endif

@@ -37,6 +37,9 @@ lictor_shell(ct_start
     remote_serve.c
     signals.c
     start.c
+    stop.c
     tls.c
     zones.c
   DEPENDS PkgConfig::JANSSON PkgConfig::DPDK PkgConfig::URCU PkgConfig::UV PkgConfig::XXHASH PkgConfig::CURL)
+
+add_subdirectory(upgrade)

@@ -142,6 +142,18 @@ void notifier_reloading(struct notifier *notifier)
         say(notifier, message);
 }
 
+void notifier_hand_over(struct notifier *notifier, pid_t successor)
+{
+        char message[MESSAGE_MAX];
+
+        if (notifier == NULL)
+                return;
+        notifier->is_stopping = true;
+        uv_timer_stop(&notifier->watchdog);
+        snprintf(message, sizeof(message), "MAINPID=%d\nWATCHDOG=1", successor);
+        say(notifier, message);
+}
+
 void notifier_stopping(struct notifier *notifier)
 {
         if (notifier == NULL || notifier->is_stopping)

@@ -23,6 +23,8 @@ int notifier_create(struct notifier **out, uv_loop_t *loop);
 void notifier_ready(struct notifier *notifier);
 /** It reads its configuration again; notifier_ready() must follow. Ignored until it was ready. */
 void notifier_reloading(struct notifier *notifier);
+/** Another process is the unit's main one from now on; this one says no more. */
+void notifier_hand_over(struct notifier *notifier, pid_t successor);
 /** It is about to end. */
 void notifier_stopping(struct notifier *notifier);
 

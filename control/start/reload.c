@@ -19,6 +19,7 @@
 #include "control/start/check.h"
 #include "control/start/notify.h"
 #include "control/start/start_internal.h"
+#include "control/start/upgrade/upgrade.h"
 #include "control/wire/tls/context.h"
 #include "dataplane/plane/plane.h"
 #include "dataplane/runtime/networks/network_change.h"
@@ -189,7 +190,12 @@ static void on_built(uv_work_t *work, int status)
                         reloading->result = -ECANCELED;
                         snprintf(reloading->error, sizeof(reloading->error), "the agent ends");
                 } else {
+                        json_t *settings = json_deep_copy(reloading->fresh->merged);
+
                         take_over(reloading);
+                        if (reloading->result == 0)
+                                upgrade_note_reload(agent->upgrade, settings);
+                        json_decref(settings);
                 }
                 config_destroy(reloading->fresh);
         }

@@ -9,6 +9,7 @@
 #include "control/start/metrics.h"
 #include "control/start/notify.h"
 #include "control/start/start_internal.h"
+#include "control/start/upgrade/upgrade.h"
 #include "lictor/bytes.h"
 
 // Signals, and messages to the operator and the service manager.
@@ -44,6 +45,8 @@ static void on_signal(uv_signal_t *handle, int number)
         bool leave =
             number == SIGTERM ? config->leave_on_terminate : !config->skip_leave_on_interrupt;
 
+        if (upgrade_takes_signal(agent->upgrade, number))
+                return;
         if (number == SIGUSR1) {
                 print_metrics(agent);
                 return;

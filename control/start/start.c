@@ -10,9 +10,6 @@
 #include "control/agent/agent_loads.h"
 #include "control/agent/connect/connect.h"
 #include "control/agent/consul_servers.h"
-#include "control/agent/datacenters.h"
-#include "control/agent/dns_freshness.h"
-#include "control/agent/front/front.h"
 #include "control/agent/health/health_answers.h"
 #include "control/agent/mesh/mesh.h"
 #include "control/agent/remote.h"
@@ -26,14 +23,6 @@
 #include "control/base/process/descriptors.h"
 #include "control/cluster/leader/leader.h"
 #include "control/cluster/server/server.h"
-#include "control/dns/dns_tcp.h"
-#include "control/dns/publisher/publisher.h"
-#include "control/dns/resolver.h"
-#include "control/dns/shared_failover.h"
-#include "control/dns/slow.h"
-#include "control/dns/zones/zones.h"
-#include "control/gossip/member/members.h"
-#include "control/local/beats/beats.h"
 #include "control/local/event/events.h"
 #include "control/local/probes/probes.h"
 #include "control/local/services/local.h"
@@ -44,13 +33,10 @@
 #include "control/start/notify.h"
 #include "control/start/remote_serve.h"
 #include "control/start/start_internal.h"
-#include "control/state/store/store.h"
+#include "control/start/upgrade/upgrade.h"
 #include "control/wire/tls/context.h"
 #include "lictor/bytes.h"
 #include "raft/node/short_slice.h"
-
-// How long the end waits for disks: less than service managers wait for the end.
-#define CLOSE_TIMEOUT_MS 5000u
 
 static const struct agent_control control = {
     .leave = agent_leave, .reload = agent_reload, .gather_metrics = metrics_gather};
@@ -69,7 +55,9 @@ int agent_prepare(struct agent *agent, const struct agent_options *options, char
                                 .exit_status = 1};
         // A reload must not fail because the host has got another address.
         agent->input.own_address = config->advertise_address;
-        ret = data_dir_open(config->data_dir, &agent->data_dir_lock, error, error_size);
+        ret = successor_prepare(config, error, error_size);
+        if (ret == 0)
+                ret = data_dir_open(config->data_dir, &agent->data_dir_lock, error, error_size);
         if (ret == 0)
                 ret = data_dir_node_id(config->data_dir, config->node_id, agent->node_id, error,
                                        error_size);
@@ -145,6 +133,7 @@ static int start_local(struct agent *agent, char *error, size_t error_size)
             .on_load = agent_loads_set,
             .load_arg = agent,
             .check_tls = agent->config->tls.is_for_checks ? agent->tls : NULL,
+            .inherited = successor_state("Checks"),
             .check_server_name = agent->config->tls.server_name,
             .store = agent->store,
         };
@@ -158,6 +147,8 @@ static int start_local(struct agent *agent, char *error, size_t error_size)
                 snprintf(error, error_size, "cannot set up the local state: %s", strerror(-ret));
                 return ret;
         }
+        if (options.inherited != NULL)
+                local_hold_deadlines(agent->local, true);
         return local_configure(agent->local, agent->config, error, error_size);
 }
 
@@ -188,6 +179,15 @@ static int start_events(struct agent *agent, char *error, size_t error_size)
         agent->events = events_create(agent->config->node_name, agent->local);
         events_set_carrier(agent->events, agent_carry_event, agent);
         return 0;
+}
+
+static int start_tokens(struct agent *agent, char *error, size_t error_size)
+{
+        const int ret = tokens_create(agent, error, error_size);
+
+        if (ret == 0)
+                tokens_inherit(agent->tokens, successor_state("Tokens"));
+        return ret;
 }
 
 static int start_names(struct agent *agent, char *error, size_t error_size)
@@ -255,7 +255,7 @@ int agent_start(struct agent *agent, char *error, size_t error_size)
             agent_start_handles,
             watch_loop,
             start_names,
-            tokens_create,
+            start_tokens,
             grpc_ports_open,
             agent_start_members,
             start_log,
@@ -266,12 +266,15 @@ int agent_start(struct agent *agent, char *error, size_t error_size)
             agent_await_registry,
             agent_publish,
             agent_start_resolver,
+            successor_catch_up,
             agent_start_dns,
             agent_start_beats,
             start_api,
             agent_set_limits,
             agent_start_own,
             health_answers_configure,
+            upgrade_listen,
+            successor_serve,
             measure_turns,
         };
         int ret = uv_loop_init(&agent->loop);
@@ -315,116 +318,4 @@ void agent_shutdown(struct agent *agent, int exit_status)
         agent->stopping = true;
         notifier_stopping(agent->notifier);
         uv_stop(&agent->loop);
-}
-
-static void on_late(uv_timer_t *timer)
-{
-        bool *is_late = timer->data;
-
-        *is_late = true;
-        uv_stop(timer->loop);
-}
-
-// The loop's last turns free the memory of closed handles: they must run before the parts below are
-// freed. returns  false if threads still wait for a disk.
-static bool close_loop(struct agent *agent)
-{
-        bool is_busy = true, is_late = false;
-        uv_timer_t late;
-
-        if (!agent->loop_open)
-                return true;
-        uv_timer_init(&agent->loop, &late);
-        uv_timer_start(&late, on_late, CLOSE_TIMEOUT_MS, 0);
-        uv_unref((uv_handle_t *)&late);
-        late.data = &is_late;
-        while (is_busy && !is_late)
-                is_busy = uv_run(&agent->loop, UV_RUN_DEFAULT) != 0;
-        if (is_busy) {
-                log_warn(agent->log, "agent",
-                         "ending without what a disk that hangs has not taken");
-                return false;
-        }
-        // Only now: Raft may connect until it has closed.
-        tls_context_close(agent->tls);
-        uv_close((uv_handle_t *)&late, NULL);
-        uv_run(&agent->loop, UV_RUN_DEFAULT);
-        uv_loop_close(&agent->loop);
-        lictor_reader_unregister();
-        return true;
-}
-
-static void free_parts(struct agent *agent)
-{
-        own_rights_free(agent->own_rights);
-        health_answers_free(agent->health_answers);
-        datacenters_free(agent->datacenters);
-        agent->datacenters = NULL;
-        zones_destroy(agent->zones);
-        if (agent->publisher != NULL)
-                publisher_destroy(agent->publisher);
-        if (agent->dataplane != NULL)
-                lictor_dataplane_destroy(agent->dataplane);
-        tokens_destroy(agent->tokens);
-        if (agent->fsm != NULL)
-                fsm_destroy(agent->fsm);
-        if (agent->store != NULL)
-                store_destroy(agent->store);
-        json_decref(agent->enrollment);
-        free(agent->drop_report);
-        free(agent->limiter);
-        free(agent->descriptor_report);
-}
-
-bool agent_stop(struct agent *agent)
-{
-        bool is_closed;
-
-        agent->stopping = true;
-        own_rights_stop(agent->own_rights);
-        health_answers_stop(agent->health_answers);
-        agent_stop_own(agent);
-        grpc_ports_close(agent->grpc_ports);
-        consul_service_destroy(agent->consul);
-        remote_serve_stop(agent->serving);
-        if (agent->api != NULL)
-                api_destroy(agent->api);
-        connect_destroy(agent->connect);
-        dns_freshness_stop(agent->dns_freshness);
-        agent->dns_freshness = NULL;
-        dns_resolver_stop(agent->dns_resolver);
-        dns_slow_stop(agent->dns_slow);
-        if (agent->runtime != NULL)
-                runtime_stop(agent->runtime);
-        dns_tcp_stop(agent->dns_tcp);
-        shared_failover_destroy(agent->shared_failover);
-        agent->shared_failover = NULL;
-        events_destroy(agent->events);
-        beats_destroy(agent->beats);
-        local_destroy(agent->local);
-        probes_destroy(agent->probes);
-        if (agent->leader != NULL)
-                leader_destroy(agent->leader);
-        agent->leader = NULL;
-        datacenters_stop(agent->datacenters);
-        tokens_stop(agent->tokens);
-        remote_stop(agent);
-        if (agent->server != NULL)
-                server_close(agent->server, NULL, NULL);
-        members_destroy(agent->members);
-        names_destroy(agent->names);
-        agent_stop_handles(agent);
-        loop_meter_destroy(agent->loop_meter);
-        agent->loop_meter = NULL;
-        is_closed = close_loop(agent);
-        if (is_closed)
-                free_parts(agent);
-        if (agent->pid_file_written)
-                unlink(agent->config->pid_file);
-        if (agent->data_dir_lock >= 0)
-                close(agent->data_dir_lock);
-        log_info(agent->log, "agent", "Exit code: code=%d", agent->exit_status);
-        if (is_closed)
-                config_destroy(agent->config);
-        return is_closed;
 }

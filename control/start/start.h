@@ -44,4 +44,10 @@ bool agent_stop(struct agent *agent);
 /** End agent_run from inside the loop with this exit status. */
 void agent_shutdown(struct agent *agent, int exit_status);
 
+/**
+ * Stop all parts that DNS can do without, and stay a member of the cluster. agent->server turns
+ * NULL once it has closed. agent_stop is still due.
+ */
+void agent_retire(struct agent *agent);
+
 #endif

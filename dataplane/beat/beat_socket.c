@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "dataplane/beat/beat_io.h"
+#include "dataplane/handover/heritage.h"
 #include "dataplane/port/thread.h"
 
 #define TURN_MS      5
@@ -37,24 +38,29 @@ struct beat_sockets {
 static int bind_one(struct beat_sockets *sockets, struct sockaddr_storage address, int v6_only,
                     uint16_t *port)
 {
-        const int fd = socket(address.ss_family, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+
         const int bytes = BUFFER_BYTES;
+        // The port stands at the same place in both families.
         in_port_t *field = &((struct sockaddr_in *)&address)->sin_port;
         socklen_t length = sizeof(address);
+        int inherited, fd;
 
+        *field = htons(*port);
+        inherited = heritage_take_socket(SOCK_DGRAM, &address);
+        fd = inherited >= 0
+                 ? inherited
+                 : socket(address.ss_family, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
         if (fd < 0)
                 return -errno;
         sockets->fds[sockets->count++] = (struct pollfd){.fd = fd, .events = POLLIN};
-        if (address.ss_family == AF_INET6) {
-                field = &((struct sockaddr_in6 *)&address)->sin6_port;
+        if (address.ss_family == AF_INET6)
                 (void)setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &v6_only, sizeof(v6_only));
-        }
         if (setsockopt(fd, SOL_SOCKET, SO_RCVBUFFORCE, &bytes, sizeof(bytes)) < 0)
                 (void)setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &bytes, sizeof(bytes));
-        *field = htons(*port);
-        if (bind(fd, (struct sockaddr *)&address, length) < 0 ||
+        if ((inherited < 0 && bind(fd, (struct sockaddr *)&address, length) < 0) ||
             getsockname(fd, (struct sockaddr *)&address, &length) < 0)
                 return -errno;
+        heritage_offer_socket(fd);
         *port = ntohs(*field);
         return 0;
 }

@@ -272,6 +272,32 @@ int eal_start(const char *const arguments[], size_t count, const struct port_err
         return 0;
 }
 
+int eal_start_beside(const char *const arguments[], size_t count, const char *iova_mode,
+                     const struct port_error *error)
+{
+        static const char *const lists[] = {"-a", "--allow", "-b", "--block", NULL};
+        static const char *const owned[] = {"--vdev", NULL};
+        // An empty list would allow all devices.
+        const char *kept[ARGUMENT_MAX + 3] = {"--allow=ffff:ff:1f.7", "--iova-mode", iova_mode};
+        size_t n = *iova_mode != '\0' ? 3 : 1;
+
+        for (size_t i = 0; i < count && i < ARGUMENT_MAX; i++) {
+                const bool is_list = is_given(&arguments[i], 1, lists);
+
+                // A PCI address has a colon; without one it is the next argument.
+                if (is_list && strchr(arguments[i], ':') == NULL && i + 1 < count)
+                        i++;
+                if (is_list ? strchr(arguments[i], ',') != NULL : is_given(&arguments[i], 1, owned))
+                        return port_fail(error, -EINVAL,
+                                         "dataplane: \"eal\": %s would open a device that is in "
+                                         "use; give its arguments in \"device\" of its port",
+                                         arguments[i]);
+                if (!is_list)
+                        kept[n++] = arguments[i];
+        }
+        return eal_start(kept, n, error);
+}
+
 int eal_enter_thread(void)
 {
         if (rte_thread_register() < 0)

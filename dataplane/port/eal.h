@@ -26,4 +26,11 @@ void eal_leave_thread(void);
 const char *eal_first_error(const char *fallback);
 void eal_forget_error(void);
 
+/**
+ * As eal_start(), while another process serves the devices: none is probed until its port opens.
+ * @iova_mode  "pa" or "va", as that process has chosen for them; "": EAL's choice.
+ */
+int eal_start_beside(const char *const arguments[], size_t count, const char *iova_mode,
+                     const struct port_error *error);
+
 #endif

@@ -8,13 +8,16 @@
 #include <sys/param.h>
 #include <unistd.h>
 
+#include "dataplane/handover/heritage.h"
 #include "dataplane/port/datagram.h"
 #include "dataplane/port/port_memory.h"
 #include "dataplane/port/socket_batch.h"
 #include "lictor/bytes.h"
+#include <stdatomic.h>
 
 // Bytes the kernel queues while a worker is not scheduled: some 10,000 queries.
 #define RECEIVE_BUFFER_BYTES (8 << 20)
+#define LEFT_SLEEP_US        5000u
 
 static_assert(CMSG_SPACE(sizeof(struct in6_pktinfo)) <= PORT_CONTROL_MAX, "control data fits");
 static_assert(SOCKET_MESSAGE_MAX <= DATAGRAM_STRIDE, "the largest datagram fits a slot");
@@ -34,6 +37,7 @@ struct socket_queue {
         unsigned taken_count; // of those, by the worker
         unsigned answer_count;
         unsigned refused_count; // answers the kernel did not take, which no send has reported yet
+        atomic_bool must_leave, has_left; // the socket, to another process
         struct moderation moderation;
         uint8_t *buffers;
         struct port_packet answers[SOCKET_BATCH_MAX];
@@ -82,6 +86,11 @@ static unsigned receive_batch(struct socket_queue *s)
                 s->received[i].msg_hdr.msg_controllen = s->any_address ? PORT_CONTROL_MAX : 0;
         }
         s->dirty_count = 0;
+        if (atomic_load_explicit(&s->must_leave, memory_order_relaxed)) {
+                atomic_store(&s->has_left, true);
+                usleep(LEFT_SLEEP_US);
+                return 0;
+        }
         received = recvmmsg(s->fd, s->received, SOCKET_BATCH_MAX, MSG_WAITFORONE, NULL);
         if (received <= 0)
                 return 0;
@@ -180,7 +189,14 @@ static bool socket_send_retained(struct port_queue *q, const struct port_retaine
 static void socket_wake(struct port_queue *q)
 {
         // Fails with ENOTCONN for UDP, but still ends a sleeping receive and all later ones.
-        (void)shutdown(socket_of(q)->fd, SHUT_RDWR);
+        if (!heritage_is_shared())
+                (void)shutdown(socket_of(q)->fd, SHUT_RDWR);
+}
+
+bool socket_queue_leave(struct port_queue *queue)
+{
+        atomic_store(&socket_of(queue)->must_leave, true);
+        return atomic_load(&socket_of(queue)->has_left);
 }
 
 static const struct port_operations socket_operations = {
@@ -292,6 +308,7 @@ static int queue_create(int take_fd, bool any_address, struct port_queue **out)
         s->buffers = buffers;
         preset_headers(s);
         socket_batch_init(&s->batch, take_fd);
+        heritage_offer_socket(take_fd);
         *out = &s->base;
         return 0;
 }
@@ -327,18 +344,24 @@ int socket_port_open(const struct sockaddr_storage *address, bool dual_stack,
 {
         struct sockaddr_storage bound = *address;
         size_t made = 0;
-        int fd, ret;
+        int fd = heritage_take_socket(SOCK_DGRAM, address), ret;
 
         // SO_REUSEPORT also shares the port with other programs of the same user: find them by
         // binding without it first.
-        if (count > 1 && port_of(address) != 0) {
+        if (fd < 0 && count > 1 && port_of(address) != 0) {
                 fd = open_bound(address, dual_stack, false);
                 if (fd < 0)
                         return fd;
                 close(fd);
+                fd = -1;
         }
         for (; made < count; made++) {
-                fd = open_bound(&bound, dual_stack, count > 1);
+                if (made > 0)
+                        fd = heritage_take_socket(SOCK_DGRAM, address);
+                if (fd < 0)
+                        fd = open_bound(&bound, dual_stack, count > 1);
+                else if (count > 1)
+                        (void)set_option(fd, SOL_SOCKET, SO_REUSEPORT, 1);
                 ret = fd < 0 ? fd : queue_create(fd, is_any_address(address), &out[made]);
                 if (ret < 0)
                         goto destroy;

@@ -28,4 +28,10 @@ void socket_queue_destroy(struct port_queue *take_queue);
 /** The address bound, with the port the kernel chose for port 0. returns 0 or a negative errno. */
 int socket_queue_address(const struct port_queue *queue, struct sockaddr_storage *out);
 
+/**
+ * Receive nothing after the present batch; a receive that sleeps needs a signal to notice.
+ * returns  whether that batch is answered. context  any thread.
+ */
+bool socket_queue_leave(struct port_queue *queue);
+
 #endif

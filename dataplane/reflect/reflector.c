@@ -155,7 +155,8 @@ int reflector_create(struct runtime *rt, struct reflector **out)
         while ((w = runtime_lcore(rt, reflector->lcore_count)) != NULL) {
                 struct lcore_handler *lcore = &reflector->lcores[reflector->lcore_count++];
 
-                lcore->handler = (struct handler){.take = take_probes, .turn = announce_next};
+                lcore->handler = (struct handler){
+                    .take = take_probes, .turn = announce_next, .is_self_contained = true};
                 lcore->reflector = reflector;
                 worker_add_handler(w, &lcore->handler);
         }

@@ -9,6 +9,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "dataplane/handover/devices.h"
 #include "dataplane/port/port_socket.h"
 #include "dataplane/runtime/runtime_internal.h"
 #include "lictor/address.h"
@@ -151,7 +152,9 @@ static int open_everything(struct runtime *rt, const struct runtime_config *conf
                 return port_fail(error, -errno, "dataplane: no random numbers");
         if (runtime_set_guard(rt, &config->guard) < 0)
                 return port_fail(error, -ENOMEM, "dataplane: no memory for limits");
-        ret = runtime_threads_start(rt, error);
+        ret = handover_adopt(error);
+        if (ret == 0)
+                ret = runtime_threads_start(rt, error);
         return ret == 0 && rt->port_count > 0 ? runtime_keeper_start(rt, error) : ret;
 }
 

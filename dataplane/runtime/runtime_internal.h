@@ -20,6 +20,9 @@
 int runtime_config_check(const struct runtime_config *config, const cpu_set_t *cpus,
                          const struct port_error *error);
 
+/* Interrupts a socket worker's receive; ignored by default. */
+#define RUNTIME_WAKE_SIGNAL SIGURG
+
 struct runtime_worker {
         struct worker *worker;
         struct port_queue *socket; /* the kernel socket it owns, or NULL */

@@ -73,7 +73,11 @@ int runtime_datagram_worker_add(struct runtime *rt, const struct runtime_config 
 static void *thread_main(void *argument)
 {
         struct runtime_worker *rw = argument;
+        sigset_t wake;
 
+        sigemptyset(&wake);
+        sigaddset(&wake, RUNTIME_WAKE_SIGNAL);
+        pthread_sigmask(SIG_UNBLOCK, &wake, NULL);
         rw->entered = rw->is_eal ? runtime_eal_enter() : 0;
         sem_post(&rw->ready);
         if (rw->entered < 0)

@@ -37,6 +37,7 @@ struct handler {
          */
         void (*absorb)(struct handler *self, const uint8_t *payload, uint16_t length);
         uint16_t udp_port;
+        bool is_self_contained; /* goes on while an upgrade has stopped the control plane */
 
         struct handler *next; /* the worker's */
 };

@@ -431,9 +431,20 @@ void worker_run(struct worker *w)
                 if (orders != 0)
                         run_errand(w);
                 lictor_reader_quiescent();
-                worker_rest(w, moved);
+                if ((orders & WORKER_GIVE_WAY) != 0)
+                        nanosleep(&(struct timespec){.tv_nsec = NS_PER_S / 1000}, NULL);
+                else
+                        worker_rest(w, moved);
         }
         lictor_reader_unregister();
+}
+
+void worker_give_way(struct worker *w, bool gives_way)
+{
+        if (gives_way)
+                atomic_fetch_or(&w->orders, WORKER_GIVE_WAY);
+        else
+                atomic_fetch_and(&w->orders, ~(unsigned)WORKER_GIVE_WAY);
 }
 
 void worker_stop(struct worker *w)

@@ -58,7 +58,7 @@ struct worker_errand {
         struct frame_announcement frames[FRAME_ANNOUNCEMENT_MAX];
 };
 
-enum { WORKER_STOP = 1u, WORKER_ANNOUNCE = 2u };
+enum { WORKER_STOP = 1u, WORKER_ANNOUNCE = 2u, WORKER_GIVE_WAY = 128u };
 
 struct worker {
         _Alignas(LICTOR_CACHE_LINE) struct runtime_counters counters; /* this worker writes */
@@ -121,5 +121,8 @@ void worker_counters_read(const struct worker *w, struct runtime_counters *out);
 
 /** A counter of time for busy fractions: the TSC where there is one, else nanoseconds. */
 uint64_t worker_cycles(void);
+
+/** Have the worker sleep after every turn, as another process polls on its CPU. Or no longer. */
+void worker_give_way(struct worker *w, bool gives_way);
 
 #endif

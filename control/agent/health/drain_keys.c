@@ -147,10 +147,17 @@ void drain_keys_start(struct drain_keys *keys, struct agent *agent, struct healt
         refresh(&keys->timer);
 }
 
-void drain_keys_stop(struct drain_keys *keys)
+void drain_keys_freeze(struct drain_keys *keys)
 {
         ask_cancel(keys->ask);
         watch_remove(store_watches(keys->agent->store), &keys->watch);
+        keys->ask = NULL;
+        uv_timer_stop(&keys->timer);
+}
+
+void drain_keys_stop(struct drain_keys *keys)
+{
+        drain_keys_freeze(keys);
         uv_close((uv_handle_t *)&keys->timer, NULL);
         health_source_set_drained(keys->source, NULL, 0);
 }

@@ -88,3 +88,9 @@ const struct reflector *health_answers_reflector(const struct health_answers *an
 {
         return answers->bound.reflector;
 }
+
+void health_answers_freeze(struct health_answers *answers)
+{
+        if (answers != NULL)
+                drain_keys_freeze(&answers->drain_keys);
+}

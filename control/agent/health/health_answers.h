@@ -44,4 +44,7 @@ const struct reflector *health_answers_reflector(const struct health_answers *an
 void health_answers_set_identity(struct health_answers *answers,
                                  const struct acl_identity *identity);
 
+/** Go on with the drain keys last read, without the agent's HTTP client. NULL is allowed. */
+void health_answers_freeze(struct health_answers *answers);
+
 #endif

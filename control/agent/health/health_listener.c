@@ -5,6 +5,7 @@
 #include "control/agent/health/internal.h"
 #include "control/base/bytes/ascii.h"
 #include "control/base/bytes/memory.h"
+#include "control/base/process/listeners.h"
 
 #define CONNECTION_MAX     1024u
 #define REQUEST_TIMEOUT_MS 10000u
@@ -174,8 +175,8 @@ static int listen_on(struct health_listener *listener, const struct sockaddr_sto
 
         uv_tcp_init(listener->timer.loop, tcp);
         tcp->data = listener;
-        ret = uv_tcp_bind(tcp, (const struct sockaddr *)address,
-                          address->ss_family == AF_INET6 ? UV_TCP_IPV6ONLY : 0);
+        ret = listener_bind_tcp(tcp, (const struct sockaddr *)address,
+                                address->ss_family == AF_INET6 ? UV_TCP_IPV6ONLY : 0);
         return ret < 0 ? ret : uv_listen((uv_stream_t *)tcp, SOMAXCONN, on_connection);
 }
 

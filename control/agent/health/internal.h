@@ -24,6 +24,7 @@ struct drain_keys {
 };
 
 void drain_keys_start(struct drain_keys *keys, struct agent *agent, struct health_source *source);
+void drain_keys_freeze(struct drain_keys *keys);
 void drain_keys_stop(struct drain_keys *keys);
 
 /* The kernel's sockets of ports.health. */

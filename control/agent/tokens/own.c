@@ -82,6 +82,19 @@ const char *tokens_own(const struct tokens *tokens, enum own_token which)
         return tokens != NULL ? tokens->own[which] : "";
 }
 
+json_t *tokens_given(const struct tokens *tokens)
+{
+        return tokens != NULL ? tokens->given : NULL;
+}
+
+void tokens_inherit(struct tokens *tokens, json_t *given)
+{
+        if (tokens == NULL)
+                return;
+        json_object_update(tokens->given, given);
+        choose(tokens);
+}
+
 void tokens_reload(struct tokens *tokens)
 {
         if (!tokens->config->persists_tokens)

@@ -73,6 +73,10 @@ void tokens_set_own(struct tokens *tokens, enum own_token which, const char *sec
                     void (*done)(void *arg, const char *error), void *arg);
 /** Take the tokens of a reloaded configuration, before the former is freed. */
 void tokens_reload(struct tokens *tokens);
+/** The tokens that were set by request, by name; borrowed. */
+json_t *tokens_given(const struct tokens *tokens);
+/** Take those of a predecessor, before any is used. @given  may be NULL. */
+void tokens_inherit(struct tokens *tokens, json_t *given);
 
 /* Notified when any secret may resolve differently: a token, role or policy has changed, a token
    has expired, or one of the agent's own has been replaced. Changes of one turn of the loop give

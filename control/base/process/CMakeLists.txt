@@ -1,2 +1,2 @@
-lictor_shell(ct_process SOURCES descriptors.c process.c program.c reaper.c
+lictor_shell(ct_process SOURCES descriptors.c listeners.c process.c program.c reaper.c
   DEPENDS PkgConfig::UV)

@@ -1,6 +1,7 @@
 #include "control/gossip/pool/pool_internal.h"
 #include "lictor/address.h"
 
+#include "control/base/process/listeners.h"
 #include <errno.h>
 #include <gnutls/crypto.h>
 #include <gnutls/gnutls.h>
@@ -339,13 +340,13 @@ static int bind_sockets(struct pool *pool)
         struct sockaddr_storage bound = pool->options.bind;
         int length = sizeof(bound), ret;
 
-        ret = uv_udp_bind(&pool->udp, (const struct sockaddr *)&bound, 0);
+        ret = listener_bind_udp(&pool->udp, (const struct sockaddr *)&bound, 0);
         if (ret < 0)
                 return ret;
         // A port chosen by the kernel is the stream's, too.
         ret = uv_udp_getsockname(&pool->udp, (struct sockaddr *)&bound, &length);
         if (ret == 0)
-                ret = uv_tcp_bind(&pool->listener, (const struct sockaddr *)&bound, 0);
+                ret = listener_bind_tcp(&pool->listener, (const struct sockaddr *)&bound, 0);
         if (ret == 0)
                 ret = uv_listen((uv_stream_t *)&pool->listener, BACKLOG, on_connection);
         if (ret == 0)

@@ -51,6 +51,9 @@ struct local_options {
         const char *(*own_token)(void *token_arg, enum local_token which); // may be NULL
         void *token_arg;
         bool has_acls;
+        // A predecessor's local_check_states(), borrowed until the first local_configure(); or
+        // NULL.
+        const json_t *inherited;
 };
 
 /**
@@ -151,5 +154,11 @@ struct watch_hub *local_watches(const struct local_state *local);
 
 /** The agent's node; borrowed until the next local_configure(). */
 const struct catalog_node *local_node(const struct local_state *local);
+
+/** The status and output of every check, for a successor. returns  NULL without memory. */
+json_t *local_check_states(const struct local_state *local);
+
+/** While held, no TTL expires and no alias changes. Afterwards every TTL starts anew. */
+void local_hold_deadlines(struct local_state *local, bool is_held);
 
 #endif

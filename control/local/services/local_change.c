@@ -101,6 +101,21 @@ static int fill_check(struct local_state *local, const char *id, const json_t *d
         return 0;
 }
 
+json_t *local_check_states(const struct local_state *local)
+{
+        json_t *states = json_object();
+
+        for (size_t i = 0; i < local->check_count; i++) {
+                const struct catalog_check *check = &local->checks[i]->record->check;
+
+                // An output that is not UTF-8 is left out.
+                json_object_set_new(states, check->id,
+                                    json_pack("{s:s, s:o*}", "Status", check->status, "Output",
+                                              json_string(check->output)));
+        }
+        return states;
+}
+
 static int put_check(struct local_state *local, const json_t *definition, bool from_config,
                      bool untyped)
 {
@@ -114,6 +129,8 @@ static int put_check(struct local_state *local, const json_t *definition, bool f
             .output = "",
             .untyped = untyped,
         };
+        const json_t *inherited =
+            local->configured ? NULL : json_object_get(local->options.inherited, id);
         char *status = NULL, *output = NULL;
         int ret;
 
@@ -121,6 +138,9 @@ static int put_check(struct local_state *local, const json_t *definition, bool f
         if (old != NULL) {
                 context.status = old->record->check.status;
                 context.output = old->record->check.output;
+        } else if (inherited != NULL) {
+                context.status = json_schema_string(inherited, "Status");
+                context.output = json_schema_string(inherited, "Output");
         } else if (!local->configured && local_files_load_state(local, id, &status, &output)) {
                 context.status = status;
                 context.output = output;

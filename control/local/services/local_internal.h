@@ -117,6 +117,7 @@ struct local_state {
         local_proxy_fn report_proxy; // may be NULL
         void *report_proxy_arg;
         struct deadlines deadlines;
+        bool is_held;   // by local_hold_deadlines()
         bool is_behind; // the last burst left deadlines that were due
         struct local_edges edges;
         uint64_t now_ms;

@@ -88,6 +88,9 @@ static void run_one(struct local_state *local, const struct deadline *due)
 {
         struct local_check_entry *entry = due->owner;
 
+        if (local->is_held &&
+            (due->kind == LOCAL_DEADLINE_TTL || due->kind == LOCAL_DEADLINE_ALIAS))
+                return;
         switch ((enum local_deadline)due->kind) {
         case LOCAL_DEADLINE_TTL:
                 expire(local, entry);
@@ -148,4 +151,22 @@ void local_rearm_timer(struct local_state *local)
         else
                 uv_timer_start(&local->timer, on_timer,
                                first->at_ms > now_ms ? first->at_ms - now_ms : 0, 0);
+}
+
+void local_hold_deadlines(struct local_state *local, bool is_held)
+{
+        local->is_held = is_held;
+        if (is_held)
+                return;
+        uv_update_time(local->options.loop);
+        local->now_ms = uv_now(local->options.loop);
+        for (size_t i = 0; i < local->check_count; i++) {
+                const char *output = local->checks[i]->record->check.output;
+
+                if (strncmp(output, LOCAL_EXPIRED_TEXT, strlen(LOCAL_EXPIRED_TEXT)) != 0)
+                        local_arm_ttl(local, local->checks[i]);
+        }
+        for (struct local_check_entry *entry = local->aliases; entry != NULL;
+             entry = entry->next_alias)
+                arm(local, &entry->alias, local->now_ms);
 }

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "control/base/bytes/memory.h"
+#include "control/base/process/listeners.h"
 #include "lictor/address.h"
 
 struct grpc_listener {
@@ -63,8 +64,8 @@ static int bind_unix(uv_pipe_t *pipe, const struct grpc_listener_options *option
 static int bind_tcp(uv_tcp_t *tcp, const struct grpc_listener_options *options)
 {
         uv_tcp_init(options->loop, tcp);
-        return uv_tcp_bind(tcp, (const struct sockaddr *)options->address,
-                           options->address->ss_family == AF_INET6 ? UV_TCP_IPV6ONLY : 0);
+        return listener_bind_tcp(tcp, (const struct sockaddr *)options->address,
+                                 options->address->ss_family == AF_INET6 ? UV_TCP_IPV6ONLY : 0);
 }
 
 int grpc_listener_open(const struct grpc_listener_options *options, struct grpc_listener **out)

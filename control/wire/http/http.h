@@ -115,6 +115,12 @@ int http_server_create(struct http_server **out, uv_loop_t *loop,
  */
 void http_server_destroy(struct http_server *take_server);
 
+/**
+ * Accept no more, and close each connection after its next answer.
+ * returns  whether only idle connections, waiting reads and streams are left.
+ */
+bool http_server_drain(struct http_server *server);
+
 /** Change connections_per_client and handshake_timeout_ms, for new connections. */
 void http_server_set_limits(struct http_server *server, unsigned connections_per_client,
                             uint64_t handshake_timeout_ms);

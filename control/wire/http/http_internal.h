@@ -104,6 +104,7 @@ struct http_server {
         uv_timer_t gone_timer;      // watches clients that have waited for a while
         unsigned open_handle_count; // memory is freed when they are closed
         bool accept_paused;
+        bool draining; // every answer ends its connection
         bool stopping;
         struct http_request *waiting; // suspended, doubly linked
         struct http_request *spare;   // to be used again, linked by next

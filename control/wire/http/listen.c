@@ -9,12 +9,15 @@
 #include <unistd.h>
 
 #include "control/wire/http/http_internal.h"
+#include "dataplane/handover/heritage.h"
 #include "lictor/address.h"
 
 // Accepted in one turn of the loop, so that a flood of connections does not starve the rest.
 #define ACCEPT_BURST 64
 // How long accepting rests when descriptors ran out.
 #define ACCEPT_PAUSE_MS 100
+// A connection that was used this recently is likely to bring another request.
+#define DRAIN_QUIET_MS 50u
 
 unsigned http_server_connections(const struct http_server *server)
 {
@@ -148,7 +151,7 @@ static void on_connection(uv_poll_t *poll, int status, int events)
 
 void http_listen_resume(struct http_server *server)
 {
-        if (!server->accept_paused || server->stopping)
+        if (!server->accept_paused || server->stopping || server->draining)
                 return;
         server->accept_paused = false;
         uv_timer_stop(&server->accept_timer);
@@ -230,6 +233,20 @@ close_fd:
         return ret;
 }
 
+static int inherit_or_open(const struct sockaddr_storage *address,
+                           const struct http_unix_permissions *permissions)
+{
+        const int fd = heritage_take_socket(SOCK_STREAM, address);
+        int ret;
+
+        if (fd < 0)
+                return open_socket(address, permissions);
+        ret = set_permissions(socket_path(address), permissions);
+        if (ret < 0)
+                close(fd);
+        return ret < 0 ? ret : fd;
+}
+
 static uint16_t bound_port(int fd)
 {
         struct sockaddr_storage address;
@@ -275,7 +292,7 @@ int http_listen_open(struct http_server *server, char *error, size_t error_size)
                 listener->address = listener->is_tls
                                         ? config->tls_addresses[i - config->address_count]
                                         : config->addresses[i];
-                ret = open_socket(&listener->address, &config->unix_permissions);
+                ret = inherit_or_open(&listener->address, &config->unix_permissions);
                 if (ret >= 0)
                         ret = add_listener(server, ret);
                 if (ret < 0) {
@@ -284,6 +301,7 @@ int http_listen_open(struct http_server *server, char *error, size_t error_size)
                                  ret == -EADDRINUSE ? "address already in use" : strerror(-ret));
                         return ret;
                 }
+                heritage_offer_socket(listener->fd);
         }
         return 0;
 }
@@ -322,8 +340,31 @@ void http_listen_close(struct http_server *server)
 {
         for (size_t i = 0; i < server->listener_count; i++) {
                 uv_poll_stop(&server->listeners[i].poll);
-                remove_stale(socket_path(&server->listeners[i].address));
+                if (!heritage_is_shared())
+                        remove_stale(socket_path(&server->listeners[i].address));
                 close(server->listeners[i].fd);
                 uv_close((uv_handle_t *)&server->listeners[i].poll, on_listener_closed);
         }
+}
+
+// Blocking queries and streams may last for minutes, and their clients expect to repeat them.
+static bool is_in_use(const struct http_connection *connection, uint64_t now_ms)
+{
+        const struct http_request *request = connection->request;
+
+        if (request != NULL && request->is_stream)
+                return false;
+        return now_ms - connection->active_ms < DRAIN_QUIET_MS ||
+               (request != NULL && (request->method != HTTP_GET || !request->suspended));
+}
+
+bool http_server_drain(struct http_server *server)
+{
+        server->draining = true;
+        for (size_t i = 0; i < server->listener_count; i++)
+                uv_poll_stop(&server->listeners[i].poll);
+        for (const struct http_connection *c = server->newest; c != NULL; c = c->older)
+                if (is_in_use(c, uv_now(server->loop)))
+                        return false;
+        return true;
 }

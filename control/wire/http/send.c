@@ -140,6 +140,7 @@ bool http_send_begin(struct http_connection *connection)
         }
         // The end of a stream without chunks is the connection's.
         connection->closes = connection->closes || connection->has_unread ||
+                             connection->server->draining ||
                              (answer->read != NULL && connection->is_old);
         put_head(connection, answer);
         http_reply_tell(request);

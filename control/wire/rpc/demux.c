@@ -9,6 +9,7 @@
 #include <sys/ioctl.h>
 #include <sys/queue.h>
 
+#include "control/base/process/listeners.h"
 #include "control/wire/tls/context.h"
 
 #define PENDING_MAX     128u
@@ -357,7 +358,7 @@ int demux_listen(struct demux *demux, const struct sockaddr *address)
         uv_tcp_init(demux->options.loop, listener);
         listener->data = demux;
         demux->listener_count++; // closed with the others, also after a failure
-        ret = uv_tcp_bind(listener, address, 0);
+        ret = listener_bind_tcp(listener, address, 0);
         if (ret == 0)
                 ret = uv_listen((uv_stream_t *)listener, SOMAXCONN, on_connection);
         return ret;

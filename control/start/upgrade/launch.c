@@ -1,0 +1,113 @@
+// Starts a successor as this process was started.
+
+#include <errno.h>
+#include <limits.h>
+#include <linux/capability.h>
+#include <sched.h>
+#include <spawn.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/auxv.h>
+#include <sys/prctl.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include "control/base/bytes/memory.h"
+#include "control/start/upgrade/upgrade_internal.h"
+#include "dataplane/port/thread.h"
+#include "lictor/bytes.h"
+
+static struct {
+        char program[PATH_MAX]; // links are not resolved, so that one may select the release
+        char *const *argv;
+        cpu_set_t cpus; // before threads left the lcores' CPUs
+} origin;
+
+void launch_remember(const char *program, char *const argv[])
+{
+        snprintf(origin.program, sizeof(origin.program), "%s",
+                 program != NULL ? program : (const char *)getauxval(AT_EXECFN));
+        origin.argv = argv;
+        (void)sched_getaffinity(0, sizeof(origin.cpus), &origin.cpus);
+}
+
+const char *launch_program(void)
+{
+        return origin.program;
+}
+
+// Only ambient capabilities survive exec. A successor that lacks one it needs says so.
+static void pass_capabilities(void)
+{
+        struct __user_cap_header_struct header = {.version = _LINUX_CAPABILITY_VERSION_3};
+        struct __user_cap_data_struct sets[_LINUX_CAPABILITY_U32S_3] = {0};
+
+        if (geteuid() == 0 || syscall(SYS_capget, &header, sets) < 0 ||
+            (sets[0].permitted | sets[1].permitted) == 0)
+                return;
+        for (unsigned i = 0; i < ARRAY_LEN(sets); i++)
+                sets[i].inheritable = sets[i].permitted;
+        (void)syscall(SYS_capset, &header, sets);
+        for (unsigned long i = 0; i < 32 * ARRAY_LEN(sets); i++)
+                if ((sets[i / 32].permitted >> i % 32 & 1) != 0)
+                        (void)prctl(PR_CAP_AMBIENT, PR_CAP_AMBIENT_RAISE, i, 0, 0);
+}
+
+// returns  a copy of a list that ends with NULL, behind @room free places.
+static char **copy_behind(size_t room, char *const list[])
+{
+        size_t count = 0;
+        char **copy;
+
+        while (list[count] != NULL)
+                count++;
+        copy = memory_get_zeroed(room + count + 1, sizeof(*copy));
+        memcpy(copy + room, list, count * sizeof(*copy));
+        return copy;
+}
+
+static void *spawn(void *arg)
+{
+        struct upgrade_launch *launch = arg;
+        char **argv = copy_behind(2, origin.argv), **environment = copy_behind(1, environ);
+        char command[] = "agent", variable[] = UPGRADE_VARIABLE "=1";
+        posix_spawn_file_actions_t actions;
+        posix_spawnattr_t attributes;
+        sigset_t none;
+
+        argv[0] = origin.program;
+        argv[1] = command;
+        environment[0] = variable;
+        pass_capabilities();
+        (void)sched_setaffinity(0, sizeof(origin.cpus), &origin.cpus);
+        sigemptyset(&none);
+        posix_spawnattr_init(&attributes);
+        posix_spawnattr_setsigmask(&attributes, &none);
+        posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGMASK);
+        posix_spawn_file_actions_init(&actions);
+        posix_spawn_file_actions_adddup2(&actions, launch->channel, UPGRADE_CHANNEL_FD);
+        // DPDK opens its descriptors without O_CLOEXEC.
+        posix_spawn_file_actions_addclosefrom_np(&actions, UPGRADE_CHANNEL_FD + 1);
+        launch->result =
+            -posix_spawn(&launch->pid, launch->is_rollback ? "/proc/self/exe" : origin.program,
+                         &actions, &attributes, argv, environment);
+        posix_spawn_file_actions_destroy(&actions);
+        posix_spawnattr_destroy(&attributes);
+        free(environment);
+        free(argv);
+        return NULL;
+}
+
+// Capabilities and CPUs belong to a thread. Those of the pool start scripts, which must not get
+// them, so the successor has a thread of its own.
+void launch_in_pool(uv_work_t *work)
+{
+        struct upgrade_launch *launch = (struct upgrade_launch *)work;
+        pthread_t thread;
+        const int ret = thread_start(&thread, NULL, NULL, spawn, launch);
+
+        if (ret < 0)
+                launch->result = ret;
+        else
+                pthread_join(thread, NULL);
+}

@@ -1,0 +1,120 @@
+#ifndef CONTROL_START_UPGRADE_UPGRADE_INTERNAL_H
+#define CONTROL_START_UPGRADE_UPGRADE_INTERNAL_H
+
+#include <sys/queue.h>
+
+#include "control/base/process/reaper.h"
+#include "control/dns/resolver.h"
+#include "control/start/upgrade/channel.h"
+#include "control/start/upgrade/upgrade.h"
+
+// What the old process waits for.
+enum upgrade_phase {
+        PHASE_IDLE,       // a request
+        PHASE_CHECKING,   // a read that shows that a successor could catch up
+        PHASE_LAUNCHING,  // the program's start
+        PHASE_PREPARING,  // UPGRADE_PREPARED
+        PHASE_RETIRING,   // the end of its own control plane
+        PHASE_STARTING,   // UPGRADE_CAUGHT_UP
+        PHASE_FLUSHING,   // answers to the questions it has held
+        PHASE_SWITCHING,  // UPGRADE_CLAIM or UPGRADE_SERVING
+        PHASE_LEAVING,    // its socket workers; from here on the successor is the agent
+        PHASE_LINGERING,  // the last answers of its slow path
+        PHASE_KILLING,    // the death of a successor that has failed
+        PHASE_RECOVERING, // the time to start its own program in that one's place
+};
+
+// The end of the control plane. It cannot be undone.
+struct retirement {
+        enum { RETIRE_NOT, RETIRE_DRAINING, RETIRE_TRANSFERRING, RETIRE_CLOSING, RETIRE_DONE } step;
+        uint64_t deadline_ms;
+        bool is_transferring;
+        bool was_quiet;
+        json_t *state; // for successors
+        int *sockets;  // duplicates, which keep the listeners open
+        size_t socket_count;
+};
+
+// Questions that need servers, held for the successor.
+struct deputy {
+        TAILQ_HEAD(, held_question) questions; // those sent come first
+        uint32_t last_id;
+        int channel; // -1 while nobody can answer
+};
+
+struct upgrade_requests {
+        int listener, client;
+        uv_poll_t *listener_watch, *client_watch;
+        bool has_asked; // the client waits for its result
+        uv_signal_t signal;
+};
+
+struct upgrade_launch {
+        uv_work_t work;
+        bool is_rollback;
+        int channel; // the successor's end
+        pid_t pid;
+        int result;
+};
+
+struct upgrade {
+        struct agent *agent;
+        enum upgrade_phase phase;
+        uv_timer_t tick;
+        uint64_t entered_ms, limit_ms; // of the phase
+        uint64_t timeout_ms;
+        struct upgrade_launch launch;
+        struct reaper *reaper; // NULL: the child is not waited for
+        struct reaped child;   // forks the successor and ends
+        pid_t successor;       // 0: unknown or dead
+        int channel;
+        uv_poll_t *watch;
+        int send_error;
+        json_t *reloaded; // the settings of the last reload, or NULL
+        unsigned rollback_count;
+        bool must_reload, is_stopped;
+        char version[64];   // the successor's
+        char failure[1024]; // of the requested upgrade
+        struct retirement retirement;
+        struct deputy deputy;
+        struct upgrade_requests requests;
+};
+
+// predecessor.c
+// The outcome goes to requests_answer(), perhaps before return.
+void upgrade_begin(struct upgrade *upgrade, uint64_t timeout_ms);
+
+// successor.c: in a rollback the settings of the predecessor's last reload, borrowed; or NULL.
+json_t *successor_reloaded(void);
+
+// requests.c
+void requests_open(struct upgrade *upgrade);
+void requests_close(struct upgrade *upgrade);
+// Logs the outcome, and tells it to whoever has asked.
+void requests_answer(struct upgrade *upgrade, enum upgrade_outcome outcome, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
+
+// launch.c
+// @program  where new releases are installed; NULL: where this process was started from.
+void launch_remember(const char *program, char *const argv[]);
+const char *launch_program(void);
+// For libuv's pool. @work  of a struct upgrade_launch.
+void launch_in_pool(uv_work_t *work);
+
+// retire.c
+// Whether DNS answers from a complete table with the rights of its token.
+bool upgrade_dns_is_ready(const struct agent *agent);
+// Goes on as far as it can without waiting. returns  whether the data directory is free.
+bool retire_step(struct upgrade *upgrade);
+void retire_fini(struct retirement *retirement);
+
+// deputy.c
+void deputy_start(struct deputy *deputy, struct dns_resolver *resolver);
+// Sends all held questions, again if need be. @channel  -1: holds them.
+void deputy_connect(struct deputy *deputy, int channel);
+void deputy_take_answer(struct deputy *deputy, const struct upgrade_message *message);
+// The successor's side. @channel  read when the answer is due.
+void deputy_answer(struct dns_resolver *resolver, const int *channel,
+                   const struct upgrade_message *question);
+
+#endif
