@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 struct log_file {
@@ -18,6 +19,7 @@ struct log_file {
         int files_max;
 
         int fd;
+        struct stat opened;
         uint64_t begun_ns;
         uint64_t byte_count;
 };
@@ -54,6 +56,7 @@ static int begin(struct log_file *file, uint64_t now_ns)
                 close(file->fd);
         size = lseek(fd, 0, SEEK_END);
         file->fd = fd;
+        (void)fstat(fd, &file->opened);
         file->begun_ns = now_ns;
         file->byte_count = size > 0 ? (uint64_t)size : 0;
         return 0;
@@ -128,8 +131,20 @@ static void rotate(struct log_file *file, uint64_t now_ns)
         free(full);
 }
 
+static bool was_moved(const struct log_file *file)
+{
+        struct stat named;
+
+        if (stat(file->path, &named) < 0)
+                return errno == ENOENT;
+        return named.st_ino != file->opened.st_ino || named.st_dev != file->opened.st_dev;
+}
+
 void log_file_write(struct log_file *file, const char *line, size_t length, uint64_t now_ns)
 {
+        // On failure the moved file is written on.
+        if (was_moved(file))
+                (void)begin(file, now_ns);
         if (is_due(file, now_ns) && now_ns != file->begun_ns)
                 rotate(file, now_ns);
         while (length > 0) {

@@ -6,7 +6,8 @@
  *
  * The newest lines are in the file as named, "/var/log/agent.log"; a full one is renamed to
  * "/var/log/agent-NANOSECONDS.log". A path ending in '/' means "consul.log" there, as log
- * collectors set up for Consul expect.
+ * collectors set up for Consul expect. When the file is moved or deleted, as by logrotate, the next
+ * line opens the name anew.
  */
 
 #include <stddef.h>

@@ -36,9 +36,9 @@ static void tell(struct local_state *local, const struct check_edge *edge)
                 edges->told_until_ms = local->now_ms + TOLD_INTERVAL_MS;
                 edges->told = 0;
         }
-        if (edges->told++ >= TOLD_MAX) {
-                edges->untold[edge->health]++;
-                local->figures.check_changes++;
+        // A flapping check takes no line from the others.
+        if (entry->settle.slot != 0 || edges->told++ >= TOLD_MAX) {
+                edges->untold[edge->health] += local_count_change(local, entry);
         } else if (edge->output == NULL) {
                 local_report_change(local, entry, "missed TTL, is", status,
                                     entry->view.check.output);

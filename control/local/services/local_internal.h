@@ -44,6 +44,7 @@ enum local_deadline {
         LOCAL_DEADLINE_TTL,
         LOCAL_DEADLINE_REAP,
         LOCAL_DEADLINE_PUSH,
+        LOCAL_DEADLINE_SETTLE,
         LOCAL_DEADLINE_ALIAS,
         LOCAL_DEADLINE_ANSWER,
         LOCAL_DEADLINE_DISK,
@@ -68,9 +69,10 @@ struct local_check_entry {
         int64_t reap_after_ms; // 0: the service stays
         struct deadline ttl;
         struct deadline reap;
-        struct deadline push;  // of a delayed change of the output
-        struct deadline alias; // of reading the checks it refers to
-        unsigned changes;      // of the status, until the time below
+        struct deadline push;   // of a delayed change of the output
+        struct deadline alias;  // of reading the checks it refers to
+        struct deadline settle; // of a flapping check
+        unsigned changes;       // of the status, each before the time below that the last one set
         uint64_t changes_until_ms;
 };
 
@@ -144,6 +146,9 @@ void local_release(struct local_state *local);
 void local_report_failure(struct local_state *local, const char *what, const char *error);
 void local_report_change(struct local_state *local, struct local_check_entry *entry,
                          const char *how, const char *status, const char *output);
+void local_report_settled(struct local_state *local, struct local_check_entry *entry);
+// Count a change without a line. returns  false while the check is known to flap.
+bool local_count_change(struct local_state *local, struct local_check_entry *entry);
 
 // local_tables.c: the sorted arrays.
 struct local_service_entry *local_find_service(const struct local_state *local, const char *id);

@@ -7,8 +7,8 @@
 // registered have one cause and get one line; a check that changes all the time is named once.
 
 #define FAILURE_INTERVAL_MS 10000u
-#define CHANGES_INTERVAL_MS 60000u
-// Changes of one check in an interval that are told one by one.
+// Changes closer together than this are a series, of which the first few are told one by one.
+#define SETTLE_MS    60000u
 #define CHANGES_TOLD 4u
 #define OUTPUT_TOLD  200
 
@@ -23,28 +23,58 @@ void local_report_failure(struct local_state *local, const char *what, const cha
                          (unsigned long long)others);
 }
 
+static enum log_level level_of(const char *status)
+{
+        return strcmp(status, "passing") == 0 ? LOG_LEVEL_INFO : LOG_LEVEL_WARN;
+}
+
+bool local_count_change(struct local_state *local, struct local_check_entry *entry)
+{
+        local->figures.check_changes++;
+        if (local->now_ms >= entry->changes_until_ms && entry->settle.slot == 0)
+                entry->changes = 0;
+        entry->changes_until_ms = local->now_ms + SETTLE_MS;
+        entry->changes++;
+        return entry->settle.slot == 0;
+}
+
+static void await_settling(struct local_state *local, struct local_check_entry *entry)
+{
+        deadlines_set(&local->deadlines, &entry->settle, entry->changes_until_ms);
+        local_rearm_timer(local);
+}
+
 void local_report_change(struct local_state *local, struct local_check_entry *entry,
                          const char *how, const char *status, const char *output)
 {
         const struct log *log = local->options.log;
         const char *id = entry->record->check.id;
-        bool passes = strcmp(status, "passing") == 0;
 
-        local->figures.check_changes++;
-        if (local->now_ms >= entry->changes_until_ms) {
-                entry->changes_until_ms = local->now_ms + CHANGES_INTERVAL_MS;
-                entry->changes = 0;
-        }
-        entry->changes++;
-        if (entry->changes <= CHANGES_TOLD)
-                log_write(log, passes ? LOG_LEVEL_INFO : LOG_LEVEL_WARN, "agent",
+        if (!local_count_change(local, entry))
+                return;
+        if (entry->changes <= CHANGES_TOLD) {
+                log_write(log, level_of(status), "agent",
                           "Check %s now %s: check=%s output=\"%.*s\"", how, status, id, OUTPUT_TOLD,
                           output);
-        else if (entry->changes == CHANGES_TOLD + 1)
-                log_warn(log, "agent",
-                         "Check changes again and again, of which no more is said for a minute: "
-                         "check=%s output=\"%.*s\"",
-                         id, OUTPUT_TOLD, output);
+                return;
+        }
+        log_warn(log, "agent",
+                 "Check is flapping, no more is logged until it has settled for a minute: check=%s "
+                 "output=\"%.*s\"",
+                 id, OUTPUT_TOLD, output);
+        await_settling(local, entry);
+}
+
+void local_report_settled(struct local_state *local, struct local_check_entry *entry)
+{
+        const struct catalog_check *check = &entry->record->check;
+
+        if (local->now_ms < entry->changes_until_ms)
+                await_settling(local, entry);
+        else
+                log_write(local->options.log, level_of(check->status), "agent",
+                          "Check is now %s: check=%s flaps=%u output=\"%.*s\"", check->status,
+                          check->id, entry->changes, OUTPUT_TOLD, check->output);
 }
 
 void local_figures(const struct local_state *local, struct local_figures *out)

@@ -93,6 +93,7 @@ struct local_check_entry *local_add_check_entry(struct local_state *local, const
                 entry->view.check = (struct catalog_check)CATALOG_CHECK_INIT;
                 entry->ttl = (struct deadline){.kind = LOCAL_DEADLINE_TTL, .owner = entry};
                 entry->reap = (struct deadline){.kind = LOCAL_DEADLINE_REAP, .owner = entry};
+                entry->settle = (struct deadline){.kind = LOCAL_DEADLINE_SETTLE, .owner = entry};
                 entry->push = (struct deadline){.kind = LOCAL_DEADLINE_PUSH, .owner = entry};
                 entry->alias = (struct deadline){.kind = LOCAL_DEADLINE_ALIAS, .owner = entry};
         }
@@ -174,6 +175,7 @@ void local_drop_check_entry(struct local_state *local, struct local_check_entry 
         take_out(local, (void **)local->checks, &local->check_count, entry);
         deadlines_clear(&local->deadlines, &entry->ttl);
         deadlines_clear(&local->deadlines, &entry->reap);
+        deadlines_clear(&local->deadlines, &entry->settle);
         deadlines_clear(&local->deadlines, &entry->push);
         record_release(entry->record != NULL ? &entry->record->head : NULL);
         json_decref(entry->definition);

@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "control/local/services/local_internal.h"
 #include "tests/control/local/services/local_fixture.h"
 
 struct lines {
@@ -53,6 +54,12 @@ Test(local_report, a_check_that_flaps_is_named_a_few_times)
                            "%s", lines.text);
         local_figures(f.local, &figures);
         cr_expect_eq(figures.check_changes, 51);
+        local_run_deadlines(f.local, f.local->now_ms + 50000);
+        cr_expect_eq(lines.count, 5, "%s", lines.text);
+        local_run_deadlines(f.local, f.local->now_ms + 10000);
+        cr_expect_eq(lines.count, 6, "%s", lines.text);
+        cr_expect_not_null(strstr(lines.text, "is now passing: check=web flaps=51"), "%s",
+                           lines.text);
         log_remove_sink(&f.log, &lines.sink);
         local_fixture_stop(&f);
 }
