@@ -14,6 +14,7 @@ lictor_shell(ct_agent
     consul_servers.c
     datacenters.c
     dns_freshness.c
+    metric.c
     remote.c
     remote_dns.c
     remote_query.c

@@ -160,6 +160,7 @@ struct agent {
         struct reloading *reloading; /* the reload under way, and those that wait for it */
         struct chore *chores;        /* a list */
         struct loop_meter *loop_meter;
+        struct telemetry *telemetry;
         struct upgrade *upgrade;
         struct notifier *notifier; /* NULL without a service manager */
 };

@@ -39,9 +39,7 @@ unsigned api_http_stats(const struct api *api, struct http_stats *out);
 struct api_request_time {
         const char *path; /* static; ends with a slash when names follow it */
         const char *method;
-        uint64_t count;
-        double sum_ms;
-        double max_ms;
+        const struct summary *summary; /* borrowed */
 };
 
 /** The next endpoint that was asked. @cursor  begins at 0. returns  false after the last. */

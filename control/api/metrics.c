@@ -1,3 +1,4 @@
+#include <math.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
@@ -7,7 +8,9 @@
 #include "control/agent/metric.h"
 #include "control/api/handlers.h"
 #include "control/api/rights/admit.h"
+#include "control/base/bytes/ascii.h"
 #include "control/base/bytes/memory.h"
+#include "lictor/bytes.h"
 
 static void write_labels(struct json_writer *w, const struct metric *metric)
 {
@@ -24,20 +27,6 @@ static void write_gauge(struct json_writer *w, const struct metric *metric)
         json_writer_put_string(w, "Name", metric->name);
         json_writer_key(w, "Value");
         json_writer_double(w, metric->value);
-        write_labels(w, metric);
-        json_writer_end_object(w);
-}
-
-static void write_counter(struct json_writer *w, const struct metric *metric)
-{
-        static const char *const keys[] = {"Count", "Sum"};
-
-        json_writer_begin_object(w);
-        json_writer_put_string(w, "Name", metric->name);
-        for (size_t i = 0; i < 2; i++) {
-                json_writer_key(w, keys[i]);
-                json_writer_double(w, metric->value);
-        }
         write_labels(w, metric);
         json_writer_end_object(w);
 }
@@ -65,17 +54,27 @@ static void write_buckets_json(struct json_writer *w, const struct histogram *hi
         json_writer_end_array(w);
 }
 
-static void write_sample_json(struct json_writer *w, const struct metric *metric)
+// A counter is shown as that many samples of 1.
+static void write_sample_json(struct json_writer *w, const struct metric *metric, double uptime_s)
 {
-        double mean = metric->count > 0 ? metric->value / (double)metric->count : 0;
+        const bool is_counter = metric->kind == METRIC_COUNTER;
+        const uint64_t count = is_counter ? (uint64_t)metric->value : metric->count;
+        const double mean = count > 0 ? metric->value / (double)count : 0;
         const struct {
                 const char *key;
                 double value;
-        } numbers[] = {{"Sum", metric->value}, {"Max", metric->max}, {"Mean", mean}};
+        } numbers[] = {
+            {"Rate", metric->value / uptime_s},
+            {"Sum", metric->value},
+            {"Min", is_counter ? mean : metric->summary.min_ms},
+            {"Max", is_counter ? mean : metric->max},
+            {"Mean", mean},
+            {"Stddev", metric_deviation(metric)},
+        };
 
         json_writer_begin_object(w);
         json_writer_put_string(w, "Name", metric->name);
-        json_writer_put_uint(w, "Count", metric->count);
+        json_writer_put_uint(w, "Count", count);
         for (size_t i = 0; i < sizeof(numbers) / sizeof(numbers[0]); i++) {
                 json_writer_key(w, numbers[i].key);
                 json_writer_double(w, numbers[i].value);
@@ -87,7 +86,7 @@ static void write_sample_json(struct json_writer *w, const struct metric *metric
 }
 
 static void write_kind(struct json_writer *w, const char *key, const struct metric *metrics,
-                       size_t count, enum metric_kind kind)
+                       size_t count, enum metric_kind kind, double uptime_s)
 {
         json_writer_key(w, key);
         json_writer_begin_array(w);
@@ -96,10 +95,8 @@ static void write_kind(struct json_writer *w, const char *key, const struct metr
                         continue;
                 if (kind == METRIC_GAUGE)
                         write_gauge(w, &metrics[i]);
-                else if (kind == METRIC_SAMPLE)
-                        write_sample_json(w, &metrics[i]);
                 else
-                        write_counter(w, &metrics[i]);
+                        write_sample_json(w, &metrics[i], uptime_s);
         }
         json_writer_end_array(w);
 }
@@ -111,8 +108,10 @@ static void put_empty(struct json_writer *w, const char *key)
         json_writer_end_array(w);
 }
 
-static void write_document(struct json_writer *w, const struct metric *metrics, size_t count)
+static void write_document(struct json_writer *w, const struct agent *agent,
+                           const struct metric *metrics, size_t count)
 {
+        const double uptime_s = (double)(uv_now(&agent->loop) - agent->start_ms + 1) / 1000;
         time_t now = time(NULL);
         char timestamp[64] = "";
         struct tm utc;
@@ -121,27 +120,31 @@ static void write_document(struct json_writer *w, const struct metric *metrics, 
         strftime(timestamp, sizeof(timestamp), "%Y-%m-%d %H:%M:%S +0000 UTC", &utc);
         json_writer_begin_object(w);
         json_writer_put_string(w, "Timestamp", timestamp);
-        write_kind(w, "Gauges", metrics, count, METRIC_GAUGE);
+        write_kind(w, "Gauges", metrics, count, METRIC_GAUGE, uptime_s);
         put_empty(w, "Points");
-        write_kind(w, "Counters", metrics, count, METRIC_COUNTER);
-        write_kind(w, "Samples", metrics, count, METRIC_SAMPLE);
+        write_kind(w, "Counters", metrics, count, METRIC_COUNTER, uptime_s);
+        write_kind(w, "Samples", metrics, count, METRIC_SAMPLE, uptime_s);
         json_writer_end_object(w);
 }
 
-static void reply_json(struct http_request *request, const struct metric *metrics, size_t count)
+static void reply_json(struct http_request *request, const struct agent *agent,
+                       const struct metric *metrics, size_t count)
 {
         struct json_writer w;
 
         json_writer_init(&w, http_request_pretty(request));
-        write_document(&w, metrics, count);
+        write_document(&w, agent, metrics, count);
         http_reply_json(request, 200, &w);
 }
 
 // Names in Prometheus have letters, digits, underscores and colons only.
 static void write_name(FILE *file, const char *name)
 {
+        if (text_is_digit(*name))
+                fputc('_', file);
         for (; *name != '\0'; name++)
-                fputc(strchr(".- ", *name) != NULL ? '_' : *name, file);
+                fputc(text_is_letter(*name) || text_is_digit(*name) || *name == ':' ? *name : '_',
+                      file);
 }
 
 static void write_label_value(FILE *file, const char *value)
@@ -165,7 +168,7 @@ static void write_line(FILE *file, const struct metric *metric, const char *endi
                 fputc('"', file);
         }
         json_format_double(number, value);
-        fprintf(file, "%s %s\n", metric->label_count > 0 ? "}" : "", value);
+        fprintf(file, "%s %s\n", metric->label_count > 0 ? "}" : "", isnan(number) ? "NaN" : value);
 }
 
 static void write_buckets(FILE *file, const struct metric *metric)
@@ -183,10 +186,25 @@ static void write_buckets(FILE *file, const struct metric *metric)
         write_line(file, &bucket, "_bucket", (double)metric->count);
 }
 
+static void write_quantiles(FILE *file, const struct metric *metric)
+{
+        static const double ranks[] = {0.5, 0.9, 0.99};
+        struct metric line = *metric;
+        struct metric_label *label = &line.labels[line.label_count++];
+
+        label->name = "quantile";
+        for (size_t i = 0; i < ARRAY_LEN(ranks); i++) {
+                snprintf(label->value, sizeof(label->value), "%g", ranks[i]);
+                write_line(file, &line, "", metric_quantile(metric, ranks[i], time(NULL)));
+        }
+}
+
 static void write_sample(FILE *file, const struct metric *metric)
 {
         if (metric->histogram != NULL)
                 write_buckets(file, metric);
+        else if (metric->kind == METRIC_SAMPLE)
+                write_quantiles(file, metric);
         if (metric->kind == METRIC_SAMPLE) {
                 write_line(file, metric, "_count", (double)metric->count);
                 write_line(file, metric, "_sum", metric->value);
@@ -272,7 +290,7 @@ void api_agent_metrics(struct http_request *request, void *app)
         if (prometheus)
                 reply_prometheus(request, metrics, count);
         else
-                reply_json(request, metrics, count);
+                reply_json(request, api->agent, metrics, count);
         free(metrics);
 }
 
@@ -321,7 +339,7 @@ static void on_interval(uv_timer_t *timer)
             stream->agent->control->gather_metrics(stream->agent, &metrics, &count) < 0)
                 return;
         json_writer_init(&w, true);
-        write_document(&w, metrics, count);
+        write_document(&w, stream->agent, metrics, count);
         json_writer_finish(&w);
         free(metrics);
         free(stream->text);

@@ -10,6 +10,7 @@
 #include "control/api/routes.h"
 #include "control/base/text/duration.h"
 #include "control/base/text/uri.h"
+#include "raft/node/summary.h"
 
 #define MODULE   "agent.http"
 #define HIDDEN   "<hidden>"
@@ -24,14 +25,10 @@ static const enum http_method methods[] = {HTTP_GET, HTTP_PUT, HTTP_POST, HTTP_D
 
 #define METHOD_COUNT (sizeof(methods) / sizeof(methods[0]))
 
-struct times {
-        uint64_t count, sum_ns, max_ns;
-};
-
 struct api_request_times {
         size_t route_count;
         uint64_t warn_token_ms, warn_body_ms; // when these warnings are due again
-        struct times times[][METHOD_COUNT];
+        struct summary times[][METHOD_COUNT];
 };
 
 struct api_request_times *api_request_times_create(void)
@@ -59,14 +56,8 @@ static void note_time(struct api_request_times *all, const struct http_request *
         route = (size_t)(api_route_of(request) - api_routes);
         while (method < METHOD_COUNT && methods[method] != http_request_method(request))
                 method++;
-        if (method < METHOD_COUNT && route < all->route_count) {
-                struct times *times = &all->times[route][method];
-
-                times->count++;
-                times->sum_ns += took_ns;
-                if (took_ns > times->max_ns)
-                        times->max_ns = took_ns;
-        }
+        if (method < METHOD_COUNT && route < all->route_count)
+                summary_add(&all->times[route][method], (double)took_ns / NS_IN_MS, time(NULL));
 }
 
 bool api_next_request_time(const struct api *api, size_t *cursor, struct api_request_time *out)
@@ -75,16 +66,14 @@ bool api_next_request_time(const struct api *api, size_t *cursor, struct api_req
 
         while (*cursor < all->route_count * METHOD_COUNT) {
                 size_t route = *cursor / METHOD_COUNT, method = *cursor % METHOD_COUNT;
-                const struct times *times = &all->times[route][method];
+                const struct summary *times = &all->times[route][method];
 
                 (*cursor)++;
                 if (times->count == 0)
                         continue;
                 *out = (struct api_request_time){.path = api_routes[route].pattern,
                                                  .method = http_method_name(methods[method]),
-                                                 .count = times->count,
-                                                 .sum_ms = (double)times->sum_ns / NS_IN_MS,
-                                                 .max_ms = (double)times->max_ns / NS_IN_MS};
+                                                 .summary = times};
                 return true;
         }
         return false;

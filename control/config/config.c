@@ -277,7 +277,6 @@ void config_destroy(struct config *config)
             config->log_level_text,
             config->log_file,
             config->syslog_facility,
-            config->telemetry_prefix,
         };
 
         for (size_t i = 0; i < sizeof(strings) / sizeof(strings[0]); i++)
@@ -328,7 +327,7 @@ void config_report_fini(struct config_report *report)
 static void swap_merged(struct config *running, struct config *fresh)
 {
         static const char *const keys[] = {"discard_check_output", "check_output_max_size",
-                                           "enable_debug", "watches"};
+                                           "enable_debug", "telemetry", "watches"};
 
         for (size_t i = 0; i < sizeof(keys) / sizeof(keys[0]); i++) {
                 json_t *old = json_incref(json_object_get(running->merged, keys[i]));
@@ -377,6 +376,7 @@ void config_swap_reloadable(struct config *running, struct config *fresh)
         SWAP(running->cluster.relay_max_conns_per_client,
              fresh->cluster.relay_max_conns_per_client);
         SWAP(running->request_limits, fresh->request_limits);
+        SWAP(running->prometheus_retention_ms, fresh->prometheus_retention_ms);
         SWAP(running->log_level, fresh->log_level);
         SWAP(running->log_level_text, fresh->log_level_text);
 }

@@ -208,7 +208,6 @@ struct config {
         json_t *http_block_endpoints;     /* array of path prefixes; never NULL */
         json_t *http_allow_write_from;    /* array of CIDR strings, "allow_write_http_from" */
         uint64_t prometheus_retention_ms; /* telemetry.prometheus_retention_time; 0: off */
-        char *telemetry_prefix;           /* telemetry.metrics_prefix */
 
         struct config_cluster cluster;
         struct config_follow follow;

@@ -169,9 +169,6 @@ static int set_paths(struct build *build)
         if (ret == 0)
                 ret = set_string(&config->pid_file, setting_string(merged, "pid_file", ""));
         if (ret == 0)
-                ret = set_string(&config->telemetry_prefix,
-                                 setting_string(merged, "telemetry.metrics_prefix", "consul"));
-        if (ret == 0)
                 ret = set_string(
                     &config->log_level_text,
                     setting_string(merged, "log_level", config->dev_mode ? "DEBUG" : "INFO"));

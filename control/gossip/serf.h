@@ -38,6 +38,11 @@ enum serf_member_event {
         SERF_MEMBER_REAPED, /* forgotten; the member is gone after the call */
 };
 
+struct serf_event_counts {
+        uint64_t of_kind[SERF_MEMBER_REAPED + 1];
+        uint64_t flaps; /* joins within a minute of a failure */
+};
+
 /* A query somebody asked; serf_respond takes it. */
 struct serf_query {
         uint64_t lamport;
@@ -182,6 +187,7 @@ struct serf_statistics {
         size_t intent_queue, event_queue, query_queue, swim_queue;
         unsigned health_score;
         unsigned coordinate_resets;
+        struct serf_event_counts events;
 };
 
 /** Sizes and clocks, for the metrics. */

@@ -75,6 +75,7 @@ struct serf {
         struct swim *swim;
         uint64_t now_us; /* of the input being handled: swim's hooks have no clock */
         uint64_t random;
+        struct serf_event_counts member_events;
 
         struct entry **entries;
         size_t entry_count, entry_capacity;

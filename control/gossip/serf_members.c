@@ -87,6 +87,7 @@ void serf_members_fini(struct serf *s)
 
 static void tell(struct serf *s, enum serf_member_event event, const struct entry *e)
 {
+        s->member_events.of_kind[event]++;
         if (s->hooks.member_event)
                 s->hooks.member_event(s->hooks.arg, event, &e->member);
 }
@@ -253,6 +254,8 @@ int serf_force_leave(struct serf *s, struct pack_slice name, bool prune, uint64_
 
 /* ---- Events of swim ---- */
 
+#define FLAP_US 60000000u
+
 static void on_joined(struct serf *s, const struct swim_node *node)
 {
         struct entry *e = serf_entry_find(s, node->name);
@@ -263,6 +266,8 @@ static void on_joined(struct serf *s, const struct swim_node *node)
                         s->self = e;
                 apply_early(s, e);
         } else {
+                s->member_events.flaps += e->member.status == SERF_FAILED &&
+                                          s->now_us - e->member.gone_since_us < FLAP_US;
                 e->member.status = SERF_ALIVE;
                 e->member.gone_since_us = 0;
         }
@@ -391,5 +396,6 @@ void serf_statistics(const struct serf *s, struct serf_statistics *out)
             .swim_queue = swim_broadcast_count(s->swim),
             .health_score = swim_awareness(s->swim),
             .coordinate_resets = s->coordinates.resets,
+            .events = s->member_events,
         };
 }

@@ -43,3 +43,5 @@ lictor_shell(ct_start
   DEPENDS PkgConfig::JANSSON PkgConfig::DPDK PkgConfig::URCU PkgConfig::UV PkgConfig::XXHASH PkgConfig::CURL)
 
 add_subdirectory(upgrade)
+
+add_subdirectory(telemetry)

@@ -13,6 +13,7 @@
 #include "control/dns/mnemonic.h"
 #include "control/dns/publisher/publisher.h"
 #include "control/dns/resolver.h"
+#include "control/start/telemetry/naming.h"
 #include "control/state/store/store.h"
 #include "control/wire/http/http.h"
 #include "lictor/bytes.h"
@@ -30,6 +31,15 @@ struct metric *metric_add(struct metric_list *list, enum metric_kind kind, const
         }
         metric = &list->items[list->count++];
         *metric = (struct metric){.name = name, .help = help, .kind = kind, .value = (double)value};
+        return metric;
+}
+
+struct metric *metric_add_summary(struct metric_list *list, const char *name, const char *help,
+                                  const struct summary *summary)
+{
+        struct metric *metric = metric_add(list, METRIC_SAMPLE, name, help, 0);
+
+        *metric = metric_of_summary(name, help, summary);
         return metric;
 }
 
@@ -273,17 +283,6 @@ static void add_http(struct metric_list *list, const struct agent *agent)
                    "HTTP bodies over a limit.", stats.bodies_too_large);
 }
 
-// In milliseconds, as in Consul.
-static void add_latency(struct metric_list *list, const char *name, const char *help,
-                        const struct raft_latency *latency)
-{
-        struct metric *metric = metric_add(list, METRIC_SAMPLE, name, help, 0);
-
-        metric->value = (double)latency->sum_us / 1000;
-        metric->count = latency->count;
-        metric->max = (double)latency->max_us / 1000;
-}
-
 static void add_raft(struct metric_list *list, const struct server *server)
 {
         struct raft_node *node = server_raft_node(server);
@@ -294,12 +293,15 @@ static void add_raft(struct metric_list *list, const struct server *server)
         raft_node_metrics(node, &raft);
         raft_node_status(node, &status);
         server_contact(server, &contact);
-        add_latency(list, "consul.raft.commitTime",
-                    "Time from proposing on the leader to having applied.", &raft.commit);
-        add_latency(list, "consul.raft.fsm.apply", "Time to apply a batch of entries.",
-                    &raft.apply);
-        add_latency(list, "lictor.raft.sync", "Time to write a batch to disk and sync it.",
-                    &raft.sync);
+        metric_add_summary(list, "consul.raft.commitTime",
+                           "Time from proposing on the leader to having applied.",
+                           &raft.commit.summary);
+        metric_add_summary(list, "consul.raft.fsm.apply", "Time to apply a batch of entries.",
+                           &raft.apply.summary);
+        metric_add_summary(list, "lictor.raft.sync", "Time to write a batch to disk and sync it.",
+                           &raft.sync.summary);
+        metric_add_summary(list, "consul.raft.leader.dispatchLog", "As lictor.raft.sync.",
+                           &raft.sync.summary);
         const struct {
                 enum metric_kind kind;
                 const char *name, *help;
@@ -317,6 +319,11 @@ static void add_raft(struct metric_list *list, const struct server *server)
             {METRIC_GAUGE, "consul.raft.commitIndex", "Last log entry known to be committed.",
              status.commit_index},
             {METRIC_GAUGE, "consul.raft.lastIndex", "Last entry of the log.", status.last_index},
+            {METRIC_GAUGE, "consul.raft.applied_index", "Last log entry applied.",
+             status.applied_index},
+            {METRIC_GAUGE, "consul.raft.last_index", "Last entry of the log.", status.last_index},
+            {METRIC_GAUGE, "consul.raft.peers", "Servers in the configuration.",
+             raft_node_configuration(node)->server_count},
             {METRIC_GAUGE, "consul.server.isLeader", "1 on the leader.", status.leading},
             {METRIC_GAUGE, "lictor.raft.log_entries", "Log entries in memory.", raft.log_entries},
             {METRIC_GAUGE, "lictor.raft.log_bytes", "Bytes of log entries in memory.",
@@ -332,16 +339,6 @@ static void add_raft(struct metric_list *list, const struct server *server)
         for (size_t i = 0; i < ARRAY_LEN(figures); i++)
                 metric_add(list, figures[i].kind, figures[i].name, figures[i].help,
                            figures[i].value);
-}
-
-static int by_name(const void *left, const void *right)
-{
-        const struct metric *a = left, *b = right;
-        int order = strcmp(a->name, b->name);
-
-        for (unsigned i = 0; order == 0 && i < a->label_count && i < b->label_count; i++)
-                order = strcmp(a->labels[i].value, b->labels[i].value);
-        return order;
 }
 
 int metrics_gather(const struct agent *agent, struct metric **out, size_t *count)
@@ -374,12 +371,10 @@ int metrics_gather(const struct agent *agent, struct metric **out, size_t *count
         metrics_add_edges(&list, agent);
         metrics_add_consul(&list, agent);
         metrics_add_process(&list, agent);
-        if (list.status < 0) {
-                free(list.items);
-                return list.status;
-        }
-        qsort(list.items, list.count, sizeof(*list.items), by_name);
-        *out = list.items;
         *count = list.count;
-        return 0;
+        *out = list.status == 0 ? metrics_name(json_object_get(agent->config->merged, "telemetry"),
+                                               list.items, count)
+                                : NULL;
+        free(list.items);
+        return *out != NULL ? 0 : -ENOMEM;
 }

@@ -52,6 +52,25 @@ static void add_figures(struct metric_list *list, const struct figure figures[],
         }
 }
 
+static void add_member_events(struct metric_list *list, const struct serf_event_counts *events,
+                              const char *network)
+{
+        const struct figure figures[] = {
+            {METRIC_COUNTER, "consul.serf.member.join", "Members that joined.",
+             events->of_kind[SERF_MEMBER_JOINED]},
+            {METRIC_COUNTER, "consul.serf.member.update", "Members that changed their tags.",
+             events->of_kind[SERF_MEMBER_UPDATED]},
+            {METRIC_COUNTER, "consul.serf.member.failed", "Members that failed.",
+             events->of_kind[SERF_MEMBER_FAILED]},
+            {METRIC_COUNTER, "consul.serf.member.left", "Members that left.",
+             events->of_kind[SERF_MEMBER_LEFT]},
+            {METRIC_COUNTER, "consul.serf.member.flap", "Members that were back within a minute.",
+             events->flaps},
+        };
+
+        add_figures(list, figures, ARRAY_LEN(figures), network);
+}
+
 static void add_pool(struct metric_list *list, const struct members *members, enum member_pool pool,
                      const char *network)
 {
@@ -63,6 +82,7 @@ static void add_pool(struct metric_list *list, const struct members *members, en
                 return;
         serf_statistics(serf, &serf_now);
         members_counters(members, pool, &sockets);
+        add_member_events(list, &serf_now.events, network);
         const struct figure figures[] = {
             {METRIC_GAUGE, "lictor.gossip.members", "Members known, the failed and left included.",
              serf_member_count(serf)},

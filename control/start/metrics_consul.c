@@ -8,9 +8,12 @@
 #include "control/api/api.h"
 #include "control/api/cache.h"
 #include "control/api/consul/service.h"
+#include "control/cluster/server/raft_log.h"
 #include "control/cluster/server/server.h"
+#include "control/dns/dns_tcp.h"
 #include "control/gossip/member/members.h"
 #include "control/start/metrics_internal.h"
+#include "control/start/telemetry/telemetry.h"
 #include "control/state/mesh/entries/entry.h"
 #include "control/state/query/census.h"
 #include "lictor/bytes.h"
@@ -116,92 +119,126 @@ static void add_autopilot(struct metric_list *list, const struct server *server)
                    "Servers that may fail before the cluster stops.", failure_tolerance);
 }
 
-static struct metric *add_times(struct metric_list *list, const char *name, const char *help,
-                                uint64_t count, double sum_ms, double max_ms)
-{
-        struct metric *metric = metric_add(list, METRIC_SAMPLE, name, help, 0);
-
-        metric->count = count;
-        metric->value = sum_ms;
-        metric->max = max_ms;
-        return metric;
-}
-
 static void add_changes(struct metric_list *list, const struct server *server)
 {
         static const struct {
                 enum command_type type;
-                const char *name, *help;
-        } figures[] = {
-            {COMMAND_REGISTER, "consul.catalog.register", "Milliseconds to register."},
-            {COMMAND_DEREGISTER, "consul.catalog.deregister", "Milliseconds to deregister."},
-            {COMMAND_KV, "consul.kvs.apply", "Milliseconds to change a key."},
-            {COMMAND_TXN, "consul.txn.apply", "Milliseconds to apply a transaction."},
-            {COMMAND_SESSION_CREATE, "consul.session.apply", "Milliseconds to create a session."},
-            {COMMAND_QUERY_SET, "consul.prepared-query.apply", "Milliseconds to write a query."},
+                const char *proposed, *applying;
+        } names[] = {
+            {COMMAND_REGISTER, "consul.catalog.register", "consul.fsm.register"},
+            {COMMAND_DEREGISTER, "consul.catalog.deregister", "consul.fsm.deregister"},
+            {COMMAND_KV, "consul.kvs.apply", "consul.fsm.kvs"},
+            {COMMAND_TXN, "consul.txn.apply", "consul.fsm.txn"},
+            {COMMAND_SESSION_CREATE, "consul.session.apply", "consul.fsm.session"},
+            {COMMAND_QUERY_SET, "consul.prepared-query.apply", "consul.fsm.prepared-query"},
         };
 
-        for (size_t i = 0; i < ARRAY_LEN(figures); i++) {
-                struct raft_latency latency;
+        for (size_t i = 0; i < ARRAY_LEN(names); i++) {
+                const struct command_times *times = server_command_times(server, names[i].type);
 
-                server_apply_latency(server, figures[i].type, &latency);
-                add_times(list, figures[i].name, figures[i].help, latency.count,
-                          (double)latency.sum_us / 1000, (double)latency.max_us / 1000);
+                metric_add_summary(list, names[i].proposed,
+                                   "Milliseconds from proposing this change to having applied it.",
+                                   &times->proposed);
+                metric_add_summary(list, names[i].applying,
+                                   "Milliseconds of this change in the state machine.",
+                                   &times->applying);
         }
 }
 
-// The workers count cycles, not the time of each question: its share of the time since the start is
-// what their share of cycles was.
-static void add_dns(struct metric_list *list, const struct agent *agent)
+int metrics_dns_work(const struct agent *agent, struct dns_work *out)
 {
-        struct runtime_worker_info *workers = calloc(RUNTIME_WORKER_MAX, sizeof(*workers));
-        double uptime_ms = (double)(uv_now(&agent->loop) - agent->start_ms), busy_ms = 0;
-        uint64_t answered = 0;
+        struct runtime_worker_info *workers = malloc(RUNTIME_WORKER_MAX * sizeof(*workers));
         unsigned count;
 
-        if (workers == NULL) {
+        if (workers == NULL)
+                return -ENOMEM;
+        *out = (struct dns_work){0};
+        count = runtime_counters_read(agent->runtime, workers, RUNTIME_WORKER_MAX);
+        for (unsigned i = 0; i < count; i++) {
+                out->answered += workers[i].counters.answered;
+                out->busy_cycles += workers[i].counters.busy_cycles;
+        }
+        out->cycles = count > 0 ? workers[0].counters.total_cycles : 0;
+        out->at_ns = uv_hrtime();
+        free(workers);
+        return 0;
+}
+
+static void add_dns(struct metric_list *list, const struct agent *agent)
+{
+        const struct telemetry_figures *sampled = telemetry_figures(agent);
+        struct dns_tcp_stats tcp = {0};
+        struct metric *metric;
+        struct dns_work work;
+
+        if (metrics_dns_work(agent, &work) < 0) {
                 list->status = -ENOMEM;
                 return;
         }
-        count = runtime_counters_read(agent->runtime, workers, RUNTIME_WORKER_MAX);
-        for (unsigned i = 0; i < count; i++) {
-                const struct runtime_counters *c = &workers[i].counters;
-
-                answered += c->answered;
-                if (c->total_cycles > 0)
-                        busy_ms += uptime_ms * (double)c->busy_cycles / (double)c->total_cycles;
-        }
-        free(workers);
-        metric_label(add_times(list, "consul.dns.domain_query", "Milliseconds to answer by DNS.",
-                               answered, busy_ms, answered > 0 ? busy_ms / (double)answered : 0),
-                     "node", agent->config->node_name);
+        if (agent->dns_tcp != NULL)
+                dns_tcp_stats(agent->dns_tcp, &tcp);
+        metric = metric_add_summary(list, "consul.dns.domain_query",
+                                    "Milliseconds to answer by DNS.", &sampled->dns_answer);
+        metric->count = work.answered + tcp.answered;
+        metric->value = sampled->dns_busy_ms;
+        metric_label(metric, "node", agent->config->node_name);
 }
 
-// "/v1/kv/" is "v1_kv_".
-static void label_path(struct metric *metric, const char *path)
+// "/v1/kv/" is "v1_kv_" as a label, and "v1.kv._" in a name.
+static void add_request(struct metric_list *list, const struct api_request_time *time, bool in_name)
 {
-        char text[sizeof(metric->labels[0].value)];
+        struct metric *metric =
+            metric_add_summary(list, in_name ? "consul.http" : "consul.api.http",
+                               "Milliseconds to answer by HTTP.", time->summary);
+        char path[sizeof(metric->labels[0].value)];
 
-        snprintf(text, sizeof(text), "%s", *path == '/' ? path + 1 : path);
-        for (char *c = text; *c != '\0'; c++) {
+        snprintf(path, sizeof(path), "%s%s", time->path + (*time->path == '/'),
+                 in_name && time->path[strlen(time->path) - 1] == '/' ? "_" : "");
+        for (char *c = path; *c != '\0'; c++) {
                 if (*c == '/')
-                        *c = '_';
+                        *c = in_name ? '.' : '_';
         }
-        metric_label(metric, "path", text);
+        metric->has_labels_in_name = in_name;
+        metric_label(metric, "method", time->method);
+        metric_label(metric, "path", path);
 }
 
-static void add_requests(struct metric_list *list, const struct api *api)
+static void add_catalog_request(struct metric_list *list, const struct api_request_time *time,
+                                const char *node)
 {
+        static const struct {
+                const char *path, *name;
+        } counted[] = {
+            {"/v1/catalog/register", "consul.client.api.catalog_register"},
+            {"/v1/catalog/deregister", "consul.client.api.catalog_deregister"},
+            {"/v1/catalog/datacenters", "consul.client.api.catalog_datacenters"},
+            {"/v1/catalog/nodes", "consul.client.api.catalog_nodes"},
+            {"/v1/catalog/services", "consul.client.api.catalog_services"},
+            {"/v1/catalog/service/", "consul.client.api.catalog_service_nodes"},
+            {"/v1/catalog/node/", "consul.client.api.catalog_node_services"},
+        };
+
+        for (size_t i = 0; i < ARRAY_LEN(counted); i++)
+                if (strcmp(counted[i].path, time->path) == 0 &&
+                    strcmp(time->method, strstr(time->path, "register") != NULL ? "PUT" : "GET") ==
+                        0)
+                        metric_label(metric_add(list, METRIC_COUNTER, counted[i].name,
+                                                "HTTP requests of this kind.",
+                                                time->summary->count),
+                                     "node", node);
+}
+
+static void add_requests(struct metric_list *list, const struct agent *agent)
+{
+        const json_t *telemetry = json_object_get(agent->config->merged, "telemetry");
         struct api_request_time time;
         size_t cursor = 0;
 
-        while (api_next_request_time(api, &cursor, &time)) {
-                struct metric *metric =
-                    add_times(list, "consul.api.http", "Milliseconds to answer by HTTP.",
-                              time.count, time.sum_ms, time.max_ms);
-
-                metric_label(metric, "method", time.method);
-                label_path(metric, time.path);
+        while (api_next_request_time(agent->api, &cursor, &time)) {
+                add_request(list, &time, false);
+                if (json_is_false(json_object_get(telemetry, "disable_compat_1.9")))
+                        add_request(list, &time, true);
+                add_catalog_request(list, &time, agent->config->node_name);
         }
 }
 
@@ -236,9 +273,9 @@ static void add_calls(struct metric_list *list, const struct consul_service *ser
         size_t cursor = 0;
 
         while (consul_service_next_time(service, &cursor, &time)) {
-                struct metric *metric = add_times(list, "consul.rpc.server.call",
-                                                  "Milliseconds to answer a call of Consul's RPC.",
-                                                  time.count, time.sum_ms, time.max_ms);
+                struct metric *metric = metric_add_summary(
+                    list, "consul.rpc.server.call",
+                    "Milliseconds to answer a call of Consul's RPC.", &time.summary);
 
                 label_call(metric, &time.labels);
         }
@@ -267,11 +304,14 @@ void metrics_add_consul(struct metric_list *list, const struct agent *agent)
         if (agent->server != NULL) {
                 add_autopilot(list, agent->server);
                 add_changes(list, agent->server);
+                metric_add_summary(list, "consul.raft.leader.lastContact",
+                                   "Milliseconds since the leader heard each follower.",
+                                   &telemetry_figures(agent)->follower_contact);
         }
         if (agent->runtime != NULL)
                 add_dns(list, agent);
         if (agent->api != NULL) {
-                add_requests(list, agent->api);
+                add_requests(list, agent);
                 api_cache_report(agent->api, add_copy, list);
         }
         if (agent->consul != NULL)

@@ -15,6 +15,8 @@ struct metric_list {
 /** Add a figure. returns the metric, to be labelled or changed; never NULL. */
 struct metric *metric_add(struct metric_list *list, enum metric_kind kind, const char *name,
                           const char *help, uint64_t value);
+struct metric *metric_add_summary(struct metric_list *list, const char *name, const char *help,
+                                  const struct summary *summary);
 /** Give a figure one more label. @value copied. */
 void metric_label(struct metric *metric, const char *name, const char *value);
 

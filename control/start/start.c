@@ -33,6 +33,7 @@
 #include "control/start/notify.h"
 #include "control/start/remote_serve.h"
 #include "control/start/start_internal.h"
+#include "control/start/telemetry/telemetry.h"
 #include "control/start/upgrade/upgrade.h"
 #include "control/wire/tls/context.h"
 #include "lictor/bytes.h"
@@ -275,6 +276,7 @@ int agent_start(struct agent *agent, char *error, size_t error_size)
             health_answers_configure,
             upgrade_listen,
             successor_serve,
+            telemetry_start,
             measure_turns,
         };
         int ret = uv_loop_init(&agent->loop);

@@ -31,6 +31,7 @@
 #include "control/start/loop_meter.h"
 #include "control/start/remote_serve.h"
 #include "control/start/start_internal.h"
+#include "control/start/telemetry/telemetry.h"
 #include "control/start/upgrade/upgrade.h"
 #include "control/state/store/store.h"
 #include "control/wire/tls/context.h"
@@ -101,8 +102,8 @@ static void free_parts(struct agent *agent)
 
 static void stop_requests(struct agent *agent)
 {
-
         agent->stopping = true;
+        telemetry_stop(agent);
         own_rights_stop(agent->own_rights);
         health_answers_freeze(agent->health_answers);
         agent_stop_own(agent);

@@ -35,6 +35,7 @@ void latency_add(struct raft_latency *latency, uint64_t us)
         while (level + 1 < RAFT_LATENCY_BUCKETS && us + 1 >= (uint64_t)2 << level)
                 level++;
         latency->bucket[level]++;
+        summary_add(&latency->summary, (double)us / 1000, time(NULL));
         latency->count++;
         latency->sum_us += us;
         if (us > latency->max_us)

@@ -17,6 +17,7 @@
 
 #include "raft/core/raft.h"
 #include "raft/files/files.h"
+#include "raft/node/summary.h"
 #include "raft/transport/streams.h"
 
 #define RAFT_PROPOSAL_MAX (8u << 20)  /* bytes of one command */
@@ -270,6 +271,7 @@ struct raft_latency {
         uint64_t sum_us;
         uint64_t max_us;
         uint64_t bucket[RAFT_LATENCY_BUCKETS];
+        struct summary summary;
 };
 
 struct raft_node_metrics {

@@ -33,13 +33,9 @@ static const struct {
     [ACL_ROLES] = {REPLICATION "roles.status", REPLICATION "roles.index"},
 };
 
-void token_times_add(struct token_times *times, uint64_t start_ns)
+void token_times_add(struct summary *times, uint64_t start_ns)
 {
-        uint64_t ns = uv_hrtime() - start_ns;
-
-        times->count++;
-        times->sum_ns += ns;
-        times->max_ns = ns > times->max_ns ? ns : times->max_ns;
+        summary_add(times, (double)(uv_hrtime() - start_ns) / 1e6, time(NULL));
 }
 
 void acl_call_record(const struct acl_call *call)
@@ -50,10 +46,7 @@ void acl_call_record(const struct acl_call *call)
         }
 }
 
-#define SAMPLE(name, help, times)                                                                  \
-        (&(struct metric){name, help, METRIC_SAMPLE, .count = (times).count,                       \
-                          .value = (double)(times).sum_ns / 1e6,                                   \
-                          .max = (double)(times).max_ns / 1e6})
+#define SAMPLE(name, help, times) ((struct metric[]){metric_of_summary(name, help, &(times))})
 #define NUMBER(kind, name, help, number)                                                           \
         (&(struct metric){name, help, kind, .value = (double)(number)})
 

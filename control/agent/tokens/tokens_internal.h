@@ -11,16 +11,13 @@
 #include "control/cluster/server/server.h"
 #include "control/state/tokens/grant.h"
 #include "control/state/tokens/request.h"
+#include "raft/node/summary.h"
 
 TAILQ_HEAD(acl_calls, acl_call);
 TAILQ_HEAD(cached_tokens, cached_token);
 LIST_HEAD(tokens_listeners, tokens_listener);
 
 #define TIMED_METHOD_COUNT 13
-
-struct token_times {
-        uint64_t count, sum_ns, max_ns;
-};
 
 // Tokens that servers elsewhere have resolved.
 struct token_cache {
@@ -78,7 +75,7 @@ struct tokens {
         struct timespec replicated_at, failed_at;
         struct acl_error replication_error;
 
-        struct token_times resolve_times, method_times[TIMED_METHOD_COUNT];
+        struct summary resolve_times, method_times[TIMED_METHOD_COUNT];
 };
 
 struct acl_call {
@@ -156,7 +153,7 @@ void token_duties_wake(struct tokens *tokens);
 bool token_is_due(const struct tokens *tokens, const char *secret);
 
 // --- figures.c
-void token_times_add(struct token_times *times, uint64_t start_ns);
+void token_times_add(struct summary *times, uint64_t start_ns);
 // Records the time of a call that ends.
 void acl_call_record(const struct acl_call *call);
 

@@ -17,6 +17,7 @@
 #include "control/cluster/subscribe/subscriptions.h"
 #include "control/cluster/upstream/upstream.h"
 #include "control/wire/grpc/grpc_server.h"
+#include "raft/node/summary.h"
 
 struct agent;
 struct consul_service;
@@ -65,8 +66,7 @@ struct consul_call_labels {
 /** How long the calls with the same labels took. */
 struct consul_call_time {
         struct consul_call_labels labels;
-        uint64_t count;
-        double sum_ms, max_ms;
+        struct summary summary;
 };
 
 /** The next kind of call made. @cursor  begins at 0. returns  false after the last. */

@@ -74,7 +74,7 @@ void consul_times_end(const struct consul_call *call, bool errored)
 {
         double took_ms = (double)(uv_hrtime() - call->began_ns) / 1e6;
         struct consul_call_labels labels = call->labels;
-        struct consul_call_time *time;
+        struct consul_call_time *times;
 
         // Only the methods of the table are counted.
         if ((uintptr_t)call->method - (uintptr_t)consul_methods >=
@@ -83,12 +83,9 @@ void consul_times_end(const struct consul_call *call, bool errored)
         labels.method = call->method->rpc.name;
         labels.errored = errored;
         labels.leader = server_leads(call->service->agent->server);
-        time = find_time(call->service, &labels);
-        if (time == NULL)
-                return;
-        time->count++;
-        time->sum_ms += took_ms;
-        time->max_ms = took_ms > time->max_ms ? took_ms : time->max_ms;
+        times = find_time(call->service, &labels);
+        if (times != NULL)
+                summary_add(&times->summary, took_ms, time(NULL));
 }
 
 bool consul_service_next_time(const struct consul_service *service, size_t *cursor,

@@ -28,7 +28,7 @@ struct raft_log {
         unsigned parts_open; // open while closing
         void (*closed)(void *arg);
         void *closed_arg;
-        struct raft_latency latencies[COMMAND_TYPE_COUNT]; // without buckets
+        struct command_times times[COMMAND_TYPE_COUNT];
 };
 
 struct proposal {
@@ -64,24 +64,26 @@ static void finish(struct proposal *take_proposal, const struct fsm_result *resu
         free(take_proposal);
 }
 
-static void note_latency(struct raft_latency *latency, uint64_t begun_ns)
+static void note_times(struct command_times *times, uint64_t applying_ns,
+                       const struct proposal *proposal)
 {
-        uint64_t us = (uv_hrtime() - begun_ns) / 1000;
+        const uint64_t now_ns = uv_hrtime();
+        const time_t now_s = time(NULL);
 
-        latency->count++;
-        latency->sum_us += us;
-        if (us > latency->max_us)
-                latency->max_us = us;
+        summary_add(&times->applying, (double)(now_ns - applying_ns) / 1e6, now_s);
+        if (proposal != NULL)
+                summary_add(&times->proposed, (double)(now_ns - proposal->begun_ns) / 1e6, now_s);
 }
 
-void raft_log_latency(const struct raft_log *log, enum command_type type, struct raft_latency *out)
+const struct command_times *raft_log_times(const struct raft_log *log, enum command_type type)
 {
-        *out = log->latencies[type];
+        return &log->times[type];
 }
 
 static void apply(void *arg, const struct raft_node_entry *entry)
 {
         const struct proposal *proposal = entry->proposal;
+        const uint64_t applying_ns = uv_hrtime();
         struct raft_log *log = arg;
         struct fsm_result result;
 
@@ -89,9 +91,8 @@ static void apply(void *arg, const struct raft_node_entry *entry)
         fsm_apply(log->options.fsm, entry->index, entry->bytes, entry->length, &result);
         if (store_is_settling(log->options.store))
                 settle(log);
-        // Only known types are proposed.
-        if (proposal != NULL)
-                note_latency(&log->latencies[entry->bytes[1]], proposal->begun_ns);
+        if (entry->length > 1 && entry->bytes[1] < COMMAND_TYPE_COUNT)
+                note_times(&log->times[entry->bytes[1]], applying_ns, proposal);
         if (proposal != NULL)
                 finish(entry->proposal, &result);
         fsm_result_fini(&result);

@@ -48,7 +48,12 @@ int raft_log_propose(struct raft_log *log, const uint8_t *bytes, size_t len, pro
 /** The text for a client whose command was refused. @error  of raft_log_propose(). */
 const char *raft_log_refusal(int error);
 
-/** The times from proposing a type of command here to having applied it, since the start. */
-void raft_log_latency(const struct raft_log *log, enum command_type type, struct raft_latency *out);
+struct command_times {
+        struct summary proposed; /* here, until it was applied */
+        struct summary applying; /* in the state machine, whoever proposed it */
+};
+
+/** How long the commands of a type took. */
+const struct command_times *raft_log_times(const struct raft_log *log, enum command_type type);
 
 #endif

@@ -448,10 +448,10 @@ uint64_t server_configuration_index(const struct server *server)
         return server->configuration_index;
 }
 
-void server_apply_latency(const struct server *server, enum command_type type,
-                          struct raft_latency *out)
+const struct command_times *server_command_times(const struct server *server,
+                                                 enum command_type type)
 {
-        raft_log_latency(server->log, type, out);
+        return raft_log_times(server->log, type);
 }
 
 struct raft_node *server_raft_node(const struct server *server)

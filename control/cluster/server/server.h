@@ -131,9 +131,9 @@ struct consul_rpc *server_rpc(const struct server *server);
 /** The Raft node, for its metrics; borrowed. */
 struct raft_node *server_raft_node(const struct server *server);
 
-/** The times from proposing a type of command here to having applied it, since the start. */
-void server_apply_latency(const struct server *server, enum command_type type,
-                          struct raft_latency *out);
+/** How long the commands of a type took (raft_log.h). */
+const struct command_times *server_command_times(const struct server *server,
+                                                 enum command_type type);
 
 /**
  * Autopilot's judgement of the servers; a follower's is by gossip alone.
