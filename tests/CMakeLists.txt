@@ -10,7 +10,7 @@ if(LICTOR_HAS_MOLD)
   add_link_options(-fuse-ld=mold -fno-lto)
 endif()
 
-foreach(module table dns guard packet plane virtio memif cpus port worker runtime beat probe reflect)
+foreach(module table dns guard packet capture plane virtio memif cpus port worker runtime beat probe reflect)
   add_subdirectory(dataplane/${module})
 endforeach()
 add_subdirectory(raft)

@@ -26,6 +26,8 @@ if(TARGET lictor)
     config_files
     health_port
     metrics
+    telemetry
+    capture
     names
     reports
     summaries

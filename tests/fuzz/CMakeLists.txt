@@ -40,6 +40,7 @@ lictor_fuzz(rpc_call SOURCES rpc_call.c LIBS ct_rpc_core ct_pack ct_store ct_byt
 lictor_fuzz(follow SOURCES follow.c LIBS lictor-control)
 lictor_fuzz(consul_rpc SOURCES consul_rpc.c
   LIBS ct_consul_wire ct_acl ct_fsm ct_store ct_text ct_bytes ct_pack jansson m)
+lictor_fuzz(capture SOURCES capture.c LIBS lictor-control)
 lictor_fuzz(guard SOURCES guard.c LIBS dp_guard dp_packet)
 lictor_fuzz(beat SOURCES beat.c LIBS dp_beat dp_table ct_beat_record ct_pack ct_bytes)
 lictor_fuzz(upstream SOURCES upstream.c LIBS lictor-control)
