@@ -149,10 +149,8 @@ static struct rte_mempool *make_pool(const struct ethdev_setup *s, const char *n
 static int make_pools(struct ethdev_port *p, const struct ethdev_setup *s)
 {
         struct rte_mempool *pools[ETHDEV_QUEUE_MAX];
-        unsigned room = (unsigned)p->mtu + 64u; // Ethernet header, VLAN tags and slack
+        const unsigned room = ethdev_mtu_buffer_bytes(p);
 
-        if (room < RTE_MBUF_DEFAULT_DATAROOM)
-                room = RTE_MBUF_DEFAULT_DATAROOM;
         if (p->pool_generations == 0)
                 p->pool_id = p->id;
         for (uint16_t i = 0; i < p->queue_count; i++) {

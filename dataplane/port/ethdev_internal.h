@@ -83,6 +83,9 @@ int ethdev_mtu_prepare(struct ethdev_port *p, const struct port_error *error);
 int ethdev_mtu_choose(struct ethdev_port *p, const struct rte_eth_dev_info *info,
                       const struct port_error *error);
 
+/** The room that the driver needs in an mbuf. */
+unsigned ethdev_mtu_buffer_bytes(const struct ethdev_port *p);
+
 /** The MTU to configure the driver with. */
 uint16_t ethdev_mtu_of_driver(const struct ethdev_port *p);
 

@@ -4,12 +4,15 @@
 #include <errno.h>
 #include <rte_ethdev.h>
 #include <stdio.h>
+#include <unistd.h>
 
 #include "dataplane/port/ethdev_internal.h"
 #include "dataplane/port/kernel_interface.h"
 
 // In a frame of a packet socket's ring: its header, the sender's address, and Ethernet's header.
 #define PACKET_RING_OVERHEAD 128u
+#define ETHERNET_OVERHEAD    64u // its header, VLAN tags and slack
+#define XDP_HEADROOM         256u
 
 uint16_t ethdev_mtu_of_driver(const struct ethdev_port *p)
 {
@@ -20,17 +23,29 @@ uint16_t ethdev_mtu_of_driver(const struct ethdev_port *p)
         return is_capped && p->mtu > RTE_ETHER_MTU ? RTE_ETHER_MTU : p->mtu;
 }
 
+unsigned ethdev_mtu_buffer_bytes(const struct ethdev_port *p)
+{
+        unsigned bytes = p->mtu + ETHERNET_OVERHEAD;
+        char ring_frame[16];
+
+        if (device_has_driver(p->device, "af_xdp"))
+                bytes += XDP_HEADROOM;
+        if (device_argument(p->device, "framesz", ring_frame, sizeof(ring_frame)))
+                bytes = (unsigned)strtoul(ring_frame, NULL, 10);
+        return bytes > RTE_MBUF_DEFAULT_DATAROOM ? bytes : RTE_MBUF_DEFAULT_DATAROOM;
+}
+
 static int size_packet_ring(struct ethdev_port *p, const struct port_error *error)
 {
         const unsigned needed = p->config.mtu + PACKET_RING_OVERHEAD;
-        const unsigned size = rte_align32pow2(needed);
+        const unsigned size = RTE_ALIGN_CEIL(needed, (unsigned)getpagesize());
         const size_t length = strlen(p->device);
         char given[16] = "2048";
 
         if (!device_argument(p->device, "framesz", given, sizeof(given)) &&
             !device_argument(p->device, "blocksz", NULL, 0))
                 snprintf(p->device + length, sizeof(p->device) - length, ",framesz=%u,blocksz=%u",
-                         size, 2 * size);
+                         size, size);
         else if (strtoul(given, NULL, 10) < needed)
                 return port_fail(error, -EINVAL, "dataplane: port %s: \"mtu\" %u needs framesz=%u",
                                  p->device, p->config.mtu, size);

@@ -9,6 +9,7 @@
 
 #include "dataplane/packet/checksum.h"
 #include "dataplane/packet/frame_internal.h"
+#include "dataplane/packet/trunk.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -101,6 +102,48 @@ static void check_agreement(const struct frame_host *us, const uint8_t *data, ui
         free(frame);
 }
 
+// VLAN 0x101 has a small MTU, so that short inputs exceed it.
+static const struct trunk *make_trunk(const struct frame_host *us)
+{
+        static struct trunk trunk;
+        struct frame_host member = *us;
+
+        trunk.count = 0;
+        trunk_add(&trunk, &member);
+        member.vlan = 0x101;
+        member.mtu = 100;
+        trunk_add(&trunk, &member);
+        return &trunk;
+}
+
+// On a trunk a frame stays in its VLAN, and the short way admits just what the long one does.
+static void check_trunk(const struct trunk *trunk, const uint8_t *data, uint16_t size,
+                        uint16_t pushed, struct frame_checksums told, uint8_t settings)
+{
+        uint8_t *frame = malloc(size + (pushed != 0 ? TRUNK_TAG_LENGTH : size == 0));
+        enum frame_verdict verdict = FRAME_DNS;
+        struct frame_info plain, info = {0};
+        const struct frame_host *member;
+        uint16_t length;
+        bool is_plain;
+
+        require(frame != NULL);
+        length = trunk_push_tag(memcpy(frame, data, size), size, pushed);
+        is_plain = trunk_classify_plain(trunk, frame, length, length, told, &plain);
+        member = trunk_admit(trunk, frame, length, &verdict);
+        require(member != NULL || verdict >= FRAME_DROP_SHORT);
+        if (member != NULL)
+                verdict = frame_classify_any(member, frame, length, length, told, &info);
+        require(is_plain == (verdict == FRAME_DNS && info.ip_version == 4));
+        require(!is_plain || plain.message_max == info.message_max);
+        if (verdict == FRAME_DNS)
+                check_query(frame, length, is_plain ? &plain : &info, length, settings);
+        if (member != NULL && verdict < FRAME_DROP_SHORT)
+                require(trunk_vlan_of(frame, length) == member->vlan && info.l2_length <= 18 &&
+                        length - info.l2_length <= member->mtu);
+        free(frame);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
         struct frame_host us = host;
@@ -137,6 +180,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         }
         if (verdict == FRAME_DNS)
                 check_query(frame, capacity, &info, length, settings);
+        check_trunk(make_trunk(&us), before, length, 0, told, settings);
+        if (length >= TRUNK_TAG_OFFSET)
+                check_trunk(make_trunk(&us), before, length, 0x101, told, settings);
         free(frame);
         free(before);
         return 0;

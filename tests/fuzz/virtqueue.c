@@ -66,6 +66,7 @@ static void make_world(struct world *w, uint8_t settings)
         require(virtqueue_init(&w->queue, w->direction, &w->rings, &w->memory,
                                (settings & 16) != 0 ? 12 : 10,
                                (struct virtqueue_position){0}) == 0);
+        w->queue.merges = (settings & 48) == 48;
 }
 
 static void free_world(struct world *w)
@@ -101,7 +102,8 @@ static void burst(struct world *w, unsigned n)
         }
         after = virtqueue_position(&w->queue);
         require(done + dropped <= n);
-        require((uint16_t)(after.available - before.available) <= n);
+        require((uint16_t)(after.available - before.available) <=
+                n * (w->queue.merges ? VIRTQUEUE_BURST : 1));
         require((uint16_t)(after.used - before.used) ==
                 (uint16_t)(after.available - before.available));
         (void)virtqueue_take_signal(&w->queue, n % 2 == 0);

@@ -329,3 +329,42 @@ Test(guest_memory, what_it_holds_lies_in_one_region_to_the_last_byte)
                              cases[i].held, "%s", cases[i].name);
         cr_expect_not(guest_memory_holds(&memory, NULL, 1), "no address");
 }
+
+Test(virtqueue, a_jumbo_frame_is_merged_from_buffers_once_there_are_enough)
+{
+        static uint8_t frame[9014], seen[12 + sizeof(frame)];
+        const uint8_t *const frames[] = {frame};
+        const uint16_t length = sizeof(frame);
+        const uint64_t address = guest_place(&g, 10000);
+        struct virtq_used_element used;
+
+        guest_attach(&g, &vq, VIRTQUEUE_TO_GUEST);
+        vq.merges = true;
+        fill(frame, length, 1);
+        for (uint16_t i = 0; i < 5; i++) {
+                guest_describe(&g, i,
+                               &(struct guest_piece){address + i * 2000ull, 2000, VIRTQ_WRITE}, 1);
+                guest_offer(&g, i);
+                cr_assert_eq(virtqueue_send(&vq, frames, &length, 1), i == 4);
+        }
+        for (unsigned i = 0; i < 5; i++)
+                cr_expect(guest_reap(&g, &used) && used.length == (i < 4 ? 2000 : 1026));
+        guest_read(&g, address, seen, sizeof(seen));
+        cr_expect_eq(seen[10], 5);
+        cr_expect_arr_eq(seen + 12, frame, length);
+}
+
+Test(virtqueue, a_frame_above_the_size_of_a_slot_is_counted)
+{
+        uint64_t oversized = 0;
+
+        guest_attach(&g, &vq, VIRTQUEUE_FROM_GUEST);
+        vq.slot = (struct slot_size){9000, &oversized};
+        for (uint16_t i = 0; i < 2; i++) {
+                guest_describe(&g, i, &(struct guest_piece){guest_place(&g, 9013), 9012u + i, 0},
+                               1);
+                guest_offer(&g, i);
+        }
+        cr_expect_eq(virtqueue_receive(&vq, slots, lengths, 2, &dropped), 1);
+        cr_expect(lengths[0] == 9000 && oversized == 1);
+}
