@@ -7,6 +7,7 @@ lictor_shell(ct_dns
     recursor.c
     recursor_servers.c
     resolver.c
+    resolver_hosts.c
     shared_failover.c
     slow.c
     tcp_connection.c

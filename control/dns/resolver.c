@@ -8,35 +8,13 @@
 #include <time.h>
 
 #include "control/base/text/json_text.h"
-#include "control/dns/message.h"
 #include "control/dns/question.h"
+#include "control/dns/resolver_internal.h"
 #include "control/state/acl/identity.h"
 #include "dataplane/dns/auth/auth.h"
 #include "dataplane/dns/dns_answer.h"
 #include "dataplane/plane/plane.h"
 #include "lictor/bytes.h"
-
-struct dns_resolver {
-        struct dns_resolver_config config;
-        struct recursor *recursor;
-        struct dns_random random;
-        struct dns_job *jobs;
-        struct dns_deputy deputy; // ask is NULL without one
-};
-
-// The host names an answer leads to, looked up one after the other.
-struct dns_chase {
-        struct dns_message_host hosts[DNS_MESSAGE_HOSTS_MAX];
-        unsigned host_count;
-        unsigned next;
-        struct dns_message_taking taking;
-        struct dns_message_added added;
-};
-
-static const struct dns_zone *zone_of(const struct dns_job *job)
-{
-        return plane_zone(job->resolver->config.dataplane);
-}
 
 static struct dns_env make_env(const struct dns_job *job, bool answer_all)
 {
@@ -112,7 +90,7 @@ static bool respond_compiled(struct dns_job *job)
                             job->for_wan);
 }
 
-static void finish(struct dns_job *job)
+void dns_job_finish(struct dns_job *job)
 {
         *job->link = job->next;
         if (job->next != NULL)
@@ -122,7 +100,7 @@ static void finish(struct dns_job *job)
 }
 
 // The client's limits on the answer's size and number of records.
-static struct dns_message_limits limits_of(const struct dns_job *job)
+struct dns_message_limits dns_job_limits(const struct dns_job *job)
 {
         const struct dns_zone *zone = zone_of(job);
         struct dns_message_limits limits = {.size = job->message.capacity,
@@ -141,58 +119,9 @@ static struct dns_message_limits limits_of(const struct dns_job *job)
         return limits;
 }
 
-static void ask_next_host(struct dns_job *job);
-
-static void add_found(struct dns_job *job)
-{
-        const struct dns_message_limits limits = limits_of(job);
-        uint8_t *bytes = malloc(job->message.capacity);
-        size_t len = 0;
-
-        if (bytes != NULL)
-                len = dns_message_add(job->message.data, job->message.length, &job->chase->added,
-                                      &limits, bytes);
-        // On failure the answer goes out without the hosts' addresses.
-        if (len > 0) {
-                memcpy(job->message.data, bytes, len);
-                job->message.length = (uint16_t)len;
-        }
-        free(bytes);
-        finish(job);
-}
-
-static void on_host_answer(void *arg, const uint8_t *answer, size_t len)
-{
-        struct dns_job *job = arg;
-        const struct dns_message_host *host = &job->chase->hosts[job->chase->next - 1];
-
-        job->call = NULL;
-        if (answer != NULL) {
-                job->chase->taking.beside = host->is_target;
-                dns_message_gather(answer, len, &job->chase->taking, &job->chase->added);
-        }
-        ask_next_host(job);
-}
-
-static void ask_next_host(struct dns_job *job)
-{
-        struct dns_chase *chase = job->chase;
-
-        while (chase->next < chase->host_count) {
-                uint8_t query[300];
-                size_t len = dns_message_ask(&chase->hosts[chase->next++], query);
-
-                job->call = recursor_ask(job->resolver->recursor, query, len,
-                                         job->transport == DNS_TCP, true, on_host_answer, job);
-                if (job->call != NULL)
-                        return;
-        }
-        add_found(job);
-}
-
 // The host names in an answer that other name servers know. returns  how many.
-static unsigned find_hosts(const struct dns_job *job,
-                           struct dns_message_host hosts[DNS_MESSAGE_HOSTS_MAX])
+unsigned dns_job_find_hosts(const struct dns_job *job,
+                            struct dns_message_host hosts[DNS_MESSAGE_HOSTS_MAX])
 {
         const struct dns_zone *zone = zone_of(job);
 
@@ -201,34 +130,17 @@ static unsigned find_hosts(const struct dns_job *job,
         return dns_message_open_hosts(zone, job->message.data, job->message.length, hosts);
 }
 
-// Look up the hosts an answer leads to, then finish.
-static void chase_hosts(struct dns_job *job)
-{
-        struct dns_chase *chase = zone_of(job)->recursion ? calloc(1, sizeof(*chase)) : NULL;
-
-        job->chase = chase;
-        if (chase != NULL)
-                chase->host_count = find_hosts(job, chase->hosts);
-        if (chase == NULL || chase->host_count == 0) {
-                finish(job);
-                return;
-        }
-        dns_message_taking_init(&job->query, job->message.data, job->message.length,
-                                &chase->taking);
-        ask_next_host(job);
-}
-
 // Answer with what is known here, for nobody else is left to ask.
 static void finish_alone(struct dns_job *job)
 {
         respond(job, true);
-        chase_hosts(job);
+        dns_job_chase_hosts(job);
 }
 
 // Send on another name server's answer, cut to the client's limit.
 static void pass_on(struct dns_job *job, const uint8_t *answer, size_t len)
 {
-        if (len > limits_of(job).size) {
+        if (len > dns_job_limits(job).size) {
                 // Header and question alone: the client asks again over TCP.
                 store_be16(job->message.data + 2, (uint16_t)(load_be16(answer + 2) | DNS_FLAG_TC));
                 memset(job->message.data + 6, 0, DNS_HEADER_LENGTH - 6);
@@ -241,9 +153,9 @@ static void pass_on(struct dns_job *job, const uint8_t *answer, size_t len)
         job->message.verdict = DNS_ANSWERED;
         // Rows of another datacenter may name hosts that nobody has looked up yet.
         if (job->query.action == DNS_SAY_ELSEWHERE)
-                chase_hosts(job);
+                dns_job_chase_hosts(job);
         else
-                finish(job);
+                dns_job_finish(job);
 }
 
 static void on_answer(void *arg, const uint8_t *answer, size_t len)
@@ -268,7 +180,7 @@ static void on_failover(void *arg, const struct json_t *answer)
                 entry =
                     publisher_compile_answer(job->resolver->config.publisher, name.name, answer);
         if (respond_with(job, entry, false))
-                chase_hosts(job);
+                dns_job_chase_hosts(job);
         else
                 finish_alone(job);
 }
@@ -281,7 +193,7 @@ static void resolve_query(struct dns_job *job, const struct publisher_name *name
 
         if (publisher != NULL &&
             respond_with(job, publisher_compile_as(publisher, job->identity, name, false), false)) {
-                chase_hosts(job);
+                dns_job_chase_hosts(job);
                 return;
         }
         // Other datacenters would be asked with this agent's token.
@@ -315,7 +227,7 @@ static void on_virtual_ip(void *arg, const struct json_t *answer)
                 dns_answer_virtual(&env, &job->message, &job->query, address);
         else
                 respond(job, true);
-        finish(job);
+        dns_job_finish(job);
 }
 
 static void resolve_virtual(struct dns_job *job)
@@ -341,7 +253,7 @@ static void on_delegated(void *arg, const uint8_t *answer, size_t len)
         if (len >= DNS_HEADER_LENGTH)
                 pass_on(job, answer, len);
         else
-                finish(job);
+                dns_job_finish(job);
 }
 
 static void delegate(struct dns_job *job)
@@ -412,7 +324,7 @@ static void on_renewed(void *arg, const char *error)
         if (job->message.verdict == DNS_PUNT)
                 resolve(job);
         else
-                chase_hosts(job);
+                dns_job_chase_hosts(job);
 }
 
 static void renew(struct dns_job *job)
@@ -441,7 +353,7 @@ bool dns_resolver_answer(struct dns_job *job)
 
         if (!respond_compiled(job))
                 respond(job, false);
-        return job->message.verdict != DNS_PUNT && find_hosts(job, hosts) == 0;
+        return job->message.verdict != DNS_PUNT && dns_job_find_hosts(job, hosts) == 0;
 }
 
 void dns_resolver_take(struct dns_job *job)
@@ -454,7 +366,7 @@ void dns_resolver_take(struct dns_job *job)
                 job->next->link = &job->next;
         resolver->jobs = job;
         if (job->message.verdict != DNS_PUNT)
-                chase_hosts(job);
+                dns_job_chase_hosts(job);
         else if (resolver->deputy.ask != NULL && needs_servers(job))
                 delegate(job);
         else if (is_stale(job))
@@ -534,7 +446,7 @@ void dns_resolver_stop(struct dns_resolver *resolver)
                 if (job->delegated != NULL)
                         resolver->deputy.cancel(job->delegated);
                 job->message.verdict = DNS_DROP_NO_ROOM;
-                finish(job);
+                dns_job_finish(job);
         }
         recursor_destroy(resolver->recursor);
         free(resolver);

@@ -1,4 +1,4 @@
-set(port_modules dp_port dp_xdp dp_virtio dp_memif dp_packet)
+set(port_modules dp_port dp_handover dp_xdp dp_virtio dp_memif dp_packet)
 
 lictor_test(test_net_address SOURCES test_net_address.c LIBS ${port_modules})
 lictor_test(test_port_socket SOURCES test_port_socket.c LIBS ${port_modules})

@@ -1,0 +1,30 @@
+#ifndef CONTROL_DNS_RESOLVER_INTERNAL_H
+#define CONTROL_DNS_RESOLVER_INTERNAL_H
+
+#include "control/dns/message.h"
+#include "control/dns/resolver.h"
+#include "dataplane/plane/plane.h"
+
+struct dns_resolver {
+        struct dns_resolver_config config;
+        struct recursor *recursor;
+        struct dns_random random;
+        struct dns_job *jobs;
+        struct dns_deputy deputy; // ask is NULL without one
+};
+
+static inline const struct dns_zone *zone_of(const struct dns_job *job)
+{
+        return plane_zone(job->resolver->config.dataplane);
+}
+
+// resolver.c
+void dns_job_finish(struct dns_job *job);
+struct dns_message_limits dns_job_limits(const struct dns_job *job);
+unsigned dns_job_find_hosts(const struct dns_job *job,
+                            struct dns_message_host hosts[DNS_MESSAGE_HOSTS_MAX]);
+
+// resolver_hosts.c
+void dns_job_chase_hosts(struct dns_job *job);
+
+#endif
