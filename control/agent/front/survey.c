@@ -5,6 +5,7 @@
 #include <strings.h>
 
 #include "control/agent/front/front_internal.h"
+#include "control/base/late/late.h"
 
 #define INTERVAL_MS 10000u
 #define RETRY_MS    500u
@@ -105,5 +106,5 @@ void survey_tick(struct front *front)
         front->survey = consul_get_start(front->http, TIMEOUT_MS, on_datacenters, front,
                                          "/v1/catalog/datacenters");
         if (front->survey == NULL)
-                finish(front, "libcurl cannot be used");
+                finish(front, late_curl_error());
 }
