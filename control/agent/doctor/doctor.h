@@ -11,14 +11,17 @@
 #include "control/config/config.h"
 
 #define DOCTOR_LISTENERS_MAX 64u
+#define DOCTOR_DEVICES_MAX   32u
 #define DOCTOR_HOSTS_MAX     8u
 
 struct agent;
 
-/* A DPDK port. */
+/* The device of a DPDK port, or a member of its bond. */
 struct doctor_device {
-        char name[256]; /* with its devargs */
-        bool is_pci, has_exception;
+        char name[256];        /* with its devargs */
+        unsigned port, member; /* positions in the settings */
+        unsigned mtu;          /* the least of its networks; 0: the device's */
+        bool is_pci, is_lacp, has_exception;
         bool is_missing;        /* the PCI device, or the kernel interface below a virtual one */
         char kernel_driver[32]; /* of a PCI device */
         struct runtime_port_status status; /* of a running agent */
@@ -54,7 +57,7 @@ struct doctor_facts {
         unsigned socket_workers, lcore_count, last_lcore;
         unsigned long huge_wanted_mb;
         struct config_listen dns;
-        struct doctor_device devices[RUNTIME_PORT_MAX];
+        struct doctor_device devices[DOCTOR_DEVICES_MAX];
         struct doctor_listener listeners[DOCTOR_LISTENERS_MAX];
         struct doctor_host hosts[DOCTOR_HOSTS_MAX];
         size_t device_count, listener_count, host_count;

@@ -41,8 +41,13 @@ static void examine_interfaces(struct doctor_facts *facts)
 
         if (getifaddrs(&list) < 0)
                 return;
-        for (size_t i = 0; i < facts->dns.count; i++)
-                listeners[i] = (struct xdp_listener){facts->dns.addresses[i], true, NULL};
+        for (size_t i = 0; i < facts->dns.count; i++) {
+                char own[INET6_ADDRSTRLEN];
+
+                doctor_split_address(&facts->dns.addresses[i], own);
+                listeners[i] = (struct xdp_listener){.address = facts->dns.addresses[i],
+                                                     .dual_stack = strcmp(own, "::") == 0};
+        }
         for (const struct ifaddrs *entry = list; entry != NULL; entry = entry->ifa_next) {
                 struct xdp_interface interface;
                 char host[NI_MAXHOST];

@@ -1,6 +1,5 @@
 // The rung that answers DNS, what keeps it from a higher one, and the rate to expect.
 
-#include <inttypes.h>
 #include <linux/capability.h>
 #include <sys/param.h>
 
@@ -160,7 +159,14 @@ static void judge_device(struct doctor_report *report, const struct doctor_devic
         const int len = (int)strcspn(device->name, ",");
 
         if (report->facts->is_running) {
-                judge_running_device(report, &device->status);
+                if (device->member == 0)
+                        judge_running_device(report, &device->status);
+                if (device->is_lacp && !(device->status.active_members >> device->member & 1)) {
+                        doctor_find(report, DOCTOR_WARNING, "%.*s carries no traffic of its bond.",
+                                    len, device->name);
+                        doctor_fix(report, "lictor monitor  # check its cable and LACP on the "
+                                           "switch, and see it recover");
+                }
         } else if (device->is_missing) {
                 doctor_find(report, DOCTOR_FAILURE, "This host has no %s for %s.",
                             device->is_pci ? "card" : "interface", device->name);
@@ -233,9 +239,11 @@ static void judge_rate(struct doctor_report *report, unsigned workers, unsigned 
         report->topic = "rate";
         report->rate = core_rate * cores_milli / 1000;
         doctor_find(report, DOCTOR_OK,
-                    "Expect about %" PRIu64
-                    " answers a second from %u worker%s, going by the benchmarks on an AMD EPYC.",
-                    report->rate, workers, workers == 1 ? "" : "s");
+                    "Expect about %.3g %s answers a second from %u worker%s, going by the "
+                    "benchmarks on an AMD EPYC.",
+                    (double)report->rate / (report->rate < 1000000 ? 1e3 : 1e6),
+                    report->rate < 1000000 ? "thousand" : "million", workers,
+                    workers == 1 ? "" : "s");
         if (facts->device_count == 0 && facts->cpu_quota_milli == 0 &&
             workers < facts->cpu_count / 2) {
                 doctor_find(report, DOCTOR_NOTE,

@@ -100,6 +100,16 @@ static void judge_mtu(struct doctor_report *report, const struct doctor_interfac
         }
 }
 
+static void judge_device_mtu(struct doctor_report *report, const struct doctor_device *device)
+{
+        if (device->member > 0 || device->mtu == 0 || device->mtu >= DNS_MTU_MIN)
+                return;
+        doctor_find(report, DOCTOR_WARNING,
+                    "dataplane.ports[%u] has %u; below %u, more answers are cut short.",
+                    device->port, device->mtu, DNS_MTU_MIN);
+        doctor_fix(report, "sudoedit SETTINGS_FILE  # raise its mtu, if its network carries that");
+}
+
 static void judge_listener(struct doctor_report *report, const struct doctor_listener *listener)
 {
         char host[INET6_ADDRSTRLEN];
@@ -162,6 +172,8 @@ void doctor_judge_network(struct doctor_report *report)
         judge_mtu(report, &facts->gossip, GOSSIP_BYTES + header_bytes, "gossip");
         for (size_t i = 0; i < facts->interface_count; i++)
                 judge_mtu(report, &facts->interfaces[i], DNS_MTU_MIN, "DNS");
+        for (size_t i = 0; i < facts->device_count; i++)
+                judge_device_mtu(report, &facts->devices[i]);
         judge_ports(report);
         report->topic = "cluster";
         if (facts->has_leader) {

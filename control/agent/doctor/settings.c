@@ -111,6 +111,28 @@ static void add_names(struct doctor_facts *facts, const struct config *config)
         }
 }
 
+static void add_devices(struct doctor_facts *facts, const struct runtime_port_config *port,
+                        unsigned position)
+{
+        const struct bond_config *bond = &port->bond;
+        struct doctor_device device = {.port = position,
+                                       .mtu = port->mtu,
+                                       .is_lacp = bond->is_lacp,
+                                       .has_exception = port->exception != NULL};
+
+        for (size_t i = 0; i < port->vlan_count; i++) {
+                if (port->vlans[i].mtu != 0 && (device.mtu == 0 || port->vlans[i].mtu < device.mtu))
+                        device.mtu = port->vlans[i].mtu;
+        }
+        do {
+                DOCTOR_COPY(device.name,
+                            bond->member_count > 0 ? bond->members[device.member] : port->device);
+                device.is_pci = device.name[strspn(device.name, "0123456789abcdefABCDEF")] == ':';
+                if (facts->device_count < DOCTOR_DEVICES_MAX)
+                        facts->devices[facts->device_count++] = device;
+        } while (++device.member < bond->member_count);
+}
+
 static void add_dpdk(struct doctor_facts *facts, const struct runtime_config *dataplane)
 {
         facts->huge_wanted_mb =
@@ -124,14 +146,8 @@ static void add_dpdk(struct doctor_facts *facts, const struct runtime_config *da
                 if (dataplane->lcores[i] > facts->last_lcore)
                         facts->last_lcore = dataplane->lcores[i];
         }
-        for (size_t i = 0; i < dataplane->port_count && i < RUNTIME_PORT_MAX; i++) {
-                struct doctor_device *device = &facts->devices[facts->device_count++];
-
-                DOCTOR_COPY(device->name, dataplane->ports[i].device);
-                device->is_pci =
-                    device->name[strspn(device->name, "0123456789abcdefABCDEF")] == ':';
-                device->has_exception = dataplane->ports[i].exception != NULL;
-        }
+        for (unsigned i = 0; i < dataplane->port_count; i++)
+                add_devices(facts, &dataplane->ports[i], i);
 }
 
 struct doctor_facts *doctor_facts_create(const struct config *config,
@@ -177,7 +193,8 @@ void doctor_add_agent(struct doctor_facts *facts, const struct agent *agent)
                (choice = runtime_choice(agent->runtime, facts->choice_count)) != NULL)
                 facts->choices[facts->choice_count++] = *choice;
         for (size_t i = 0; i < facts->device_count; i++)
-                runtime_port_status(agent->runtime, i, &facts->devices[i].status);
+                runtime_port_status(agent->runtime, facts->devices[i].port,
+                                    &facts->devices[i].status);
         facts->lcore_count = 0;
         while (runtime_lcore(agent->runtime, facts->lcore_count) != NULL)
                 facts->lcore_count++;

@@ -101,7 +101,7 @@ static void on_answered_by_udp(struct dns_job *job)
         why->udp_count = load_be16(why->buffer + 6);
         why->udp_is_truncated = load_be16(why->buffer + 2) & DNS_FLAG_TC;
         if (job->message.verdict == DNS_ANSWERED &&
-            (why->udp_is_truncated || (why->udp_count > 0 && job->query.action != DNS_SAY_FOREIGN)))
+            (why->udp_is_truncated || (why->udp_count > 0 && !why_is_foreign(why))))
                 resolve(why, DNS_TCP, on_answered);
         else
                 on_answered(job);

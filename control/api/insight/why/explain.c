@@ -25,9 +25,12 @@ void why_note(struct why_report *report, const char *format, ...)
         va_end(arguments);
 }
 
-static bool is_foreign(const struct why *why)
+static bool is_of_known_datacenter(const struct why_report *report)
 {
-        return why->job.query.action == DNS_SAY_FOREIGN && !why->is_in_zone;
+        char name[64];
+
+        return dns_question_datacenter(&report->why->job.query, name) &&
+               (report->agent->server == NULL || agent_remembers_datacenter(report->agent, name));
 }
 
 static const char *made_by(const struct why_report *report)
@@ -40,7 +43,9 @@ static const char *made_by(const struct why_report *report)
                            ? "a worker, from its copy of that datacenter"
                            : "a worker, from its table";
         if (action == DNS_SAY_ELSEWHERE)
-                return "the servers of that datacenter, through the control thread";
+                return is_of_known_datacenter(report)
+                           ? "the control thread, which asks the servers for that datacenter"
+                           : "the control thread";
         if (action == DNS_SAY_VIRTUAL)
                 return "the servers, through the control thread";
         if (action == DNS_SAY_CONNECT)
@@ -83,9 +88,10 @@ static void put_age(struct why_report *report)
         }
         if (dns_question_datacenter(&report->why->job.query, datacenter)) {
                 copy.age_ms = age_of_peer_ms(agent, datacenter);
-                if (agent->front == NULL && agent_knows_datacenter(agent, datacenter))
+                if (agent->front == NULL && is_of_known_datacenter(report) &&
+                    report->why->job.query.datacenter_at > 0)
                         why_note(report, "For its instances, ask with -datacenter=%s.", datacenter);
-        } else if (is_foreign(report->why)) {
+        } else if (why_is_foreign(report->why)) {
                 return;
         } else {
                 json_writer_put_uint(report->w, "Index", copy.index);
@@ -172,24 +178,29 @@ static const char *verdict_without_records(const struct why_report *report)
 {
         const struct why *why = report->why;
         const uint8_t rcode = why->job.message.rcode;
-        char datacenter[64];
+        // "web.consul" is read as the name of a datacenter.
+        const bool is_elsewhere = why->job.query.action == DNS_SAY_ELSEWHERE;
+        const bool is_formless = why->job.query.action == DNS_SAY_NXDOMAIN ||
+                                 (is_elsewhere && why->job.query.datacenter_at == 0);
 
         if (rcode == DNS_NOERROR && why->is_in_zone && !(load_be16(why->buffer + 2) & DNS_FLAG_AA))
                 return "The name is delegated to other name servers.";
         if (rcode == DNS_NOERROR)
                 return "The name exists, but has no record of this type.";
-        if (is_foreign(why) && !report->env.zone->recursion)
+        if (why_is_foreign(why) && !report->env.zone->recursion)
                 return "The name is outside the agent's domains, and there are no recursors.";
-        if (is_foreign(why))
+        if (why_is_foreign(why))
                 return rcode == DNS_NXDOMAIN ? "The recursors do not know the name."
                                              : "No recursor gave an answer.";
-        if (dns_question_datacenter(&why->job.query, datacenter))
+        if (is_elsewhere && !is_formless && !is_of_known_datacenter(report))
+                return "No datacenter of this name is known.";
+        if (is_elsewhere && !is_formless)
                 return rcode == DNS_NXDOMAIN
-                           ? "That datacenter is unknown, or has nothing healthy by this name."
+                           ? "No datacenter of that name has anything healthy by this one."
                            : "That datacenter does not answer.";
         if (rcode != DNS_NXDOMAIN)
                 return "The agent cannot answer this question.";
-        if (why->job.query.action == DNS_SAY_NXDOMAIN)
+        if (is_formless)
                 return "The name has no known form, such as [TAG.]NAME.service, NAME.node or "
                        "NAME.query.";
         if (!why->has_subject)
@@ -267,7 +278,7 @@ static void put_answers(struct why_report *report)
                     "The records are left out: your token may not read all that they could show.");
                 report->is_filtered = true;
                 json_array_clear(report->answers);
-        } else if (!is_foreign(why) && strcmp(json_text(first, "Type"), "CNAME") == 0) {
+        } else if (!why_is_foreign(why) && strcmp(json_text(first, "Type"), "CNAME") == 0) {
                 why_note(report, "The name is an alias. For its target: lictor why %s",
                          json_text(first, "Data"));
         }

@@ -44,6 +44,12 @@ struct why_report {
         size_t instance_count, answered_count;
 };
 
+/** Whether only recursors can know the name. */
+static inline bool why_is_foreign(const struct why *why)
+{
+        return why->job.query.action == DNS_SAY_FOREIGN && !why->is_in_zone;
+}
+
 /** The environment in which a worker answers the question. */
 struct dns_env why_worker_env(const struct why *why, struct dns_random *random);
 

@@ -40,6 +40,8 @@ static const struct {
      DPDK(.devices = {{.name = "3b:00.0", .is_pci = true, .kernel_driver = "ice"}})},
     {"dpdk", "DPDK", "setcap", DPDK(.devices = {{.name = "net_tap0"}}, .capabilities = 0)},
     {"dpdk", "DPDK", "peer", DPDK(.is_running = true)},
+    {"dpdk", "DPDK", "LACP", DPDK(.is_running = true, .devices = {{.member = 1, .is_lacp = true}})},
+    {"dpdk", "MTU", "mtu", DPDK(.devices = {{.mtu = 1279}})},
     {"dpdk", "limits", "tee '/c/zz-lcores.hcl'", DPDK(.last_lcore = 2, .config_dir = "/c")},
     {"sockets", "limits", "prlimit", FACTS(.files_max = 1024)},
     {"sockets", "clock", "set-ntp", FACTS(.clock = DOCTOR_CLOCK_FREE)},
