@@ -14,7 +14,7 @@ BENCH = Path(__file__).resolve().parent.parent
 # The parts in the report's order, with the arguments that shorten each to a turn.
 TURN_ARGUMENTS: dict[str, list[str]] = {
     "micro": [], "wire": ["--turn"], "cores": ["--turn"], "socket": ["--turn"], "xdp": ["--turn"],
-    "reflect": ["--turn"], "guard": ["--turn"],
+    "reflect": ["--turn"], "guard": ["--turn"], "wake": ["--turn"],
     "visibility": ["--changes", "1000"], "http": ["--turn"], "registration": ["--turn"], "churn": [],
     "beats": ["--turn"], "edges": ["--turn"], "probes": ["--turn"], "https": ["--turn"],
     "idle": ["--seconds", "10"], "hangs": ["--seconds", "10"], "wal": ["--seconds", "1"],
