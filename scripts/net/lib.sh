@@ -9,6 +9,9 @@ net_lictor=${LICTOR_BINARY:-$net_root/build/lictor}
 net_lcore=${LICTOR_LCORE:-0}
 net_pids=()
 net_role=-dev
+# Members of the agent's "dataplane" block and of its port, which a script may replace.
+net_polling="\"lcores\": [$net_lcore]"
+net_addressing='"addresses": ["10.99.0.2/24", "fd00::2/64"]'
 # What runs in the background ends even when the script is killed.
 net_dies_along=(setpriv --pdeathsig KILL)
 
@@ -140,20 +143,28 @@ net_start_agent() {
   "client_addr": "0.0.0.0", "bind_addr": "127.0.0.1", "node_name": "node1",
   "telemetry": { "prometheus_retention_time": "60s" },
   "dataplane": {
-    "driver": "dpdk", "eal": $eal, "lcores": [$net_lcore],
+    "driver": "dpdk", "eal": $eal, $net_polling,
     "ports": [ { "device": "$1", "mac": "02:00:00:00:00:02",
-                 "addresses": ["10.99.0.2/24", "fd00::2/64"], "exception": "lictor0" } ]
+                 $net_addressing, "exception": "lictor0" } ]
   }
 }
 JSON
         say "the agent's configuration"
         cat "$net_folder/agent.json"
-        # Not through in_agent: a function in the background is a shell of its own, and it would be
-        # that shell which $! names and the end kills.
-        "${net_dies_along[@]}" ip netns exec "$net_agent" "$net_lictor" agent "$net_role" -config-file "$net_folder/agent.json" \
-                "${@:2}" >"$net_folder/agent.log" 2>&1 &
+        net_run_agent "$net_lictor" agent "$net_role" -config-file "$net_folder/agent.json" "${@:2}"
+}
+
+# net_spawn NAMESPACE LOG COMMAND...: runs until the script ends. Not through in_agent: a function in
+# the background is a shell of its own, and it would be that shell which $! names and the end kills.
+net_spawn() {
+        "${net_dies_along[@]}" ip netns exec "$1" "${@:3}" >"$net_folder/$2" 2>&1 &
+        net_pids+=("$!")
+}
+
+# net_run_agent COMMAND...: something that becomes the agent.
+net_run_agent() {
+        net_spawn "$net_agent" agent.log "$@"
         net_agent_pid=$!
-        net_pids+=("$net_agent_pid")
         net_wait "the agent to start" net_agent_is_up
 }
 
@@ -283,6 +294,26 @@ net_try() {
         say "what the data plane counted"
         net_counters
 }
+
+# net_ask ADDRESS...: a short net_try, which needs no HTTP through the port: each address must answer
+# ping, and DNS over UDP and TCP.
+net_ask() {
+        local address
+
+        in_agent curl -sSf --max-time 60 -X PUT http://127.0.0.1:8500/v1/agent/service/register \
+                -d '{"Name": "web", "Address": "192.0.2.7", "Port": 80}' || fail "could not register a service"
+        for address; do
+                net_wait "an echo from $address" in_client ping -c 1 -W 1 "$address"
+                net_wait "the service at $address" net_knows_web "$address"
+                net_dig 192.0.2.7 "@$address" -p 8600 web.service.consul
+                net_dig 192.0.2.7 +tcp "@$address" -p 8600 web.service.consul
+        done
+}
+
+net_knows_web() { [ "$(in_client dig +short +time=1 "@$1" -p 8600 web.service.consul)" = 192.0.2.7 ]; }
+
+# net_counted PATTERN: whether net_counters has such a line.
+net_counted() { net_counters | grep -E "$1"; }
 
 # net_dig ANSWER ARGUMENTS...: dig, which must print that answer.
 net_dig() {
