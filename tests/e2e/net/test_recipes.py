@@ -32,7 +32,7 @@ class Recipes(TestCase):
         self.output_of("vpp-memif")
 
     def test_a_pod_without_privileges(self):
-        self.assertRegex(self.output_of("multus", "sockets"), r"Uid:\s8500.*\nCapEff:\s0+\n")
+        self.assertRegex(self.output_of("multus", "sockets"), r"(?s)Uid:\s8500.*\nCapEff:\s0+\n")
 
     @needs_huge_pages
     def test_a_pod_with_a_port_has_two_capabilities_and_huge_pages(self):
