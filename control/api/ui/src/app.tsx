@@ -78,7 +78,7 @@ export function App() {
         Skip to the content
       </button>
       <Navigation {...current} />
-      <main tabIndex={-1}>
+      <main tabIndex={-1} aria-labelledby="title">
         <Boundary key={JSON.stringify(current)}>
           <Content {...current} />
         </Boundary>

@@ -7,7 +7,9 @@ const rows = () => [...document.querySelectorAll<HTMLElement>("[data-row]")];
 
 function neighbour(from: HTMLElement, step: number) {
   const all = rows();
-  const place = all.indexOf(from);
+  const place = all.includes(from)
+    ? all.indexOf(from)
+    : all.findIndex((row) => row.matches("[aria-current]"));
   if (place < 0) return all.find((row) => row.getBoundingClientRect().top >= 0);
   return place + step < 0 ? searchField() : all[place + step];
 }

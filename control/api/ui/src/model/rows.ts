@@ -36,7 +36,7 @@ export function serviceRow(service: ServiceSummary): Row {
     name: Name,
     Status: worstOf(service),
     counts: service,
-    why: (Kind ? [Kind, ...Tags] : Tags).join(", "),
+    why: (Kind ? [Kind] : []).concat([...Tags].sort()).join(", "),
     where: nodeCount > 1 ? plural(nodeCount, "node") : (Nodes[0] ?? ""),
     terms: () => [Name, Kind, Worst?.Node, ...Tags, ...Nodes].join(" "),
   };
@@ -50,6 +50,13 @@ export function serviceRow(service: ServiceSummary): Row {
   };
 }
 
+/** The agent counts a node's instances by their own checks, but none is healthier than its node. */
+function countsOn(node: NodeSummary): Counts {
+  const { Status, Passing = 0, Warning = 0, Critical = 0 } = node;
+  if (Status === "critical") return { Critical: Passing + Warning + Critical };
+  return Status === "warning" ? { Warning: Passing + Warning, Critical } : node;
+}
+
 export function nodeRow(node: NodeSummary): Row {
   const { Name, Worst, Address, Version, Status } = node;
   const trouble =
@@ -60,7 +67,7 @@ export function nodeRow(node: NodeSummary): Row {
     page: "node",
     name: Name,
     Status,
-    counts: node,
+    counts: countsOn(node),
     why: trouble ?? (Version ? `Version ${Version}` : ""),
     where: Address,
     since: Worst?.Since,
@@ -72,6 +79,7 @@ export function nodeRow(node: NodeSummary): Row {
 export const worstFirst = (a: Row, b: Row) =>
   byStatus(a, b) ||
   Number(!!a.blamedNode) - Number(!!b.blamedNode) ||
+  Number(!a.counts.Critical) - Number(!b.counts.Critical) ||
   (b.since ?? 0) - (a.since ?? 0) ||
   compareText(a.label, b.label);
 

@@ -111,6 +111,12 @@ function WithoutLeader() {
   );
 }
 
+/** Lictor gossips the version of Consul that it stands in for: "1.16.4:lictor". */
+function versionOf(build = ""): string {
+  const [version, revision] = build.split(":");
+  return `${version} (${revision?.startsWith("lictor") ? "Lictor" : "Consul"})`;
+}
+
 function Members() {
   const members = (useValue(polled<Member[]>("agent/members", POLL_MS)) ?? []).map((member) => {
     const [state, Status] = MEMBER_STATES[member.Status] ?? ["unknown", "warning"];
@@ -129,7 +135,7 @@ function Members() {
           <NodeLink name={Name} status={Status} />,
           Tags.role === "consul" ? "Server" : "Client",
           hostPort(Addr, Port),
-          Tags.build?.split(":")[0],
+          versionOf(Tags.build),
           state,
         ])}
       />

@@ -40,7 +40,7 @@ function Disclosure({ item, isLinked }: { item: Item; isLinked: boolean }) {
       <summary data-row>
         <span class="title">
           {item.mark}
-          <span>{item.title}</span>
+          <span title={item.title}>{item.title}</span>
         </span>
         {item.notes.map((note, i) => (
           <span class={`note note-${i}`} title={note}>

@@ -22,7 +22,9 @@ export function HealthBar({ counts }: { counts: Counts }) {
         {Warning > 0 && <span class="warning" style={{ flexGrow: Warning }} />}
         {Passing > 0 && <span class="passing" style={{ flexGrow: Passing }} />}
       </span>
-      {`${Passing}/${total(counts)}`}
+      <span
+        class={Passing + Warning === 0 ? "count tinted critical" : "count"}
+      >{`${Passing}/${total(counts)}`}</span>
     </>
   );
 }

@@ -1,4 +1,4 @@
-import type { ComponentChildren } from "preact";
+import { Fragment, type ComponentChildren } from "preact";
 import { useId, useState } from "preact/hooks";
 import type { ApiError } from "../api/client";
 import { Problem } from "./loaded";
@@ -26,21 +26,28 @@ interface FormProps {
   button: string;
   /** What it resolves with is shown below the form. */
   onSubmit: (field: Fields, data: FormData) => Promise<ComponentChildren | void>;
+  /** Empties the fields after a success, so that a second click makes no second object. */
+  resets?: boolean;
   beside?: ComponentChildren;
   children?: ComponentChildren;
 }
 
-export function Form({ button, onSubmit, beside, children }: FormProps) {
+export function Form({ button, onSubmit, resets, beside, children }: FormProps) {
   const { run, isBusy, result, error } = useAction<ComponentChildren | void>();
+  const [round, setRound] = useState(0);
 
   function submit(event: SubmitEvent) {
     event.preventDefault();
     const data = new FormData(event.currentTarget as HTMLFormElement);
-    void run(() => onSubmit((name) => String(data.get(name) ?? ""), data));
+    void run(async () => {
+      const outcome = await onSubmit((name) => String(data.get(name) ?? ""), data);
+      if (resets) setRound(round + 1);
+      return outcome;
+    });
   }
   return (
     <form onSubmit={submit}>
-      {children}
+      <Fragment key={round}>{children}</Fragment>
       <div class="actions">
         <button class="primary" aria-disabled={isBusy}>
           {button}

@@ -3,6 +3,8 @@ import { useLayoutEffect } from "preact/hooks";
 import type { Status } from "../model/catalog";
 import { Mark } from "./icons";
 
+const LONG_TITLE = 60;
+
 export type Trail = [label: string, link: string][];
 
 interface HeadingProps {
@@ -26,7 +28,7 @@ export function Heading({ title, status, trail, children }: HeadingProps) {
           ))}
         </nav>
       )}
-      <h1>
+      <h1 id="title" class={title.length > LONG_TITLE ? "long" : undefined}>
         {status && <Mark status={status} />}
         {title}
       </h1>

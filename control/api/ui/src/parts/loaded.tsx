@@ -10,10 +10,12 @@ import { Heading } from "./layout";
 
 const NO_LEADER = "The cluster has no leader";
 
-export function LoginLink() {
+export function LoginLink({ isButton }: { isButton?: boolean }) {
   const back = encodeURIComponent(location.pathname + location.search);
   return (
-    <a href={`${href("login")}?back=${back}`}>{token.value ? "Use another token" : "Log in"}</a>
+    <a class={isButton ? "button primary" : undefined} href={`${href("login")}?back=${back}`}>
+      {token.value ? "Use another token" : "Log in"}
+    </a>
   );
 }
 
@@ -40,7 +42,7 @@ function titleOf({ status, message }: ApiError, what: string): string {
   if (message.includes("No known Consul servers")) return "The agent knows no server";
   if (message.includes("ACL not found")) return "This token is not valid";
   if (status !== 403) return `The agent cannot show ${what}`;
-  return token.value ? `This token may not read ${what}` : `Log in to see ${what}`;
+  return refusalOf(what);
 }
 
 function outageOf({ reading, readAt = 0, error }: Live<unknown>, what: string): string {
@@ -49,6 +51,18 @@ function outageOf({ reading, readAt = 0, error }: Live<unknown>, what: string): 
     ? `${NO_LEADER}. This is the last state that its servers agreed on.`
     : "";
 }
+
+export const refusalOf = (what: string) =>
+  token.value ? `This token may not read ${what}` : `Log in to see ${what}`;
+
+export const Refused = ({ title, reason }: { title: string; reason: string }) => (
+  <div class="narrow">
+    <Heading title={title}>{reason}</Heading>
+    <div class="actions">
+      <LoginLink isButton />
+    </div>
+  </div>
+);
 
 export const Skeleton = () => (
   <div class="skeleton" role="status" aria-label="Loading">
@@ -70,13 +84,12 @@ export function Loaded<T>({ live, what, children }: LoadedProps<T>) {
   const { reading, error } = live;
   if (!reading) {
     if (!error) return <Skeleton />;
+    const title = titleOf(error, what);
+    if (error.status === 403) return <Refused title={title} reason={error.message} />;
     return (
-      <>
-        <Heading title={titleOf(error, what)}>
-          {error.status === 0 && "The page keeps trying."}
-        </Heading>
-        {error.status !== 0 && <Problem error={error} />}
-      </>
+      <Heading title={title}>
+        {error.status === 0 ? "The page keeps trying." : error.message}
+      </Heading>
     );
   }
   const outage = outageOf(live, what);

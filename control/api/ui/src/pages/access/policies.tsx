@@ -27,6 +27,7 @@ function PolicyForm({ policy }: { policy?: Policy }) {
     <Form
       button={policy ? "Save" : "Create"}
       onSubmit={save}
+      resets={!policy}
       beside={<DeleteObject kind="policy" id={policy?.ID} />}
     >
       <Field label="Name" name="name" initial={policy?.Name} required />

@@ -30,6 +30,7 @@ function RoleForm({ role }: { role?: Role }) {
     <Form
       button={role ? "Save" : "Create"}
       onSubmit={save}
+      resets={!role}
       beside={<DeleteObject kind="role" id={role?.ID} />}
     >
       <Field label="Name" name="name" initial={role?.Name} required />

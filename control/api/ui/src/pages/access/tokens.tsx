@@ -54,9 +54,15 @@ function TokenForm({ token }: { token?: Token }) {
     <Form
       button={token ? "Save" : "Create"}
       onSubmit={save}
+      resets={!token}
       beside={<DeleteObject kind="token" id={token?.AccessorID} />}
     >
-      <Field label="Description" name="description" initial={token?.Description} />
+      <Field
+        label="Description"
+        name="description"
+        initial={token?.Description}
+        required={!token}
+      />
       {!token && <Field label="Expires after" name="lifetime" placeholder="Never, or such as 8h" />}
       <LinkChoice kind="Policies" of={token} />
       <LinkChoice kind="Roles" of={token} />

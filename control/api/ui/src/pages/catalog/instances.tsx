@@ -12,6 +12,8 @@ import { href } from "../../state/router";
 
 /** So few instances are all shown open. */
 const FEW = 2;
+/** A longer ID may be cut in its row, so it is repeated below. */
+const SHORT_ID = 20;
 
 /** "2 of 7 instances are failing, the first for 12 min." */
 export function Verdict({
@@ -78,37 +80,44 @@ export function Checks({ checks }: { checks: Check[] }) {
 type Owner = "service" | "node";
 
 function InstanceBody({ instance, of }: { instance: Instance; of: Owner }) {
-  const { Node, Service, Address, Port, Tags, Meta, Weights } = instance;
+  const { ID, Node, Service, Address, Port, Tags, Meta, Weights } = instance;
   return (
     <>
       <Checks checks={instance.Checks} />
-      <ul class="chips" aria-label="Tags, metadata and weights">
-        {Tags.map((tag) => (
-          <li>
-            <strong>{tag}</strong>
-          </li>
-        ))}
-        {Object.entries(Meta ?? {}).map(([name, value]) => (
-          <li>
-            {name} <strong>{value}</strong>
-          </li>
-        ))}
-        <li>
-          weight <strong>{Weights.Passing}</strong>
-          {Weights.Warning !== Weights.Passing && (
-            <>
-              , with a warning <strong>{Weights.Warning}</strong>
-            </>
+      <div class="toolbar">
+        <ul class="chips" aria-label="Tags, metadata and weights">
+          {ID.length > SHORT_ID && (
+            <li>
+              ID <strong>{ID}</strong>
+            </li>
           )}
-        </li>
-      </ul>
-      <div class="links">
-        {of === "service" ? (
-          <a href={href("node", Node)}>Node {Node}</a>
-        ) : (
-          <a href={href("service", Service)}>Service {Service}</a>
-        )}
-        <Copy text={hostPort(Address, Port)} label="Copy address" />
+          {Tags.map((tag) => (
+            <li>
+              <strong>{tag}</strong>
+            </li>
+          ))}
+          {Object.entries(Meta ?? {}).map(([name, value]) => (
+            <li>
+              {name} <strong>{value}</strong>
+            </li>
+          ))}
+          <li>
+            weight <strong>{Weights.Passing}</strong>
+            {Weights.Warning !== Weights.Passing && (
+              <>
+                , with a warning <strong>{Weights.Warning}</strong>
+              </>
+            )}
+          </li>
+        </ul>
+        <div class="links">
+          {of === "service" ? (
+            <a href={href("node", Node)}>Node {Node}</a>
+          ) : (
+            <a href={href("service", Service)}>Service {Service}</a>
+          )}
+          <Copy text={hostPort(Address, Port)} label="Copy address" />
+        </div>
       </div>
     </>
   );

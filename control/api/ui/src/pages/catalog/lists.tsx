@@ -6,8 +6,8 @@ import { tally, verdict } from "../../model/health";
 import { nodeRow, serviceRow, worstFirst, type Row } from "../../model/rows";
 import { Command } from "../../parts/copy";
 import { Empty, Heading } from "../../parts/layout";
-import { Loaded, MaybeHidden } from "../../parts/loaded";
-import { HAS_ACLS, token } from "../../state/session";
+import { Loaded, MaybeHidden, refusalOf, Refused } from "../../parts/loaded";
+import { HAS_ACLS } from "../../state/session";
 import { HealthTable } from "./health-table";
 
 function useRows<T>({ reading }: Live<T[]>, toRow: (summary: T) => Row): Row[] {
@@ -16,12 +16,12 @@ function useRows<T>({ reading }: Live<T[]>, toRow: (summary: T) => Row): Row[] {
 
 /** Even a new cluster has a node and the service "consul": without rows, they are hidden or late. */
 function NothingVisible({ what }: { what: string }) {
-  const refusal = token.value ? `This token may not read any ${what}` : `Log in to see ${what}`;
+  if (!HAS_ACLS) return <Heading title={`No ${what} yet`} />;
   return (
-    <>
-      <Heading title={HAS_ACLS ? refusal : `No ${what} yet`} />
-      <MaybeHidden />
-    </>
+    <Refused
+      title={refusalOf(what)}
+      reason="Nodes need node:read; their services need service:read as well."
+    />
   );
 }
 
@@ -41,7 +41,8 @@ export function Services() {
   const live = useLive(catalog.services());
   const rows = useRows(live, serviceRow);
   const isHealthy = rows[0]?.Status === "passing";
-  const isNew = rows.length === 1 && rows[0]?.name === "consul" && isHealthy;
+  const isNew =
+    rows.length === 1 && rows[0]?.name === "consul" && isHealthy && !live.reading?.isFiltered;
   return (
     <Loaded live={live} what="services">
       {() =>
@@ -85,7 +86,7 @@ export function Nodes() {
             <HealthTable
               rows={rows}
               searchLabel="Search name, address or version"
-              head={{ name: "Node", healthy: "Healthy instances", why: "Detail", where: "Address" }}
+              head={{ name: "Node", healthy: "Instances", why: "Detail", where: "Address" }}
             />
           </>
         )

@@ -3,6 +3,7 @@ import { useLive, useValue } from "../../api/live";
 import { LIST, polled } from "../../api/sources";
 import type { Node } from "../../model/catalog";
 import { plural } from "../../model/format";
+import { tally, verdict } from "../../model/health";
 import type { Route } from "../../model/routes";
 import { Disclosures } from "../../parts/disclosures";
 import { Card, Columns, Facts, Heading, Section, type Trail } from "../../parts/layout";
@@ -53,11 +54,14 @@ export function NodePage({ name }: Route) {
               {Node.Status === "critical" &&
                 instances.length > 0 &&
                 ` That takes ${plural(instances.length, "instance")} out of DNS.`}
+              {Node.Status === "passing" && ` ${verdict(tally(instances), "instance")}.`}
             </Heading>
             <Columns side={<About node={Node} />}>
-              <Card title="Checks">
-                <Checks checks={checks} />
-              </Card>
+              {checks.length > 0 && (
+                <Card title="Checks">
+                  <Checks checks={checks.map((check) => ({ ...check, OfNode: false }))} />
+                </Card>
+              )}
               {instances.length > 0 && (
                 <Section
                   title={Node.Status === "passing" ? "Instances" : "Instances, by their own checks"}

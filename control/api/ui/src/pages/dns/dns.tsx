@@ -68,17 +68,23 @@ const PortsCard = ({ Ports, Interfaces = [], TCP }: Report) => (
   </Card>
 );
 
-const Counted = ({
-  title,
-  recent,
-  ever,
-}: {
+interface CountedProps {
   title: string;
   recent: [string, number][];
+  /** Since the start, by worker. */
   ever: number[];
-}) => (
+  tint?: "warning";
+}
+
+const Counted = ({ title, recent, ever, tint }: CountedProps) => (
   <Card title={`${title}, last 2 minutes`}>
-    {recent.length > 0 ? <Shares of={recent} /> : <p class="dim">None</p>}
+    {recent.length > 0 ? (
+      <div class={tint}>
+        <Shares of={recent} />
+      </div>
+    ) : (
+      <p class="dim">None</p>
+    )}
     <Facts of={{ "Since the start": figure(sum(ever)) }} />
   </Card>
 );
@@ -95,6 +101,7 @@ function Figures(report: Report) {
       />
       <Counted
         title="Dropped"
+        tint="warning"
         recent={sumByName(workers.map((worker) => worker.Drops))}
         ever={workers.flatMap(({ Totals }) => Object.values(Totals.Drops))}
       />

@@ -63,6 +63,10 @@ export function Editor({ name, entry }: EditorProps) {
     });
   }
   useSaveShortcut(save);
+  // Somebody else may have stored just what the draft says.
+  useLayoutEffect(() => {
+    if (!differs && draft.base !== entry.bytes) markSaved(entry.bytes);
+  });
 
   return (
     <div class="editor">

@@ -34,6 +34,7 @@ interface BrowserProps {
 
 function Browser({ folder, listing, open, children }: BrowserProps) {
   const [query, setQuery] = useParameter("filter");
+  const keptQuery = query && `?filter=${encodeURIComponent(query)}`;
   const hasDraft = useHasDraft();
   const all = listing.reading?.value.filter((key) => key !== folder) ?? [];
   const found = search(all, query, (key) => key.slice(folder.length)).sort(
@@ -55,7 +56,7 @@ function Browser({ folder, listing, open, children }: BrowserProps) {
             <a
               key={key}
               data-row
-              href={linkTo(key)}
+              href={linkTo(key) + (isFolder(key) ? "" : keptQuery)}
               title={key}
               aria-current={key === open ? "page" : undefined}
             >

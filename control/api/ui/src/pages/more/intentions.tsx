@@ -94,7 +94,7 @@ export const Intentions = () => (
       </Form>
     </Card>
     <Card title="New intention">
-      <Form button="Create" onSubmit={create}>
+      <Form button="Create" resets onSubmit={create}>
         <Pair />
         <Field label="Action" name="action" options={["allow", "deny"]} />
       </Form>

@@ -110,7 +110,7 @@ export const Queries = () => (
     })}
   >
     <Card title="New query">
-      <Form button="Create" onSubmit={create}>
+      <Form button="Create" resets onSubmit={create}>
         <Field label="Name" name="name" required />
         <Field label="Service" name="service" required />
         <Field label="Fail over to" name="failover" placeholder="dc2, dc3" />
