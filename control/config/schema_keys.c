@@ -185,7 +185,7 @@ static const struct schema_field cache_fields[] = {INT("entry_fetch_max_burst"),
 static const struct schema_field rpc_fields[] = {BOOL("enable_streaming"), END};
 static const struct schema_field ui_fields[] = {
     BOOL("enabled"),
-    LATER("dir", STRING),
+    STRING("dir"),
     STRING("content_path"),
     LATER("metrics_provider", STRING),
     LATER("metrics_provider_files", STRINGS),
@@ -432,7 +432,7 @@ const struct schema_field config_schema[] = {
     BOOL("ui"),
     OBJECT("ui_config", ui_fields),
     STRING("ui_content_path"),
-    LATER("ui_dir", STRING),
+    STRING("ui_dir"),
     OBJECT("unix_sockets", unix_socket_fields),
     BOOL("use_streaming_backend"),
     BOOL("verify_incoming"),

@@ -21,6 +21,7 @@ if(TARGET lictor)
     lifecycle
     privileges
     security
+    web_files
     config_entries
     config_errors
     config_files
