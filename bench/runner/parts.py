@@ -20,6 +20,7 @@ TURN_ARGUMENTS: dict[str, list[str]] = {
     "idle": ["--seconds", "10"], "hangs": ["--seconds", "10"], "wal": ["--seconds", "1"],
     "commit": ["--rounds", "1", "--clients", "16"], "restart": ["--rounds", "1", "--records", "100000"],
     "summaries": ["--rounds", "1"],
+    "web": ["--loads", "3"],
     "gossip": ["sizes", "1000"]}
 NAMES = list(TURN_ARGUMENTS)
 MICRO_SIZES = (1000, 100000, 10000000)
