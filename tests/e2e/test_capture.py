@@ -47,10 +47,10 @@ class Traffic(TestCase):
 
     def test_every_path_is_seen_in_every_format(self):
         pcapng, dnstap = (os.path.join(self.agent.folder, name) for name in ("x.pcapng", "x.dnstap"))
-        udp, tcp = self.connect(), self.connect(socket.SOCK_STREAM)
         captures = [self.enterContext(Capture(self.agent, "-count=6", *more))
                     for more in ([], ["udp or tcp", "-w", pcapng], ["-w", dnstap])]
         filtered = self.enterContext(Capture(self.agent, "-count=1", "name", "~", "2j and rcode = nxdomain"))
+        udp, tcp = self.connect(), self.connect(socket.SOCK_STREAM)
         udp.send(b"abc")
         for client in (udp, tcp):
             self.ask(client, "WEB.service.consul")
@@ -77,9 +77,9 @@ class Traffic(TestCase):
 
     def test_a_reader_that_stalls_loses_records_and_no_client_an_answer(self):
         udp, message = self.connect(), query("web.service.consul") + bytes(60000)
-        tcp = self.connect(socket.SOCK_STREAM)
         with Capture(self.agent) as capture:
             capture.process.send_signal(signal.SIGSTOP)
+            tcp = self.connect(socket.SOCK_STREAM)
             for _ in range(800):
                 tcp.sendall(struct.pack(">H", len(message)) + message)
                 self.assertTrue(tcp.recv(65535))

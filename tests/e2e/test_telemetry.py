@@ -86,7 +86,7 @@ class Telemetry(TestCase):
         self.assertEqual(re.findall(r"# TYPE (\w+)", exposition(agent)), ["site_http_PUT_v1_kv__", "site_raft_peers"])
 
     def test_the_dashboard_and_the_alerts_use_what_agents_export(self):
-        block = {"telemetry": {"prometheus_retention_time": "1m"}}
+        block = {"leave_on_terminate": False, "telemetry": {"prometheus_retention_time": "1m"}}
         server = self.enterContext(Agent({**block, "tls": {"defaults": SERVER.settings()}}))
         client = self.enterContext(Agent({
             **block, "server": False, "bootstrap": False, "node_name": "client",

@@ -93,6 +93,29 @@ Test(slow_path, drops_what_waited_past_the_deadline_and_counts_it)
         cr_expect_eq(recycle(), 2);
 }
 
+static void count_event(void *counts, struct slow_item *item, enum slow_event event)
+{
+        (void)item;
+        ((unsigned *)counts)[event]++;
+}
+
+Test(slow_path, tells_an_observer_what_becomes_of_each_item)
+{
+        unsigned counts[SLOW_REPLIED + 1] = {0};
+
+        slow_path_observe(path, count_event, counts);
+        punt_at(MS);
+        for (unsigned i = 0; i < SLOW_PENDING_MAX + 2; i++)
+                punt_at(3 * MS);
+        slow_path_drain(path, (2 + RUNTIME_SLOW_DEADLINE_MS) * MS);
+        slow_path_reply(path, slow_path_take(path));
+        slow_path_observe(path, NULL, NULL);
+        cr_expect_eq(counts[SLOW_LATE], 1);
+        cr_expect_eq(counts[SLOW_PUSHED_OUT], 2);
+        cr_expect_eq(counts[SLOW_TAKEN], 1);
+        cr_expect_eq(counts[SLOW_REPLIED], 4);
+}
+
 Test(slow_path, wakes_the_control_thread_once_until_it_has_drained)
 {
         punt_at(MS);

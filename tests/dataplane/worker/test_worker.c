@@ -7,6 +7,7 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
+#include "dataplane/capture/tap.h"
 #include "dataplane/worker/burst.h"
 #include "dataplane/worker/worker.h"
 #include "fake_port.h"
@@ -57,7 +58,8 @@ static void set_up(void)
         host = test_host(true);
         fake_port_init(&wire, true);
         fake_port_init(&kernel, true);
-        w->units[0] = (struct worker_unit){&wire.base, &kernel.base, &host};
+        w->units[0] =
+            (struct worker_unit){.queue = &wire.base, .exception = &kernel.base, .host = &host};
         w->unit_count = 1;
 }
 
@@ -355,6 +357,33 @@ Test(worker, counts_punts_for_which_there_is_no_room)
         cr_expect_eq(counters().punted, 0);
         cr_expect_eq(counters().punt_dropped_full, 1);
         cr_expect_eq(wire.drop_count, 1);
+}
+
+Test(worker, a_tap_gets_queries_as_they_came_and_the_reasons_of_drops)
+{
+        static const struct {
+                const char *query, *drop_reason;
+        } cases[] = {{"n", ""}, {"q", "not_a_query"}, {"p", "slow_path_full"}};
+        static const struct capture_options options = {.one_in = 1};
+        static struct capture_tap tap;
+        struct capture_record record;
+        uint8_t bytes[512];
+
+        tap.options = &options;
+        w->taps = &tap;
+        wire.refuses_retain = true;
+        for (size_t i = 0; i < ARRAY_LEN(cases); i++)
+                put_query(cases[i].query);
+        turn();
+        for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+                cr_assert_gt(capture_record_decode(
+                                 bytes, capture_tap_take(&tap, bytes, sizeof(bytes)), &record),
+                             0);
+                cr_expect_eq(record.query.bytes[record.query.message_offset], *cases[i].query);
+                cr_expect_str_eq(record.drop_reason != NULL ? record.drop_reason : "",
+                                 cases[i].drop_reason);
+        }
+        cr_expect_eq(capture_tap_next_ns(&tap), UINT64_MAX);
 }
 
 Test(worker, drops_punts_when_all_slow_items_are_out)

@@ -8,6 +8,7 @@ from contextlib import ExitStack, contextmanager
 from frames import CLIENT_PORT, QUESTION, Wire, ethernet, ipv4, ipv6, query4, query6, udp
 from namespaces import (AGENT_IP, AGENT_IP6, AGENT_MAC, CLIENT_IP, CLIENT_IP6, PATIENCE_S, Namespace,
                         NamespaceAgent, need_root_or_skip, raise_client, run, wait_for_wire)
+from capturing import Capture
 from lictor_e2e import TestCase, eventually, main
 
 BOTH = (AGENT_IP, AGENT_IP6)
@@ -129,6 +130,13 @@ class Serving(TestCase):
         yield
         eventually(lambda: sum(self.scene.by_xdp(counter)) >= before + wanted)
         self.assertEqual(sum(self.scene.by_xdp(counter)) - before, wanted)
+
+    def test_a_capture_knows_the_address_that_was_asked(self):
+        for server in ("10.99.0.3", AGENT_IP6):
+            with self.counting(1), Capture(self.agent, "-count=2", f"server = {server}") as capture:
+                for namespace in (self.scene.client, self.scene.there):
+                    self.scene.ask(server=server, namespace=namespace)
+                self.assertEqual(sorted("xdp" in line for line in capture.finish()), [False, True])
 
     def test_the_log_names_the_choice(self):
         self.assertLogged("Answering DNS by AF_XDP: interface=wire0 workers=2", self.agent)
