@@ -18,8 +18,9 @@ enum { ROOM = 100, FRAME_MAX = 2000, NDP_OPTION = 8 };
 static enum reflect_verdict reflect_at(uint8_t station, uint8_t settings, uint8_t *frame,
                                        uint16_t *length, uint16_t capacity)
 {
-        const struct reflect_binding bindings[] = {{{10, 99, 0, station}, 4, 81, 80, 82, 7, 9},
-                                                   {{0xfd, [15] = station}, 6, 81, 80, 82, 7, 9}};
+        const struct reflect_binding bindings[] = {
+            {{10, 99, 0, station}, 4, 0, 81, 80, 82, 7, 9},
+            {{0xfd, [15] = station}, 6, 0, 81, 80, 82, 7, 9}};
         const struct reflect_health health = {
             (uint8_t)((settings >> HEALTH_SHIFT) % REFLECT_STATE_COUNT), 100};
         const struct frame_checksums checksums = {

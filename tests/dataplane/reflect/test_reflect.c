@@ -23,8 +23,8 @@ static void set_health(uint8_t state, uint8_t percent)
 static void set_up(void)
 {
         const struct reflect_binding bindings[] = {
-            {OTHER_IP, 4, TCP_PORT, HTTP_PORT, AGENT_PORT, UDP_PORT, 9},
-            {OTHER_IP6, 6, TCP_PORT, HTTP_PORT, AGENT_PORT, UDP_PORT, 9}};
+            {OTHER_IP, 4, 0, TCP_PORT, HTTP_PORT, AGENT_PORT, UDP_PORT, 9},
+            {OTHER_IP6, 6, 0, TCP_PORT, HTTP_PORT, AGENT_PORT, UDP_PORT, 9}};
 
         host = test_host(false);
         table = reflect_table_create(bindings, 2);
