@@ -62,7 +62,7 @@ static void judge_choice(struct doctor_report *report, const struct runtime_choi
                 doctor_fix(report, "sudo ip link set dev %s mtu 1500", choice->interface);
         else if (strstr(choice->reason, "attached") != NULL)
                 doctor_fix(report,
-                           "sudo ip link set dev %s xdp off  # if nothing needs that program",
+                           "sudo ip link set dev %s xdp off  # or stop its owner, if unneeded",
                            choice->interface);
         else
                 doctor_fix_setting(report, "dns-address",

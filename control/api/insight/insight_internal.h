@@ -23,9 +23,4 @@ const struct summary_changes *insight_changes(struct insight *insight);
 /** Let an examination that is under way end by itself. */
 void insight_abandon_examination(struct insight *insight);
 
-uint64_t insight_unix_ms(void);
-
-/** Write the members of /v1/lictor/dns but the TTL. */
-void insight_put_dns_settings(const struct config *config, struct json_writer *w);
-
 #endif

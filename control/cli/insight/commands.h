@@ -3,6 +3,7 @@
 
 #include "control/cli/cli.h"
 
+/** As the commands of cli.h. */
 int command_doctor(int argc, char *const argv[]);
 int command_why(int argc, char *const argv[]);
 

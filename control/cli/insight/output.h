@@ -30,6 +30,7 @@ void output_line(const char *format, ...) __attribute__((format(printf, 1, 2)));
 /** Print a text behind a label, and fold it to the same column. */
 void output_folded(const char *label, const char *text);
 
+/** Print a value, indented. */
 void output_json(const json_t *value);
 
 #endif

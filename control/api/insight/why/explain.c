@@ -88,8 +88,8 @@ static void put_age(struct why_report *report)
         }
         if (dns_question_datacenter(&report->why->job.query, datacenter)) {
                 copy.age_ms = age_of_peer_ms(agent, datacenter);
-                if (agent->front == NULL && is_of_known_datacenter(report) &&
-                    report->why->job.query.datacenter_at > 0)
+                if (agent->front == NULL && !agent_asks_consul(agent, datacenter) &&
+                    is_of_known_datacenter(report) && report->why->job.query.datacenter_at > 0)
                         why_note(report, "For its instances, ask with -datacenter=%s.", datacenter);
         } else if (why_is_foreign(report->why)) {
                 return;

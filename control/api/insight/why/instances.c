@@ -193,8 +193,7 @@ static void write_instance(const struct selection *s, const struct catalog_servi
 static void judge(const struct selection *s, const struct service_record *record)
 {
         static const char *const reasons[] = {
-            [PUBLISHER_UNREADABLE] = "the token of DNS (acl.tokens.dns, else default, or the "
-                                     "query's) may not read the service or its node",
+            [PUBLISHER_UNREADABLE] = "the token of DNS or of the query may not read it or its node",
             [PUBLISHER_CRITICAL] = "a check is critical",
             [PUBLISHER_NOT_PASSING] = "a check warns, and only passing instances are answered",
             [PUBLISHER_UNSELECTED] = "the query's tags or metadata do not select it"};

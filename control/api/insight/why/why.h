@@ -6,9 +6,11 @@
  * against the catalog, and explain.c says what else decided it.
  */
 
-#include "control/api/insight/insight_internal.h"
+#include "control/api/context.h"
+#include "control/api/insight/insight.h"
 #include "control/dns/question.h"
 #include "control/dns/resolver.h"
+#include "control/state/summary/summary.h"
 #include "dataplane/dns/dns_name.h"
 
 struct why {
