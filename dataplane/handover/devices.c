@@ -32,18 +32,6 @@ void handover_delist(struct handover_device *device)
         pthread_mutex_unlock(&devices.lock);
 }
 
-int handover_check(const struct port_error *error)
-{
-        int ret = 0;
-
-        pthread_mutex_lock(&devices.lock);
-        for (struct handover_device *d = devices.first; d != NULL && ret == 0; d = d->next)
-                if (d->operations->check != NULL)
-                        ret = d->operations->check(d->owner, error);
-        pthread_mutex_unlock(&devices.lock);
-        return ret;
-}
-
 void handover_describe(const struct heritage_sink *sink)
 {
         pthread_mutex_lock(&devices.lock);
@@ -60,7 +48,9 @@ void handover_yield(const char *name, const struct heritage_sink *sink)
                 if (d->has_yielded || (*name != '\0' && strcmp(name, d->name) != 0))
                         continue;
                 d->has_yielded = true;
-                if (d->operations->yield != NULL)
+                if (*name != '\0' && d->operations->release != NULL)
+                        d->operations->release(d->owner);
+                else if (d->operations->yield != NULL)
                         d->operations->yield(d->owner, sink);
         }
 }

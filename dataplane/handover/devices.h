@@ -12,11 +12,12 @@
 
 /* Each may be NULL. They get the device's owner, and run on the control thread. */
 struct handover_operations {
-        /* Predecessor: returns  0, or a negative errno when it cannot be handed over. */
-        int (*check)(void *owner, const struct port_error *error);
+
         /* Predecessor: give what the successor needs to open it. */
         void (*describe)(void *owner, const struct heritage_sink *sink);
-        /* Predecessor: stop receiving, and give what the successor needs to go on. */
+        /* Predecessor: close it, as the successor has claimed it by name. */
+        void (*release)(void *owner);
+        /* Predecessor: its lcores have paused; give what the successor needs to go on. */
         void (*yield)(void *owner, const struct heritage_sink *sink);
         /* Predecessor: receive again, as the successor has died. */
         void (*resume)(void *owner);
@@ -39,8 +40,7 @@ void handover_enlist(struct handover_device *device, const struct handover_opera
                      void *owner);
 void handover_delist(struct handover_device *device);
 
-/** The predecessor's operations on all devices. @name  of the one that yields; "": all. */
-int handover_check(const struct port_error *error);
+/** The predecessor's operations on all devices. @name  of one to release; "": all yield. */
 void handover_describe(const struct heritage_sink *sink);
 void handover_yield(const char *name, const struct heritage_sink *sink);
 void handover_resume(void);

@@ -5,7 +5,7 @@ lictor_shell(dp_port
           socket_path.c vhost_device.c vhost_queue.c xdp_queues.c
           memif_device.c memif_queue.c port_memif.c slots.c
           bond.c ethdev_mtu.c ethdev_probe.c kernel/kernel_network.c kernel/taps.c
-          ethdev_interrupt.c ethdev_rss.c rx_interrupt.c
+          ethdev_handover.c peer_socket.c ethdev_interrupt.c ethdev_rss.c rx_interrupt.c
   DEPENDS PkgConfig::DPDK PkgConfig::URCU)
 
 lictor_shell(dp_xdp

@@ -5,6 +5,7 @@
 
 #include <rte_spinlock.h>
 
+#include "dataplane/handover/devices.h"
 #include "dataplane/port/device_backing.h"
 #include "dataplane/port/ethdev_queue.h"
 #include "dataplane/port/interface_watch.h"
@@ -38,6 +39,8 @@ struct ethdev_port {
         uint16_t queue_count;
         enum ethdev_rss rss;
         int starved_node;
+        struct handover_device handover;
+        int tap_signal; /* by which net_tap learns of frames; 0: none */
         int nodes[ETHDEV_QUEUE_MAX];
         rte_spinlock_t interrupt_lock;
         struct ethdev_interrupt interrupts[ETHDEV_QUEUE_MAX];
@@ -88,5 +91,14 @@ unsigned ethdev_mtu_buffer_bytes(const struct ethdev_port *p);
 
 /** The MTU to configure the driver with. */
 uint16_t ethdev_mtu_of_driver(const struct ethdev_port *p);
+
+/** The first ethdev_device_open(), which takes the device from a predecessor that has it. */
+int ethdev_inherit_or_open(struct ethdev_port *p, const struct port_error *error);
+
+/** Whether it is a TAP interface that an upgrade passes on as it is. */
+bool ethdev_passes_tap(const struct ethdev_port *p);
+
+/** Take the device from the workers and close it, if it is open. */
+void ethdev_port_release(struct ethdev_port *port);
 
 #endif

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "dataplane/handover/devices.h"
 #include "dataplane/port/kernel/taps.h"
 
 int exception_open(const struct exception_config *config, struct ethdev_port **out,
@@ -20,13 +21,15 @@ int exception_open(const struct exception_config *config, struct ethdev_port **o
             .copies = config->pools == NULL,
         };
         struct sigaction action;
-        int ret;
 
         // Make the interface and drop it again: net_tap would not report a missing permission.
-        ret = tap_open(config->interface_name, error);
-        if (ret < 0)
-                return ret;
-        close(ret);
+        if (!handover_is_expected()) {
+                const int fd = tap_open(config->interface_name, error);
+
+                if (fd < 0)
+                        return fd;
+                close(fd);
+        }
         // net_tap is told of packets by queued signals; when the queue overflows the kernel sends
         // a plain SIGIO, whose default would end the process.
         if (sigaction(SIGIO, NULL, &action) == 0 && action.sa_handler == SIG_DFL)

@@ -22,18 +22,18 @@ static bool is_tap_named(int folder, const char *entry, const char *name)
                strcmp(request.ifr_name, name) == 0;
 }
 
-// net_tap does not tell its descriptor.
-static int find_tap(const char *name)
+// net_tap does not tell its descriptors.
+size_t interface_tap_descriptors(const char *name, int out[], size_t max)
 {
         DIR *folder = opendir("/proc/self/fd");
         const struct dirent *entry;
-        int found = -1;
+        size_t found = 0;
 
         if (folder == NULL)
-                return -1;
-        while (found < 0 && (entry = readdir(folder)) != NULL)
+                return 0;
+        while (found < max && (entry = readdir(folder)) != NULL)
                 if (is_tap_named(dirfd(folder), entry->d_name, name))
-                        found = (int)strtol(entry->d_name, NULL, 10);
+                        out[found++] = (int)strtol(entry->d_name, NULL, 10);
         closedir(folder);
         return found;
 }
@@ -42,7 +42,8 @@ void interface_watch_begin(struct interface_watch *w, const char *name, bool is_
 {
         snprintf(w->name, sizeof(w->name), "%s", name);
         w->index = if_nametoindex(w->name);
-        w->tap = is_tap ? find_tap(w->name) : -1;
+        if (!is_tap || interface_tap_descriptors(w->name, &w->tap, 1) == 0)
+                w->tap = -1;
 }
 
 static enum presence_link tap_link(int tap)

@@ -40,7 +40,7 @@ int ethdev_port_open(const struct ethdev_config *config, struct ethdev_port **ou
                 ret = p->bond != NULL ? 0 : -ENODEV;
         }
         if (ret == 0)
-                ret = ethdev_device_open(p, error);
+                ret = ethdev_inherit_or_open(p, error);
         if (ret < 0) {
                 ethdev_port_close(p);
                 return ret;
@@ -55,7 +55,10 @@ void ethdev_port_close(struct ethdev_port *take_port)
 {
         if (take_port == NULL)
                 return;
-        ethdev_device_close(take_port);
+        handover_delist(&take_port->handover);
+        // net_tap would set the interface down.
+        if (!heritage_is_shared() || !ethdev_passes_tap(take_port))
+                ethdev_device_close(take_port);
         ethdev_device_free_pools(take_port);
         ethdev_interrupts_free(take_port);
         free(take_port->bond);
@@ -82,19 +85,24 @@ enum presence_link ethdev_port_link(const struct ethdev_port *port)
         return port->backing.kind == BACKING_PEER ? PRESENCE_GONE : PRESENCE_DOWN;
 }
 
+void ethdev_port_release(struct ethdev_port *port)
+{
+        if (!port->is_open)
+                return;
+        for (unsigned i = 0; i < port->queue_count; i++) {
+                ethdev_queue_detach(&port->queues[i]);
+                rx_interrupt_disconnect(&port->interrupts[i].base);
+        }
+        synchronize_rcu();
+        TSAN_ACQUIRE(SVC_READER_SYNC);
+        ethdev_device_close(port);
+}
+
 int ethdev_port_reopen(struct ethdev_port *port, const struct port_error *error)
 {
         int ret;
 
-        if (port->is_open) {
-                for (unsigned i = 0; i < port->queue_count; i++) {
-                        ethdev_queue_detach(&port->queues[i]);
-                        rx_interrupt_disconnect(&port->interrupts[i].base);
-                }
-                synchronize_rcu();
-                TSAN_ACQUIRE(SVC_READER_SYNC);
-                ethdev_device_close(port);
-        }
+        ethdev_port_release(port);
         if (port->bond != NULL ? !bond_is_back(port->bond)
                                : !ethdev_backing_is_back(&port->backing))
                 return -EAGAIN;

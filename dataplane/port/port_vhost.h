@@ -2,10 +2,10 @@
 #define LICTOR_PORT_VHOST_H
 
 /**
- * A vhost-user device: DPDK's vhost library speaks with the peer, the data path is our own.
+ * A vhost-user device.
  *
- * Peers may come, go and rearrange their memory at any time, told by the library's own thread. EAL
- * must be up. context  control thread, but for the queues.
+ * Peers may come, go and rearrange their memory at any time, which a thread of the port follows.
+ * context  control thread, but for the queues.
  */
 
 #include "dataplane/port/port.h"

@@ -92,12 +92,41 @@ static bool shares_socket(const struct runtime_config *all, const char *device)
         return users > 1;
 }
 
+// The "mac" of net_tap is that of the kernel's end.
+static bool makes_up_mac(const char *device)
+{
+        return device_has_driver(device, "tap") ||
+               (!device_argument(device, "mac", NULL, 0) &&
+                (device_has_driver(device, "memif") || device_has_driver(device, "virtio_user")));
+}
+
+static void give_mac(void *owner, const struct heritage_sink *sink)
+{
+        const struct dpdk_port *p = owner;
+
+        heritage_give(sink, p->random_mac.name, p->host.mac, sizeof(p->host.mac), -1);
+}
+
+// Neighbours know a port by its MAC, so an upgrade keeps one that was made up.
+static const uint8_t *inherit_mac(struct dpdk_port *p, const char *device, uint8_t mac[6])
+{
+        static const struct handover_operations operations = {.describe = give_mac};
+        struct heritage_item item;
+
+        if (!makes_up_mac(device))
+                return NULL;
+        snprintf(p->random_mac.name, sizeof(p->random_mac.name), "mac %s", p->status.name);
+        handover_enlist(&p->random_mac, &operations, p);
+        return heritage_take(p->random_mac.name, &item) ? memcpy(mac, item.bytes, 6) : NULL;
+}
+
 static int open_wire(struct dpdk_port *p, const struct runtime_port_config *config,
                      unsigned queue_max, const struct port_error *error)
 {
         struct vhost_device vhost;
         struct memif_device memif;
         uint8_t mac[6];
+        const uint8_t *chosen = config->mac != NULL ? mac : inherit_mac(p, config->device, mac);
 
         if (config->mac != NULL && net_mac_parse(config->mac, mac) < 0)
                 return port_fail(error, -EINVAL,
@@ -107,12 +136,11 @@ static int open_wire(struct dpdk_port *p, const struct runtime_port_config *conf
         if (config->exception != NULL && queue_max > TAP_QUEUE_MAX)
                 queue_max = TAP_QUEUE_MAX;
         if (vhost_device_parse(config->device, &vhost))
-                return open_vhost(p, config, &vhost, config->mac != NULL ? mac : NULL, queue_max,
-                                  error);
+                return open_vhost(p, config, &vhost, chosen, queue_max, error);
         if (memif_device_parse(config->device, &memif) && !p->shares_socket &&
             config->queue_count <= MEMIF_QUEUE_MAX)
-                return open_memif(p, config, &memif, config->mac != NULL ? mac : NULL, error);
-        return open_ethdev(p, config, config->mac != NULL ? mac : NULL, queue_max, error);
+                return open_memif(p, config, &memif, chosen, error);
+        return open_ethdev(p, config, chosen, queue_max, error);
 }
 
 static int open_kernel(struct dpdk_port *p, const struct runtime_port_config *config,
@@ -182,6 +210,7 @@ int dpdk_port_open(const struct runtime_config *all, size_t index, unsigned queu
 
 void dpdk_port_close(struct dpdk_port *take_port)
 {
+        handover_delist(&take_port->random_mac);
         port_guards_close(&take_port->guards);
         networks_fini(&take_port->networks);
         ethdev_port_close(take_port->kernel);

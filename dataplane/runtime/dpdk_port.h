@@ -6,6 +6,7 @@
  * kernel interface. Opened and closed by the control thread, kept alive in between by the keeper.
  */
 
+#include "dataplane/handover/devices.h"
 #include "dataplane/packet/frame.h"
 #include "dataplane/packet/presence.h"
 #include "dataplane/port/exception.h"
@@ -18,10 +19,11 @@
 
 struct dpdk_port {
         struct ethdev_port *wire;
-        struct vhost_port *vhost;   /* instead of wire, with our own driver */
-        struct memif_port *memif;   /* likewise */
-        struct ethdev_port *kernel; /* NULL: no kernel interface of net_tap's */
-        struct port_guards guards;  /* of a wire that the kernel listens to as well */
+        struct vhost_port *vhost;          /* instead of wire, with our own driver */
+        struct memif_port *memif;          /* likewise */
+        struct ethdev_port *kernel;        /* NULL: no kernel interface of net_tap's */
+        struct port_guards guards;         /* of a wire that the kernel listens to as well */
+        struct handover_device random_mac; /* enlisted if the port has made up its MAC */
         unsigned queue_count;
         int nodes[ETHDEV_QUEUE_MAX];
         bool interrupts;        /* are asked of DPDK's driver */

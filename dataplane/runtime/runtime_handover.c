@@ -55,11 +55,13 @@ int runtime_yield(struct runtime *rt, const char *name, const struct heritage_si
         if (!runtime_keeper_stop(rt))
                 return -EBUSY;
         rt->keeper.is_running = rt->keeper.must_stop = rt->keeper.has_ended = false;
-        handover_yield(name, sink);
-        // The successor's lcores need these CPUs now.
+        // Paused between two turns, an lcore holds no frame.
         for (unsigned i = 0; *name == '\0' && i < rt->worker_count; i++)
                 if (rt->workers[i].is_eal)
                         worker_give_way(rt->workers[i].worker, true);
+        synchronize_rcu();
+        TSAN_ACQUIRE(SVC_READER_SYNC);
+        handover_yield(name, sink);
         return 0;
 }
 

@@ -10,6 +10,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "dataplane/handover/devices.h"
 #include "dataplane/port/port_error.h"
 #include "dataplane/port/xdp/xdp_interface.h"
 #include "dataplane/runtime/placement.h"
@@ -53,6 +54,7 @@ struct runtime_xdp {
         struct runtime_choice choices[RUNTIME_PORT_MAX];
         unsigned port_count;
         struct xdp_port *ports[RUNTIME_PORT_MAX];
+        struct handover_device handover;
         struct interface_monitor *monitor; /* NULL without ports */
 };
 

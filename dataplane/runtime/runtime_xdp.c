@@ -83,6 +83,50 @@ static void choose_sockets(struct runtime_xdp *xdp, const char *reason)
         xdp->choice_count = 1;
 }
 
+static void describe(void *owner, const struct heritage_sink *sink)
+{
+        const struct runtime *rt = owner;
+
+        for (unsigned i = 0; i < rt->xdp.port_count; i++)
+                xdp_port_describe(rt->xdp.ports[i], sink);
+}
+
+// A queue takes one AF_XDP socket, so the kernel's sockets answer between the two processes'.
+static void release(void *owner)
+{
+        struct runtime *rt = owner;
+
+        interface_monitor_stop(rt->xdp.monitor);
+        rt->xdp.monitor = NULL;
+        for (unsigned i = 0; i < rt->xdp.port_count; i++)
+                xdp_port_divert(rt->xdp.ports[i]);
+        for (unsigned i = 0; i < rt->worker_count; i++) {
+                struct runtime_worker *rw = &rt->workers[i];
+
+                if (rw->socket != NULL || !rw->is_running)
+                        continue;
+                worker_stop(rw->worker);
+                pthread_join(rw->thread, NULL);
+                rw->is_running = false;
+                // This thread answers what is left in the rings; a stopped queue does not sleep.
+                while (worker_turn(rw->worker) > 0)
+                        ;
+                lictor_reader_offline();
+        }
+        for (unsigned i = 0; i < rt->xdp.port_count; i++)
+                xdp_port_unbind(rt->xdp.ports[i]);
+}
+
+// The successor has another driver.
+static void yield(void *owner, const struct heritage_sink *sink)
+{
+        (void)sink;
+        release(owner);
+}
+
+static const struct handover_operations operations = {
+    .describe = describe, .release = release, .yield = yield};
+
 int runtime_xdp_open(struct runtime *rt, const struct runtime_config *config,
                      const struct port_error *error)
 {
@@ -90,6 +134,9 @@ int runtime_xdp_open(struct runtime *rt, const struct runtime_config *config,
         struct ifaddrs *list;
         int ret;
 
+        xdp->handover = (struct handover_device){.name = "xdp"};
+        handover_enlist(&xdp->handover, &operations, rt);
+        handover_claim(xdp->handover.name);
         if (getifaddrs(&list) < 0) {
                 choose_sockets(xdp, "cannot list the interfaces by AF_NETLINK");
                 return 0;
@@ -108,6 +155,7 @@ int runtime_xdp_open(struct runtime *rt, const struct runtime_config *config,
 
 void runtime_xdp_close(struct runtime *rt)
 {
+        handover_delist(&rt->xdp.handover);
         interface_monitor_stop(rt->xdp.monitor);
         for (unsigned i = 0; i < rt->xdp.port_count; i++)
                 xdp_port_close(rt->xdp.ports[i]);

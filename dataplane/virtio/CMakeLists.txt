@@ -1,1 +1,1 @@
-lictor_core(dp_virtio SOURCES guest_memory.c virtqueue.c virtqueue_chain.c)
+lictor_core(dp_virtio SOURCES guest_memory.c vhost_session.c virtqueue.c virtqueue_chain.c)

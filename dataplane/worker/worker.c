@@ -426,15 +426,19 @@ void worker_run(struct worker *w)
         lictor_reader_register();
         while (((orders = atomic_load_explicit(&w->orders, memory_order_relaxed)) & WORKER_STOP) ==
                0) {
-                unsigned moved = worker_turn(w);
+                unsigned moved;
 
+                if ((orders & WORKER_GIVE_WAY) != 0) {
+                        lictor_reader_offline();
+                        nanosleep(&(struct timespec){.tv_nsec = NS_PER_S / 1000}, NULL);
+                        lictor_reader_online();
+                        continue;
+                }
+                moved = worker_turn(w);
                 if (orders != 0)
                         run_errand(w);
                 lictor_reader_quiescent();
-                if ((orders & WORKER_GIVE_WAY) != 0)
-                        nanosleep(&(struct timespec){.tv_nsec = NS_PER_S / 1000}, NULL);
-                else
-                        worker_rest(w, moved);
+                worker_rest(w, moved);
         }
         lictor_reader_unregister();
 }
@@ -445,6 +449,7 @@ void worker_give_way(struct worker *w, bool gives_way)
                 atomic_fetch_or(&w->orders, WORKER_GIVE_WAY);
         else
                 atomic_fetch_and(&w->orders, ~(unsigned)WORKER_GIVE_WAY);
+        worker_wake(w);
 }
 
 void worker_stop(struct worker *w)

@@ -122,7 +122,7 @@ void worker_counters_read(const struct worker *w, struct runtime_counters *out);
 /** A counter of time for busy fractions: the TSC where there is one, else nanoseconds. */
 uint64_t worker_cycles(void);
 
-/** Have the worker sleep after every turn, as another process polls on its CPU. Or no longer. */
+/** Have the worker leave its queues and CPU alone after a grace period, or no longer. */
 void worker_give_way(struct worker *w, bool gives_way);
 
 #endif

@@ -347,7 +347,6 @@ static void on_checked(void *arg, const char *error)
 void upgrade_begin(struct upgrade *u, uint64_t timeout_ms)
 {
         struct agent *agent = u->agent;
-        char text[512];
 
         if (agent->config->dev_mode) {
                 requests_answer(u, UPGRADE_NEEDS_RESTART,
@@ -355,8 +354,6 @@ void upgrade_begin(struct upgrade *u, uint64_t timeout_ms)
         } else if (getpid() == 1) {
                 requests_answer(u, UPGRADE_NEEDS_RESTART,
                                 "the container would end with this process");
-        } else if (handover_check(&(struct port_error){text, sizeof(text)}) < 0) {
-                requests_answer(u, UPGRADE_NEEDS_RESTART, "%s", text);
         } else {
                 log_info(agent->log, "agent.upgrade", "Upgrading: program=%s", launch_program());
                 u->timeout_ms = timeout_ms;

@@ -13,6 +13,7 @@
 #include "dataplane/port/xdp/xdp_filter.h"
 #include "dataplane/port/xdp/xdp_queue.h"
 #include "dataplane/port/xdp_queues.h"
+#include <stdio.h>
 
 // Frames that wait while a worker is not scheduled. Up to four queues then fit the usual 8 MiB of
 // RLIMIT_MEMLOCK.
@@ -173,20 +174,41 @@ static int open_parts(struct xdp_port *port, const struct xdp_interface *interfa
         return ret < 0 ? refuse(error, ret, "attach the XDP program") : 0;
 }
 
+static const char *link_item(unsigned interface_index, char name[HERITAGE_NAME_MAX])
+{
+        snprintf(name, HERITAGE_NAME_MAX, "xdp link %u", interface_index);
+        return name;
+}
+
+void xdp_port_describe(const struct xdp_port *port, const struct heritage_sink *sink)
+{
+        char name[HERITAGE_NAME_MAX];
+
+        if (port->attachment_fd >= 0)
+                heritage_give(sink, link_item(port->link.interface_index, name), NULL, 0,
+                              port->attachment_fd);
+}
+
 int xdp_port_open(const struct xdp_interface *interface, struct xdp_listeners listeners,
                   unsigned worker_max, struct xdp_port **out, const struct port_error *error)
 {
         struct xdp_port *port;
-        int ret = check_interface(interface, error);
+        struct heritage_item link = {0};
+        char name[HERITAGE_NAME_MAX];
+        int ret = heritage_take(link_item(interface->index, name), &link)
+                      ? 0
+                      : check_interface(interface, error);
 
         if (ret < 0)
                 return ret;
         port = calloc(1, sizeof(*port));
-        if (port == NULL)
+        if (port == NULL) {
+                descriptors_close(&link.descriptors);
                 return refuse(error, -ENOMEM, "create the port");
+        }
         port->link.interface_index = interface->index;
         port->link.listeners = listeners;
-        port->attachment_fd = -1;
+        port->attachment_fd = link.descriptors.count > 0 ? link.descriptors.fds[0] : -1;
         ret = open_parts(port, interface, worker_max, error);
         if (ret < 0) {
                 xdp_port_close(port);
@@ -201,8 +223,7 @@ void xdp_port_close(struct xdp_port *take_port)
         detach_filter(take_port);
         for (unsigned i = 0; i < take_port->queue_count; i++)
                 xdp_queue_destroy(take_port->queues[i]);
-        for (unsigned i = 0; i < take_port->socket_count; i++)
-                xdp_socket_close(take_port->sockets[i]);
+        xdp_port_unbind(take_port);
         if (take_port->map_fd >= 0)
                 close(take_port->map_fd);
         free(take_port);
@@ -228,4 +249,16 @@ int xdp_port_update(struct xdp_port *port, const struct ifaddrs *list)
         if (ret == 0 && memcmp(&now.match, &port->match, sizeof(now.match)) != 0)
                 ret = attach_filter(port, &now);
         return ret;
+}
+
+void xdp_port_divert(const struct xdp_port *port)
+{
+        for (unsigned queue = 0; queue < port->socket_count; queue++)
+                (void)bpf_map_delete_elem(port->map_fd, &queue);
+}
+
+void xdp_port_unbind(struct xdp_port *port)
+{
+        while (port->socket_count > 0)
+                xdp_socket_close(port->sockets[--port->socket_count]);
 }

@@ -7,6 +7,7 @@
  * process. Needs Linux 5.9, CAP_BPF, CAP_NET_ADMIN and CAP_NET_RAW; neither EAL nor huge pages.
  */
 
+#include "dataplane/handover/heritage.h"
 #include "dataplane/port/port.h"
 #include "dataplane/port/port_error.h"
 #include "dataplane/port/xdp/xdp_interface.h"
@@ -35,5 +36,15 @@ struct port_queue *xdp_port_queue(const struct xdp_port *port, unsigned index);
  * context  one thread beside the workers; may wait for the kernel.
  */
 int xdp_port_update(struct xdp_port *port, const struct ifaddrs *list);
+
+/** Give a successor the BPF link, so that it exchanges the filter and the driver restarts nothing.
+ */
+void xdp_port_describe(const struct xdp_port *port, const struct heritage_sink *sink);
+
+/** Leave further questions to the kernel's sockets. */
+void xdp_port_divert(const struct xdp_port *port);
+
+/** Free the interface's queues. No worker runs, and the port is not updated any more. */
+void xdp_port_unbind(struct xdp_port *port);
 
 #endif

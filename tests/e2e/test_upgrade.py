@@ -1,0 +1,168 @@
+#!/usr/bin/env python3
+"""`lictor upgrade` on kernel sockets: every question is answered, and nothing acknowledged is lost."""
+import os
+import re
+import signal
+import socket
+import subprocess
+import unittest
+from pathlib import Path
+from unittest import mock
+
+from followed import Front, url_of
+from lictor_e2e import BINARY, PATIENCE_S, Agent, TestCase, eventually, free_port, main
+from upgrading import WEB, Repeated, asking, check_answer, follow, install, install_faulty, installed, question, \
+    upgrade
+
+
+def register_web(agent):
+    # A restart would leave this check critical for up to a day.
+    agent.register("web", Address=WEB,
+                   Check={"TCP": f"127.0.0.1:{agent.http_port}", "Interval": "24h", "Status": "passing"})
+    agent.dig_until([WEB], "web.service.consul")
+
+
+def joining(first, name, **config):
+    return Agent({"node_name": name, "bootstrap": False, "leave_on_terminate": False,
+                  "retry_join": [f"127.0.0.1:{first.config['ports']['serf_lan']}"], **config})
+
+
+def ask_by_tcp(agent):
+    message = question("web.service.consul", 1)
+    with socket.create_connection(("127.0.0.1", agent.dns_port), PATIENCE_S) as tcp:
+        tcp.sendall(len(message).to_bytes(2, "big") + message)
+        check_answer(tcp.recv(4096)[2:])
+
+
+class LoneServer(TestCase):
+    def start(self, **config):
+        agent = self.enterContext(installed(Agent(config)))
+        register_web(agent)
+        return agent
+
+    def test_questions_and_writes_go_on(self):
+        agent = self.start(pid_file="pid")
+        agent.request("POST", "/v1/query", {"Name": "any-", "Template": {"Type": "name_prefix_match"},
+                                            "Service": {"Service": "${name.suffix}"}})
+        writer = Repeated(lambda: agent.put(f"/v1/kv/{writer.count}", 1))
+        with asking(agent), asking(agent, "any-web.query.consul"), Repeated(lambda: ask_by_tcp(agent)), writer:
+            upgrade(agent)
+            agent.write("agent.json", {**agent.config, "dataplane": {"socket_workers": 3}})
+            upgrade(agent)
+        self.assertEqual(len(agent.get("/v1/kv/?keys")[1]), writer.count)
+        self.assertEqual(Path(agent.folder, "pid").read_text(), str(agent.process.pid))
+
+    def test_what_fails_early_changes_nothing(self):
+        agent = self.start()
+        with asking(agent):
+            for settings, reason in (({"no_such_key": 1}, "no_such_key"), ({"data_dir": "other"}, "needs a restart")):
+                agent.write("agent.json", {**agent.config, **settings})
+                self.assertRegex(upgrade(agent, status=1), f"(?s){reason}.*unchanged")
+            install(agent, "exec sleep 600")
+            self.assertRegex(upgrade(agent, "-timeout=100ms", status=1), "in time.*unchanged")
+            os.unlink(install(agent))
+            self.assertRegex(upgrade(agent, status=1), "cannot start.*unchanged")
+
+    def test_a_program_that_fails_late_is_rolled_back(self):
+        agent = self.start()
+        with asking(agent):
+            for step, fault in (("prepared", "die"), ("caught_up", "garble"), ("claim", "die")):
+                install_faulty(agent, step, fault)
+                self.assertIn("rolled back", upgrade(agent, status=1))
+                agent.put(f"/v1/kv/{step}", 1)
+            install_faulty(agent, "claim", "hang")
+            self.assertIn("in time", upgrade(agent, "-timeout=700ms", status=1))
+            install(agent)
+            upgrade(agent)
+        self.assertEqual(agent.get("/v1/kv/?keys")[1], ["caught_up", "claim", "prepared"])
+
+    def test_settings_that_fail_late_are_rolled_back_to_those_in_force(self):
+        agent = self.start()
+        taken = self.enterContext(socket.create_server(("127.0.0.1", free_port())))
+        agent.config["ports"]["http"] = taken.getsockname()[1]
+        agent.write("agent.json", {**agent.config, "service": {"name": "reloaded", "address": WEB}})
+        agent.put("/v1/agent/reload")
+        agent.dig_until([WEB], "reloaded.service.consul")
+        with asking(agent, "reloaded.service.consul"):
+            self.assertRegex(upgrade(agent, status=1), "already in use.*rolled back")
+        self.assertIn("reloaded", agent.get("/v1/agent/services")[1])
+
+    def test_ttl_checks_keep_their_status_and_expire_afterwards(self):
+        agent = self.start()
+        for name, ttl in (("long", "1h"), ("beaten", "1h"), ("short", "1s")):
+            agent.put("/v1/agent/check/register", {"Name": name, "TTL": ttl})
+            agent.put(f"/v1/agent/check/warn/{name}?note=kept")
+        port = agent.put("/v1/agent/check/beat/beaten")["Port"]
+        upgrade(agent)
+        self.assertEqual(agent.put("/v1/agent/check/beat/beaten")["Port"], port)
+        check = agent.get("/v1/agent/checks")[1]["long"]
+        self.assertEqual((check["Status"], check["Output"]), ("warning", "kept"))
+        self.assertTrue(eventually(lambda: agent.get("/v1/agent/checks")[1]["short"]["Status"] == "critical"))
+
+    def test_the_service_manager_learns_of_the_new_process(self):
+        manager = self.enterContext(socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM))
+        manager.bind(f"\0lictor-test-manager-{os.getpid()}")
+        manager.settimeout(PATIENCE_S)
+        with mock.patch.dict(os.environ, NOTIFY_SOCKET=f"@lictor-test-manager-{os.getpid()}"):
+            agent = self.start()
+        self.assertEqual(manager.recv(99), b"READY=1")
+        agent.signal(signal.SIGUSR2)
+        follow(agent, int(re.match(rb"MAINPID=(\d+)", manager.recv(99))[1]))
+        self.assertEqual(manager.recv(99), b"READY=1")
+        manager.setblocking(False)
+        self.assertRaises(BlockingIOError, manager.recv, 99)
+
+    @unittest.skipUnless(os.geteuid() == 0, "needs root, to be another user")
+    def test_another_user_is_refused(self):
+        agent = self.start()
+        result = subprocess.run(["setpriv", "--reuid=nobody", "--inh-caps=+dac_override", "--ambient-caps=+dac_override",
+                                 BINARY, "upgrade", f"-pid={agent.process.pid}"], capture_output=True, text=True)
+        self.assertIn("only root and the agent's user", result.stderr)
+
+    def test_a_development_agent_needs_a_restart(self):
+        with Agent(args=["-dev"]) as agent:
+            self.assertIn("memory", upgrade(agent, status=2))
+
+
+class Cluster(TestCase):
+    def test_a_leader_hands_over_first(self):
+        settings = {"bootstrap": False, "bootstrap_expect": 3, "leave_on_terminate": False}
+        first = Agent(settings)
+        servers = [first, joining(first, "s2", **settings), joining(first, "s3", **settings)]
+        with mock.patch.object(Agent, "is_ready", lambda agent: "agent running" in agent.log()):
+            for server in servers:
+                self.enterContext(server)
+        register_web(first)
+        for server in servers:
+            server.dig_until([WEB], "web.service.consul")
+        address = eventually(lambda: first.get("/v1/status/leader")[1])
+        for server in sorted(servers, key=lambda s: not address.endswith(f":{s.config['ports']['server']}"))[:2]:
+            with asking(server):
+                upgrade(server)
+        self.assertEqual(len(first.get("/v1/status/peers")[1]), 3)
+
+    def test_a_client_keeps_the_token_it_was_given_and_waits_for_servers(self):
+        acl = {"enabled": True, "default_policy": "deny"}
+        server = self.enterContext(Agent({"acl": {**acl, "tokens": {"initial_management": "root", "default": "root"}}}))
+        client = self.enterContext(joining(server, "client", server=False, acl=acl))
+        client.put("/v1/agent/token/default?token=root", {"Token": "root"})
+        register_web(client)
+        with asking(client), asking(server):
+            upgrade(client)
+            upgrade(server)
+        server.signal(signal.SIGSTOP)
+        self.addCleanup(server.signal, signal.SIGCONT)
+        os.waitpid(server.process.pid, os.WUNTRACED)
+        self.assertIn("unchanged", upgrade(client, "-timeout=200ms", status=1))
+
+    def test_an_agent_that_follows(self):
+        server = self.enterContext(Agent())
+        register_web(server)
+        front = self.enterContext(Front(url_of(server))).await_copy()
+        front.dig_until([WEB], "web.service.consul")
+        with asking(front):
+            upgrade(front)
+
+
+if __name__ == "__main__":
+    main()
