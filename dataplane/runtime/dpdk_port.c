@@ -170,7 +170,9 @@ static int open_networks(struct dpdk_port *p, const struct runtime_port_config *
         ret = network_set_prepare(config, NULL, &set, error);
         if (ret < 0)
                 return ret;
+        pthread_mutex_init(&p->networks.lock, NULL);
         networks_install(&p->networks, set);
+        networks_enlist(&p->networks, p->status.name);
         ret = networks_complete(&p->networks, error);
         port_guards_init(&p->guards, config);
         return ret < 0 ? ret : port_guards_open(&p->guards, set, error);

@@ -9,7 +9,7 @@
 #include "dataplane/port/kernel/kernel_network.h"
 #include "dataplane/table/svc_reader.h"
 
-#define REMOVAL_LOOKS   100u
+#define REMOVAL_LOOKS   250u
 #define REMOVAL_LOOK_US 20000u
 
 bool networks_use_net_tap(const struct runtime_port_config *config)
@@ -55,7 +55,9 @@ int network_set_prepare(const struct runtime_port_config *config,
                         continue;
                 if (running != NULL)
                         await_removal(name);
-                ret = tap_open(name, error);
+                ret = networks_inherit_tap(name);
+                if (ret < 0)
+                        ret = tap_open(name, error);
                 if (ret < 0) {
                         network_set_destroy(set);
                         return ret;
@@ -64,6 +66,14 @@ int network_set_prepare(const struct runtime_port_config *config,
         }
         *out = set;
         return 0;
+}
+
+struct network_state *network_set_find(struct network_set *set, const char *interface)
+{
+        for (size_t i = 0; i < set->count; i++)
+                if (strcmp(set->states[i].network.interface, interface) == 0)
+                        return &set->states[i];
+        return NULL;
 }
 
 void network_set_destroy(struct network_set *take_set)
@@ -107,11 +117,8 @@ static void await_workers(void)
 // An interface stays, with its connections, as long as a network has its name.
 static void pass_interface(const struct networks *networks, struct network_state *old)
 {
-        struct network_state *heir = NULL;
+        struct network_state *heir = network_set_find(networks->set, old->network.interface);
 
-        for (size_t i = 0; i < networks->set->count; i++)
-                if (strcmp(networks->set->states[i].network.interface, old->network.interface) == 0)
-                        heir = &networks->set->states[i];
         if (heir != NULL) {
                 heir->tap = old->tap;
                 old->tap = -1;
@@ -132,19 +139,21 @@ void networks_install(struct networks *networks, struct network_set *take_set)
         struct network_set *old = networks->set;
 
         fill_trunk(take_set, networks->port);
+        pthread_mutex_lock(&networks->lock);
         networks->set = take_set;
         networks->published = take_set->trunk.hosts;
-        if (old == NULL)
-                return;
-        for (size_t i = 0; i < old->count; i++)
+        for (size_t i = 0; old != NULL && i < old->count; i++)
                 if (old->states[i].network.interface[0] != '\0')
                         pass_interface(networks, &old->states[i]);
-        await_workers();
+        pthread_mutex_unlock(&networks->lock);
+        if (old != NULL)
+                await_workers();
         network_set_destroy(old);
 }
 
 // returns  1 if it was made anew, 0, or a negative errno.
-static int complete_tap(struct taps *taps, struct network_state *s, const struct port_error *error)
+static int complete_tap(struct networks *networks, struct network_state *s,
+                        const struct port_error *error)
 {
         const struct interface_watch watch = {.tap = s->tap};
         const bool is_gone = s->tap < 0 || interface_watch_link(&watch) == PRESENCE_GONE;
@@ -154,14 +163,16 @@ static int complete_tap(struct taps *taps, struct network_state *s, const struct
                 ret = tap_open(s->network.interface, error);
                 if (ret < 0)
                         return ret;
-                taps_detach(taps, s->network.vlan);
+                taps_detach(networks->taps, s->network.vlan);
                 await_workers();
+                pthread_mutex_lock(&networks->lock);
                 if (s->tap >= 0)
                         close(s->tap);
                 s->tap = ret;
+                pthread_mutex_unlock(&networks->lock);
                 s->is_attached = s->is_complete = false;
         }
-        ret = s->is_attached ? 0 : taps_attach(taps, s->network.vlan, s->tap);
+        ret = s->is_attached ? 0 : taps_attach(networks->taps, s->network.vlan, s->tap);
         if (ret < 0)
                 return port_fail(error, ret, "dataplane: exception %s: cannot use it: %s",
                                  s->network.interface, strerror(-ret));
@@ -171,16 +182,20 @@ static int complete_tap(struct taps *taps, struct network_state *s, const struct
 
 int networks_complete(struct networks *networks, const struct port_error *error)
 {
+        // A predecessor that still serves keeps its addresses and routes.
+        const bool must_wait = networks->inherited_count > 0 && handover_is_expected();
         int made = 0, failure = 0;
 
+        if (!must_wait)
+                networks_prune_inherited(networks);
         for (size_t i = 0; i < networks->set->count; i++) {
                 struct network_state *s = &networks->set->states[i];
-                int ret = s->wants_tap ? complete_tap(networks->taps, s, error) : 0;
+                int ret = s->wants_tap ? complete_tap(networks, s, error) : 0;
 
                 made += ret > 0;
-                if (ret >= 0 && !s->is_complete && s->network.interface[0] != '\0')
+                if (ret >= 0 && !must_wait && !s->is_complete && s->network.interface[0] != '\0')
                         ret = kernel_network_add(&s->network, networks->port_index, error);
-                s->is_complete = ret >= 0;
+                s->is_complete = ret >= 0 && !must_wait;
                 if (ret < 0)
                         failure = ret;
         }
@@ -191,10 +206,12 @@ void networks_fini(struct networks *networks)
 {
         struct network_set *set = networks->set;
 
+        handover_delist(&networks->handover);
+        free(networks->inherited);
         taps_destroy(networks->taps);
         // Routing rules would outlast their interface.
         for (size_t i = 0; set != NULL && i < set->count; i++)
-                if (set->states[i].tap >= 0)
+                if (set->states[i].tap >= 0 && !heritage_is_shared())
                         kernel_network_remove(&set->states[i].network, networks->port_index, NULL);
         network_set_destroy(set);
 }

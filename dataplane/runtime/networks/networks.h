@@ -7,6 +7,9 @@
  * does not touch the port.
  */
 
+#include <pthread.h>
+
+#include "dataplane/handover/devices.h"
 #include "dataplane/packet/trunk.h"
 #include "dataplane/port/kernel/taps.h"
 #include "dataplane/runtime/networks/network_config.h"
@@ -32,6 +35,10 @@ struct networks {
         size_t port_index;
         struct taps *taps;
         struct network_set *set;
+        pthread_mutex_t lock; /* of the set and its descriptors, against an upgrade */
+        struct handover_device handover;
+        struct inherited_network *inherited; /* what a predecessor gave the kernel */
+        unsigned inherited_count;
 };
 
 /** Whether the port's own kernel interface is an ethdev (exception.h), which its caller opens. */
@@ -45,6 +52,9 @@ bool networks_use_net_tap(const struct runtime_port_config *config);
 int network_set_prepare(const struct runtime_port_config *config,
                         const struct runtime_port_config *running, struct network_set **out,
                         const struct port_error *error);
+
+/** returns  the network that has this interface, or NULL. */
+struct network_state *network_set_find(struct network_set *set, const char *interface);
 
 /** For one that was not installed. NULL is allowed. */
 void network_set_destroy(struct network_set *take_set);
@@ -61,5 +71,14 @@ int networks_complete(struct networks *networks, const struct port_error *error)
 
 /** No worker uses them any more. Fine for zeroed ones. */
 void networks_fini(struct networks *networks);
+
+/** Take part in upgrades, once the first set is installed. */
+void networks_enlist(struct networks *networks, const char *port_name);
+
+/** returns  the descriptor of a predecessor's interface, or -1. */
+int networks_inherit_tap(const char *interface);
+
+/** Remove the addresses and routes that only the predecessor had, once it has yielded. */
+void networks_prune_inherited(struct networks *networks);
 
 #endif

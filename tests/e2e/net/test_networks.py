@@ -14,6 +14,7 @@ from namespaces import (AGENT_IP, AGENT_MAC, PATIENCE_S, Namespace, PortAgent, n
 from heartbeats import enrol, status_of
 from lictor_e2e import TestCase, eventually, main
 from switch import Switch, await_echo, cable, network, succeeds
+from upgrading import installed, upgrade
 
 WEB = "192.0.2.7"
 
@@ -31,7 +32,7 @@ class Trunk(TestCase):
             network(n, gateway=f"10.{n}.0.1", gateway6=f"fd00:{n}::1") for n in (10, 20)])
         cls.agent.config["addresses"] = {"beat": "127.0.0.1", "dns": "0.0.0.0 ::"}
         cls.agent.config["dataplane"]["reflect"] = [{"address": "10.10.0.80", "service": "web", "vlan": 10}]
-        cls.enterClassContext(cls.agent)
+        cls.enterClassContext(installed(cls.agent))
         cls.agent.register("web", Address=WEB)
         cls.there.ip("link", "set", "wire0", "netns", cls.client.name)
         raise_client(cls.client, "wire0")
@@ -169,6 +170,17 @@ class Trunk(TestCase):
         self.assertIsNone(self.reload())
         self.assertLogged("needs a restart", self.agent)
         await_echo(self.client, "10.20.0.2")
+
+    def test_upgrades_keep_interfaces_and_change_their_routes(self):
+        index = self.there.run("cat", "/sys/class/net/lictor0.10/ifindex")
+        self.port["vlans"] = [network(10, gateway="10.10.0.9")]
+        self.agent.write("agent.json", self.config)
+        upgrade(self.agent)
+        self.assertTrue(eventually(lambda: "via 10.10.0.9" in self.there.ip("route")))
+        self.assertNotIn("10.20.0.2", self.there.ip("rule"))
+        self.assertEqual(self.there.run("cat", "/sys/class/net/lictor0.10/ifindex"), index)
+        with self.client.entered():
+            self.assertEqual(dig(self.agent, "10.10.0.2", "+tcp"), [WEB])
 
     def test_a_deleted_interface_returns(self):
         self.there.ip("link", "delete", "lictor0.20")
