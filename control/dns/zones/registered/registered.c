@@ -19,6 +19,9 @@
 // An instance that has rules.
 struct claimant {
         const struct service_record *record; // referenced
+        const struct node_record *node;      // likewise
+        uint16_t weight;
+        bool is_healthy;
         size_t refused_count;
         size_t claim_count;
         struct claim *claims[];
@@ -86,8 +89,14 @@ static struct claimant *claimant_create(struct registered *r, const struct servi
                             text);
         count = is_healthy ? job.records.count : 0;
         claimant = memory_get(sizeof(*claimant) + count * sizeof(struct claim *));
-        *claimant = (struct claimant){record, refused_count, count};
+        *claimant = (struct claimant){.record = record,
+                                      .node = store_node_get(r->options->store, job.service->node),
+                                      .weight = job.instance.weight,
+                                      .is_healthy = is_healthy,
+                                      .refused_count = refused_count,
+                                      .claim_count = count};
         record_take(&record->head);
+        record_take(&claimant->node->head);
         for (size_t i = 0; i < count; i++)
                 claimant->claims[i] = claims_take(&r->claims, &job.records.items[i]);
         record_list_fini(&job.records);
@@ -100,7 +109,19 @@ static void claimant_free(void *take_claimant)
         struct claimant *claimant = take_claimant;
 
         record_release(&claimant->record->head);
+        record_release(&claimant->node->head);
         free(claimant);
+}
+
+// A batch may name an instance several times, and a reload names them all.
+static bool is_current(const struct registered *r, const struct claimant *claimant)
+{
+        struct lictor_instance instance;
+
+        return publisher_describe(r->options->publisher, claimant->record, &instance) ==
+                   claimant->is_healthy &&
+               instance.weight == claimant->weight &&
+               store_node_get(r->options->store, instance.node) == claimant->node;
 }
 
 // New claims are taken before the old are released, so that unchanged names are not written.
@@ -112,13 +133,18 @@ static void on_instance(void *arg, const struct service_record *noted)
 
         if (!has_rules(noted))
                 return;
-        old = ordered_index_remove(r->claimants, noted->instance_key, noted->instance_key_len);
+        old = ordered_index_get(r->claimants, noted->instance_key, noted->instance_key_len);
         now = store_service_get(r->options->store, noted->service.node, noted->service.id);
-        if (has_rules(now) && acl_sees(publisher_identity(r->options->publisher), &now->head))
-                ordered_index_set(
-                    r->claimants, now->instance_key, now->instance_key_len,
-                    claimant_create(r, now,
-                                    old == NULL || old->record != now || old->refused_count == 0));
+        if (has_rules(now) && acl_sees(publisher_identity(r->options->publisher), &now->head)) {
+                const bool is_known = old != NULL && old->record == now;
+
+                if (is_known && is_current(r, old))
+                        return;
+                ordered_index_set(r->claimants, now->instance_key, now->instance_key_len,
+                                  claimant_create(r, now, !is_known || old->refused_count == 0));
+        } else {
+                ordered_index_remove(r->claimants, noted->instance_key, noted->instance_key_len);
+        }
         if (old == NULL)
                 return;
         while (old->claim_count > 0)
