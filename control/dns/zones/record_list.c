@@ -3,11 +3,29 @@
 #include "control/base/bytes/memory.h"
 #include "control/dns/zones/zone_set.h"
 
+#define LONG_LIST   8192u
+#define CHUNK_BYTES (2u << 20)
+
+// Long lists take large chunks, which go back to the system. Small blocks would stay with each
+// thread that has loaded a zone.
+static uint8_t *take_room(struct record_list *list, size_t size)
+{
+        if (list->count < LONG_LIST)
+                return arena_get(&list->arena, size);
+        size = (size + 7) & ~(size_t)7;
+        if (list->chunk_left < size) {
+                list->chunk = arena_get(&list->arena, CHUNK_BYTES);
+                list->chunk_left = CHUNK_BYTES;
+        }
+        list->chunk_left -= size;
+        return list->chunk + list->chunk_left;
+}
+
 void *record_list_add(struct record_list *list, uint16_t layer, const uint8_t *owner, size_t below,
                       const struct auth_record *record, size_t value_size)
 {
         const size_t length = AUTH_LAYER_BYTES + below + 1 + 2 + record->length;
-        uint8_t *value = arena_get(&list->arena, value_size + length), *bytes = value + value_size;
+        uint8_t *value = take_room(list, value_size + length), *bytes = value + value_size;
         uint8_t *type = bytes + auth_key(bytes, layer, owner, below);
 
         store_be16(type, record->type);

@@ -33,6 +33,8 @@ struct record_list {
         struct ordered_entry *items; /* value: room that the caller asked for */
         size_t count, capacity;
         struct arena arena;
+        uint8_t *chunk; /* in the arena */
+        size_t chunk_left;
 };
 
 /** Append a record. @below  bytes of @owner before the apex. returns  the item's value. */
