@@ -9,10 +9,10 @@ FROM ${BASE}
 
 COPY lictor_*.deb /tmp/
 # A fixed ID, so that volumes outlive the image. The package's configuration is for loopback only.
+# What it recommends are DPDK's drivers.
 RUN useradd --uid 8500 --user-group --home-dir /var/lib/lictor --shell /usr/sbin/nologin lictor \
  && apt-get update -q \
- && DEBIAN_FRONTEND=noninteractive apt-get install -qy --no-install-recommends \
-        /tmp/lictor_*.deb ca-certificates \
+ && DEBIAN_FRONTEND=noninteractive apt-get install -qy --install-recommends /tmp/lictor_*.deb \
  && apt-get clean \
  && rm -r /tmp/lictor_*.deb /var/lib/apt/lists/* /etc/lictor.d/lictor.hcl
 
