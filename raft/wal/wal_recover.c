@@ -182,16 +182,27 @@ static int begin_segment(struct recovery *r, uint64_t sequence, uint64_t positio
         return 0;
 }
 
-// Make a file that was never used before all zeros again from offset on. returns whether there was
-// anything else, or a negative errno.
-static int zero_unused(struct recovery *r, size_t offset)
+// Where the file's trailing zeros begin, or offset. A young segment is nearly all zeros.
+static size_t written_end(const struct recovery *r, size_t offset)
 {
-        const struct wal *wal = r->wal;
+        static const uint8_t page[4096];
         size_t end = r->length;
-        int ret;
 
+        while (end >= offset + sizeof(page) &&
+               memcmp(r->bytes + end - sizeof(page), page, sizeof(page)) == 0)
+                end -= sizeof(page);
         while (end > offset && r->bytes[end - 1] == 0)
                 end--;
+        return end;
+}
+
+// Make a file that was never used before all zeros again from offset on. returns whether there was
+// anything else, or a negative errno.
+static int zero_unused(struct recovery *r, size_t offset, size_t end)
+{
+        const struct wal *wal = r->wal;
+        int ret;
+
         if (end == offset)
                 return 0;
         memset(r->bytes + offset, 0, end - offset);
@@ -207,10 +218,12 @@ static int clear_behind(struct recovery *r, uint64_t end)
         static const uint8_t zeros[WAL_RECORD_HEADER_BYTES];
         struct wal *wal = r->wal;
         struct wal_record record;
+        const size_t written = written_end(r, end);
         bool torn = false;
         int ret = 0;
 
-        for (size_t offset = end; offset + WAL_RECORD_HEADER_BYTES <= r->length && ret == 0;
+        for (size_t offset = end;
+             offset < written && offset + WAL_RECORD_HEADER_BYTES <= r->length && ret == 0;
              offset += 8) {
                 if (!wal_record_begins(r->bytes, r->length, offset, wal->header.key))
                         continue;
@@ -224,7 +237,7 @@ static int clear_behind(struct recovery *r, uint64_t end)
                 torn = true;
         }
         if (ret == 0 && !wal->header.rewritten)
-                ret = zero_unused(r, end);
+                ret = zero_unused(r, end, written);
         if (ret < 0)
                 return wal_explain(r->error, ret, "%s: cannot cut its torn end", r->path);
         if (torn || ret > 0)
