@@ -122,6 +122,7 @@ static int run_agent(const struct agent_options *options, const struct config_re
                 error[0] = '\0';
                 status = agent_run(agent);
         } else {
+                successor_withdraw(agent);
                 report_failure(options->log, error);
         }
         if (!agent_stop(agent)) {

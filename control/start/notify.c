@@ -1,5 +1,6 @@
 #include "control/start/notify.h"
 
+#include "dataplane/handover/heritage.h"
 #include <errno.h>
 #include <inttypes.h>
 #include <stdbool.h>
@@ -117,8 +118,10 @@ int notifier_create(struct notifier **out, uv_loop_t *loop)
         uv_timer_init(loop, &notifier->watchdog);
         notifier->retry.data = notifier->watchdog.data = notifier;
         notifier->handles_open = 2;
+        // A successor is not heard before it is the main process.
         if (interval_ms > 0)
-                uv_timer_start(&notifier->watchdog, renew_watchdog, 0, interval_ms);
+                uv_timer_start(&notifier->watchdog, renew_watchdog,
+                               heritage_is_shared() ? interval_ms : 0, interval_ms);
         *out = notifier;
         return 0;
 }

@@ -9,6 +9,8 @@
 #include <unistd.h>
 
 #include "dataplane/port/ethdev_internal.h"
+#include <dirent.h>
+#include <stdlib.h>
 
 // net_tap has two for each queue, and one that keeps the interface.
 #define TAP_FD_MAX        (2u * ETHDEV_QUEUE_MAX + 1u)
@@ -86,10 +88,49 @@ static void discard_received(void *owner)
         }
 }
 
+// Without a way to tell, it counts as mapped.
+static bool is_mapped(const char *file)
+{
+        FILE *maps = fopen("/proc/self/maps", "re");
+        bool is_found = false;
+        char line[256];
+
+        if (maps == NULL)
+                return true;
+        while (!is_found && fgets(line, sizeof(line), maps) != NULL)
+                is_found = strstr(line, file) != NULL;
+        fclose(maps);
+        return is_found;
+}
+
+// Closing net_af_xdp (DPDK 22.11) unmaps its sockets' rings but leaves them open and bound.
+static void close_leaked_xdp_sockets(void)
+{
+        DIR *folder = opendir("/proc/self/fd");
+        const struct dirent *entry;
+
+        if (folder == NULL)
+                return;
+        while ((entry = readdir(folder)) != NULL) {
+                const int fd = (int)strtol(entry->d_name, NULL, 10);
+                char file[64] = "";
+                int domain = 0;
+
+                if (getsockopt(fd, SOL_SOCKET, SO_DOMAIN, &domain, &(socklen_t){sizeof(int)}) ==
+                        0 &&
+                    domain == AF_XDP &&
+                    readlinkat(dirfd(folder), entry->d_name, file, sizeof(file) - 1) > 0 &&
+                    !is_mapped(file))
+                        close(fd);
+        }
+        closedir(folder);
+}
+
 // If the successor fails, the keeper finds the device gone and opens it again.
 static void release(void *owner)
 {
         ethdev_port_release(owner);
+        close_leaked_xdp_sockets();
 }
 
 // Replace a queue's descriptors among @fds, which become -1. Its duplicates share their flags.

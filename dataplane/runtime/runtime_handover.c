@@ -50,17 +50,22 @@ void runtime_drop_handlers(struct runtime *rt)
         }
 }
 
+void runtime_pause_lcores(struct runtime *rt, bool is_paused)
+{
+        for (unsigned i = 0; i < rt->worker_count; i++)
+                if (rt->workers[i].is_eal)
+                        worker_give_way(rt->workers[i].worker, is_paused);
+        synchronize_rcu();
+        TSAN_ACQUIRE(SVC_READER_SYNC);
+}
+
 int runtime_yield(struct runtime *rt, const char *name, const struct heritage_sink *sink)
 {
         if (!runtime_keeper_stop(rt))
                 return -EBUSY;
         rt->keeper.is_running = rt->keeper.must_stop = rt->keeper.has_ended = false;
-        // Paused between two turns, an lcore holds no frame.
-        for (unsigned i = 0; *name == '\0' && i < rt->worker_count; i++)
-                if (rt->workers[i].is_eal)
-                        worker_give_way(rt->workers[i].worker, true);
-        synchronize_rcu();
-        TSAN_ACQUIRE(SVC_READER_SYNC);
+        if (*name == '\0')
+                runtime_pause_lcores(rt, true);
         handover_yield(name, sink);
         return 0;
 }
@@ -70,9 +75,7 @@ void runtime_resume(struct runtime *rt)
         char text[128];
 
         handover_resume();
-        for (unsigned i = 0; i < rt->worker_count; i++)
-                if (rt->workers[i].is_eal)
-                        worker_give_way(rt->workers[i].worker, false);
+        runtime_pause_lcores(rt, false);
         // Without a keeper the open ports still serve, and the next successor brings one.
         if (rt->port_count > 0 && !rt->keeper.is_running)
                 (void)runtime_keeper_start(rt, &(struct port_error){text, sizeof(text)});

@@ -19,6 +19,9 @@ const char *runtime_iova_mode(const struct runtime *rt);
 /** Take from the lcores the handlers that are not self-contained; they may be freed afterwards. */
 void runtime_drop_handlers(struct runtime *rt);
 
+/** Pause the lcores between two turns, when they hold no frame; or let them go on. */
+void runtime_pause_lcores(struct runtime *rt, bool is_paused);
+
 /** Stop the keeper, then handover_yield(). returns  0, or -EBUSY when a driver hangs. */
 int runtime_yield(struct runtime *rt, const char *name, const struct heritage_sink *sink);
 /** Undo all yields. */

@@ -255,6 +255,15 @@ int successor_serve(struct agent *agent, char *error, size_t error_size)
         return 0;
 }
 
+void successor_withdraw(const struct agent *agent)
+{
+        if (self.channel < 0 || agent->runtime == NULL)
+                return;
+        runtime_pause_lcores(agent->runtime, true);
+        while (!runtime_leave_sockets(agent->runtime))
+                usleep(1000);
+}
+
 void successor_fail(const char *error)
 {
         if (self.channel >= 0)

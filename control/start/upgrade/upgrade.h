@@ -44,6 +44,8 @@ json_t *successor_state(const char *name);
 int successor_catch_up(struct agent *agent, char *error, size_t error_size);
 /** Every part runs: wait until the predecessor receives no more questions. */
 int successor_serve(struct agent *agent, char *error, size_t error_size);
+/** The start has failed: have the workers answer what they have received, and take no more. */
+void successor_withdraw(const struct agent *agent);
 /** Tell the predecessor why the start has failed; it kills this process. */
 void successor_fail(const char *error);
 /** Hang up and free everything, before the loop closes. May be called again. */

@@ -8,12 +8,14 @@
 
 #include "control/base/bytes/memory.h"
 #include "control/base/process/listeners.h"
+#include "dataplane/handover/heritage.h"
 #include "lictor/address.h"
 
 struct grpc_listener {
         union uv_any_handle socket; // first: the listener is freed by its address
         demux_accept_fn accept;
         void *arg;
+        struct sockaddr_un file; // to be removed at the end; its path is empty without one
 };
 
 static void free_handle(uv_handle_t *handle)
@@ -44,17 +46,41 @@ static void on_connection(uv_stream_t *socket, int status)
         listener->accept(listener->arg, connection, text);
 }
 
-static int bind_unix(uv_pipe_t *pipe, const struct grpc_listener_options *options)
+// Not by uv_pipe_bind(), after which closing would remove the file under a successor.
+static int open_unix(const struct sockaddr_un *address)
 {
-        const char *path = ((const struct sockaddr_un *)options->address)->sun_path;
+        int fd = heritage_take_socket(SOCK_STREAM, address), ret;
         struct stat info;
+
+        if (fd >= 0)
+                return fd;
+        // The socket of a killed agent would keep the address in use.
+        if (lstat(address->sun_path, &info) == 0 && S_ISSOCK(info.st_mode))
+                unlink(address->sun_path);
+        fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+        if (fd < 0)
+                return -errno;
+        if (bind(fd, (const struct sockaddr *)address, sizeof(*address)) == 0)
+                return fd;
+        ret = -errno;
+        close(fd);
+        return ret;
+}
+
+static int bind_unix(struct grpc_listener *listener, const struct grpc_listener_options *options)
+{
+        const struct sockaddr_un *address = (const struct sockaddr_un *)options->address;
+        const char *path = address->sun_path;
+        const int fd = open_unix(address);
         int ret;
 
-        uv_pipe_init(options->loop, pipe, 0);
-        // The socket of a killed agent would keep the address in use.
-        if (lstat(path, &info) == 0 && S_ISSOCK(info.st_mode))
-                unlink(path);
-        ret = uv_pipe_bind(pipe, path);
+        uv_pipe_init(options->loop, &listener->socket.pipe, 0);
+        if (fd < 0)
+                return fd;
+        listener->file = *address;
+        heritage_offer_socket(fd);
+        ret = uv_pipe_open(&listener->socket.pipe, fd);
+
         if (ret == 0 && (chown(path, options->user, options->group) < 0 ||
                          (options->mode != UINT32_MAX && chmod(path, options->mode) < 0)))
                 return -errno;
@@ -75,7 +101,7 @@ int grpc_listener_open(const struct grpc_listener_options *options, struct grpc_
 
         if (listener == NULL)
                 return -ENOMEM;
-        ret = options->address->ss_family == AF_UNIX ? bind_unix(&listener->socket.pipe, options)
+        ret = options->address->ss_family == AF_UNIX ? bind_unix(listener, options)
                                                      : bind_tcp(&listener->socket.tcp, options);
         listener->socket.handle.data = listener;
         listener->accept = options->accept;
@@ -91,5 +117,7 @@ int grpc_listener_open(const struct grpc_listener_options *options, struct grpc_
 
 void grpc_listener_close(struct grpc_listener *take_listener)
 {
+        if (take_listener->file.sun_path[0] != '\0' && !heritage_is_shared())
+                unlink(take_listener->file.sun_path);
         uv_close(&take_listener->socket.handle, free_handle);
 }
