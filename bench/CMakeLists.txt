@@ -1,5 +1,5 @@
 # The other end-to-end benchmarks are scripts: socket, wire, visibility, idle.
-foreach(name beat_load churn http_fixed udp_echo)
+foreach(name beat_load churn counted_load http_fixed udp_echo)
   add_executable(bench_${name} ${name}.c)
   set_target_properties(bench_${name} PROPERTIES
     OUTPUT_NAME ${name} C_STANDARD 17 C_EXTENSIONS ON)

@@ -46,6 +46,7 @@ if(TARGET lictor)
     consul_rpc
     subscriptions
     snapshot_rpc
+    upgrade
     upstream
     follow
     follow_consul

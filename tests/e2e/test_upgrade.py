@@ -52,6 +52,19 @@ class LoneServer(TestCase):
         self.assertEqual(len(agent.get("/v1/kv/?keys")[1]), writer.count)
         self.assertEqual(Path(agent.folder, "pid").read_text(), str(agent.process.pid))
 
+    def test_unix_sockets_stay_until_the_last_process_ends(self):
+        agent = Agent()
+        paths = [Path(agent.folder, name) for name in ("http", "grpc")]
+        agent.config["addresses"] = {path.name: f"127.0.0.1 unix://{path}" for path in paths}
+        agent.config["ports"]["grpc"] = free_port()
+        upgrade(self.enterContext(agent))
+        for path in paths:
+            with socket.socket(socket.AF_UNIX) as client:
+                client.connect(str(path))
+        agent.signal(signal.SIGTERM)
+        agent.wait()
+        self.assertFalse(any(path.exists() for path in paths))
+
     def test_what_fails_early_changes_nothing(self):
         agent = self.start()
         with asking(agent):
