@@ -18,7 +18,7 @@
 
 #define HEADERS  42u
 #define ID_COUNT 65536u
-#define TURN_US 20u
+#define TURN_US  20u
 #define GRACE_S  0.3
 
 static const uint8_t query[] = "\0\0\1\0\0\1\0\0\0\0\0\0\3web\7service\6consul\0\0\1\0\1";
@@ -45,7 +45,8 @@ static double now_s(void)
 
 static void write_frame(uint8_t *frame, const struct sockaddr_in *to)
 {
-        static const uint8_t head[] = "\2\0\0\0\0\2\2\0\0\0\0\1\x08\0\x45\0\0\0\0\0\0\0\x40\x11\0\0\x0a\x63\0\1";
+        static const uint8_t head[] =
+            "\2\0\0\0\0\2\2\0\0\0\0\1\x08\0\x45\0\0\0\0\0\0\0\x40\x11\0\0\x0a\x63\0\1";
         uint32_t sum = 0;
 
         memcpy(frame, head, sizeof(head));
@@ -102,8 +103,11 @@ static void collect(struct load *load)
                 count_answer(load, answer, (size_t)length);
         while (q != NULL && (count = port_operations(q)->receive(q, packets, PORT_BURST_MAX)) > 0) {
                 for (unsigned i = 0; i < count; i++)
-                        if (packets[i].length > HEADERS && load_be16(packets[i].data + 12) == 0x800 && packets[i].data[23] == IPPROTO_UDP)
-                                count_answer(load, packets[i].data + HEADERS, packets[i].length - HEADERS);
+                        if (packets[i].length > HEADERS &&
+                            load_be16(packets[i].data + 12) == 0x800 &&
+                            packets[i].data[23] == IPPROTO_UDP)
+                                count_answer(load, packets[i].data + HEADERS,
+                                             packets[i].length - HEADERS);
                 port_operations(q)->drop(q, packets, count);
         }
 }
@@ -129,8 +133,10 @@ static void run(struct load *load, double rate)
         ended_s = now_s();
         while (now_s() < ended_s + GRACE_S)
                 collect(load);
-        printf("{\"sent\": %lu, \"lost\": %lu, \"wrong\": %lu, \"rate\": %.0f, \"silence_ms\": %.2f}\n",
-               load->sent, load->sent - load->answered, load->wrong, (double)load->sent / (ended_s - began_s),
+        printf("{\"sent\": %lu, \"lost\": %lu, \"wrong\": %lu, \"rate\": %.0f, \"silence_ms\": "
+               "%.2f}\n",
+               load->sent, load->sent - load->answered, load->wrong,
+               (double)load->sent / (ended_s - began_s),
                1e3 * MAX(load->silence_s, ended_s - load->answered_s));
 }
 
@@ -142,7 +148,8 @@ static struct port_queue *open_device(const char *device)
         const struct port_error error = {text, sizeof(text)};
         struct ethdev_port *port;
 
-        if (eal_start(eal, ARRAY_LEN(eal), &error) < 0 || ethdev_port_open(&config, &port, &error) < 0) {
+        if (eal_start(eal, ARRAY_LEN(eal), &error) < 0 ||
+            ethdev_port_open(&config, &port, &error) < 0) {
                 fprintf(stderr, "%s\n", text);
                 exit(1);
         }

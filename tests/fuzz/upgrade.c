@@ -16,7 +16,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         if (upgrade_message_parse(data, size, &message) < 0)
                 return 0;
         length = upgrade_message_head(&message, head);
-        if (length + message.body_length != size || message.body != data + length || memcmp(head, data, length) != 0)
+        if (length + message.body_length != size || message.body != data + length ||
+            memcmp(head, data, length) != 0)
                 abort();
         return 0;
 }

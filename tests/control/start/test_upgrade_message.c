@@ -41,6 +41,7 @@ Test(upgrade_message, malformed_ones_are_refused_and_unknown_types_are_not)
 
         for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
                 memcpy(bytes, cases[i].begin, sizeof(cases[i].begin));
-                cr_expect_eq(upgrade_message_parse(bytes, cases[i].length, &message), cases[i].result, "case %zu", i);
+                cr_expect_eq(upgrade_message_parse(bytes, cases[i].length, &message),
+                             cases[i].result, "case %zu", i);
         }
 }

@@ -29,8 +29,9 @@ static struct vhost_step say(struct sent sent)
 static void start_ring(void)
 {
         static const struct sent steps[] = {
-            {2, 0, {FEATURES}}, {5, 1, {1, 0, sizeof(memory), USER}}, {8, 0, {VALUE(8)}},
-            {9, 0, {0, USER, USER + 1024, USER + 2048}}, {12, 1, {0}}, {18, 0, {VALUE(1)}}};
+            {2, 0, {FEATURES}}, {5, 1, {1, 0, sizeof(memory), USER}},
+            {8, 0, {VALUE(8)}}, {9, 0, {0, USER, USER + 1024, USER + 2048}},
+            {12, 1, {0}},       {18, 0, {VALUE(1)}}};
 
         session = (struct vhost_session){.offered = FEATURES};
         for (size_t i = 0; i < ARRAY_LEN(steps); i++) {
@@ -78,7 +79,9 @@ Test(vhost_session, a_message_may_stop_the_ring_or_end_the_session)
 
         for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
                 start_ring();
-                cr_expect_eq(say(cases[i].sent).kind == VHOST_END, cases[i].ends, "%s", cases[i].what);
-                cr_expect(cases[i].ends || !vhost_session_queue(&session, 0, &queue), "%s", cases[i].what);
+                cr_expect_eq(say(cases[i].sent).kind == VHOST_END, cases[i].ends, "%s",
+                             cases[i].what);
+                cr_expect(cases[i].ends || !vhost_session_queue(&session, 0, &queue), "%s",
+                          cases[i].what);
         }
 }
