@@ -35,6 +35,7 @@ struct metric {
         size_t prefix_length;    /* of "consul." or its like, once gathered */
 };
 
+/** A METRIC_SAMPLE without labels. @summary  copied. */
 struct metric metric_of_summary(const char *name, const char *help, const struct summary *summary);
 
 /** For qsort(): by name, samples before a gauge of their name, then by labels. */

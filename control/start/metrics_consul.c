@@ -305,7 +305,7 @@ void metrics_add_consul(struct metric_list *list, const struct agent *agent)
                 add_autopilot(list, agent->server);
                 add_changes(list, agent->server);
                 metric_add_summary(list, "consul.raft.leader.lastContact",
-                                   "Milliseconds since the leader heard each follower.",
+                                   "Milliseconds by which a follower's answer is overdue.",
                                    &telemetry_figures(agent)->follower_contact);
         }
         if (agent->runtime != NULL)

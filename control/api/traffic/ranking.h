@@ -25,6 +25,7 @@ struct ranking {
         struct ranked entries[RANKING_SIZE];
 };
 
+/** Count a key @weight times. @key  copied. */
 void ranking_add(struct ranking *ranking, const char *key, uint64_t weight);
 
 /** Sort the entries, the most frequent first. Nothing may be added afterwards. */

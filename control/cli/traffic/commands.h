@@ -5,6 +5,7 @@
 
 #include "control/cli/cli.h"
 
+/** Arguments begin behind the command's name. returns  the exit status. */
 int command_capture(int argc, char *const argv[]);
 int command_top(int argc, char *const argv[]);
 

@@ -22,6 +22,7 @@ __attribute__((format(printf, 3, 4))) static void line(struct top_screen *s, enu
         va_list arguments;
 
         va_start(arguments, format);
+        // NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): va_start is right above
         vsnprintf(text, sizeof(text), format, arguments);
         va_end(arguments);
         terminal_safe(text, safe, sizeof(safe));

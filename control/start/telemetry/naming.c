@@ -43,9 +43,11 @@ static void rename_metric(struct metric *metric, const char *prefix, char name[N
         metric->name = name;
         if (!metric->has_labels_in_name)
                 return;
-        for (unsigned i = 0; i < metric->label_count; i++)
-                snprintf(name + strlen(name), NAME_SIZE - strlen(name), ".%s",
-                         metric->labels[i].value);
+        for (unsigned i = 0; i < metric->label_count; i++) {
+                const struct metric_label label = metric->labels[i];
+
+                snprintf(name + strlen(name), NAME_SIZE - strlen(name), ".%s", label.value);
+        }
         metric->label_count = 0;
 }
 

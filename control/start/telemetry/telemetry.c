@@ -1,5 +1,6 @@
 #include "control/start/telemetry/telemetry.h"
 
+#include <math.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -36,14 +37,19 @@ struct telemetry {
         char hostname[HOST_NAME_MAX + 1];
 };
 
+// Less the time between heartbeats, which alone exceeds the 200 ms at which alerts made for Consul
+// fire: its leader calls idle followers more often.
 static void sample_followers(struct telemetry *t)
 {
         struct raft_node_peer peers[RAFT_SERVER_MAX];
         const unsigned count = raft_node_peers(server_raft_node(t->agent->server), peers);
+        struct raft_node_options timing = {0};
 
+        raft_node_options_init(&timing, t->agent->config->cluster.raft_multiplier);
         for (unsigned i = 0; i < count; i++)
                 if (!peers[i].leader && peers[i].last_contact_ms != UINT64_MAX)
-                        summary_add(&t->figures.follower_contact, (double)peers[i].last_contact_ms,
+                        summary_add(&t->figures.follower_contact,
+                                    fmax(0, (double)peers[i].last_contact_ms - timing.heartbeat_ms),
                                     time(NULL));
 }
 

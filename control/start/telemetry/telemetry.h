@@ -13,7 +13,7 @@
 struct agent;
 
 struct telemetry_figures {
-        struct summary follower_contact; /* on the leader: since each follower last answered */
+        struct summary follower_contact; /* on the leader: how overdue each follower is */
         struct summary dns_answer;       /* workers' busy time per answer, a mean for each tick */
         double dns_busy_ms;
         uint64_t sink_failures;
