@@ -239,7 +239,7 @@ static int check_devices(struct build *build, const struct runtime_config *datap
 
 static int check_together(struct build *build, const struct runtime_config *dataplane)
 {
-        char error[512];
+        char error[512] = "";
 
         if (network_config_check(dataplane, &(struct port_error){error, sizeof(error)}) < 0)
                 return lines_add(&build->errors, "%s", error);

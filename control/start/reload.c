@@ -22,7 +22,7 @@
 #include "control/start/upgrade/upgrade.h"
 #include "control/wire/tls/context.h"
 #include "dataplane/plane/plane.h"
-#include "dataplane/runtime/networks/network_change.h"
+#include "dataplane/runtime/network_change.h"
 
 // Reads files, which may lie on a disk that hangs, and parses what may be thousands of services.
 static int build_again(const struct config_input *input, struct config **out, char *error,

@@ -63,6 +63,7 @@ struct reflect_table *reflect_table_create(const struct reflect_binding bindings
 void reflect_table_set_health(struct reflect_table *table, size_t index,
                               struct reflect_health health);
 
+/** The number of its bindings. */
 size_t reflect_table_count(const struct reflect_table *table);
 
 /**

@@ -6,7 +6,7 @@
 
 #include "dataplane/port/thread.h"
 #include "dataplane/runtime/dpdk_port.h"
-#include "dataplane/runtime/networks/network_change.h"
+#include "dataplane/runtime/network_change.h"
 #include "dataplane/runtime/runtime_internal.h"
 
 #define LOOK_INTERVAL_MS    100u

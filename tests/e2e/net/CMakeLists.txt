@@ -15,6 +15,6 @@ if(TARGET lictor)
       LABELS e2e TIMEOUT 600 SKIP_RETURN_CODE 77 RUN_SERIAL ON
       ENVIRONMENT "LICTOR_BINARY=$<TARGET_FILE:lictor>;PYTHONDONTWRITEBYTECODE=1")
   endforeach()
-  # Its workers sleep.
-  set_tests_properties(e2e_net_auto PROPERTIES RUN_SERIAL OFF)
+  # Their workers sleep.
+  set_tests_properties(e2e_net_auto e2e_net_networks PROPERTIES RUN_SERIAL OFF)
 endif()

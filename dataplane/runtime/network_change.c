@@ -1,4 +1,4 @@
-#include "dataplane/runtime/networks/network_change.h"
+#include "dataplane/runtime/network_change.h"
 
 #include <errno.h>
 #include <stdlib.h>
