@@ -123,7 +123,9 @@ void runtime_stop(struct runtime *take_rt)
         destroy_workers(rt);
         runtime_xdp_close(rt);
         runtime_dpdk_close(rt);
-        runtime_restore_cpus(rt);
+        // A successor polls on them now.
+        if (!heritage_is_shared())
+                runtime_restore_cpus(rt);
         close(rt->slow_fd);
         free(rt->guard_rules);
         free(rt->guard);

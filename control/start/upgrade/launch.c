@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "control/base/bytes/memory.h"
+#include "control/base/text/json_text.h"
 #include "control/start/upgrade/upgrade_internal.h"
 #include "dataplane/port/thread.h"
 #include "lictor/bytes.h"
@@ -23,12 +24,31 @@ static struct {
         cpu_set_t cpus; // before threads left the lcores' CPUs
 } origin;
 
-void launch_remember(const char *program, char *const argv[])
+void launch_remember(const json_t *offer, char *const argv[])
 {
+        const json_t *cpus = json_object_get(offer, "CPUs");
+
         snprintf(origin.program, sizeof(origin.program), "%s",
-                 program != NULL ? program : (const char *)getauxval(AT_EXECFN));
+                 offer != NULL ? json_text(offer, "Program") : (const char *)getauxval(AT_EXECFN));
         origin.argv = argv;
         (void)sched_getaffinity(0, sizeof(origin.cpus), &origin.cpus);
+        for (size_t i = 0; i < json_array_size(cpus); i++)
+                CPU_SET((size_t)json_integer_value(json_array_get(cpus, i)), &origin.cpus);
+}
+
+json_t *launch_cpus(void)
+{
+        json_t *cpus = json_array();
+
+        for (size_t cpu = 0; cpu < CPU_SETSIZE; cpu++)
+                if (CPU_ISSET(cpu, &origin.cpus))
+                        json_array_append_new(cpus, json_integer((json_int_t)cpu));
+        return cpus;
+}
+
+void launch_take_all_cpus(void)
+{
+        (void)sched_setaffinity(0, sizeof(origin.cpus), &origin.cpus);
 }
 
 const char *launch_program(void)
@@ -79,7 +99,6 @@ static void *spawn(void *arg)
         argv[1] = command;
         environment[0] = variable;
         pass_capabilities();
-        (void)sched_setaffinity(0, sizeof(origin.cpus), &origin.cpus);
         sigemptyset(&none);
         posix_spawnattr_init(&attributes);
         posix_spawnattr_setsigmask(&attributes, &none);
@@ -98,7 +117,7 @@ static void *spawn(void *arg)
         return NULL;
 }
 
-// Capabilities and CPUs belong to a thread. Those of the pool start scripts, which must not get
+// Capabilities belong to a thread. Those of the pool start scripts, which must not get
 // them, so the successor has a thread of its own.
 void launch_in_pool(uv_work_t *work)
 {

@@ -254,12 +254,12 @@ static void on_launched(uv_work_t *work, int status)
 static int send_offer(const struct upgrade *u)
 {
         const struct config *config = u->agent->config;
-        json_t *offer = json_pack("{s:s, s:i, s:s, s:b, s:s, s:s, s:O*, s:O*}", "Program",
-                                  launch_program(), "PID", getpid(), "DataDir", config->data_dir,
-                                  "Server", config->server, "Address", config->advertise_address,
-                                  "IOVAMode", runtime_iova_mode(u->agent->runtime), "Settings",
-                                  u->launch.is_rollback ? config->merged : NULL, "Reloaded",
-                                  u->launch.is_rollback ? u->reloaded : NULL);
+        json_t *offer = json_pack(
+            "{s:s, s:i, s:o, s:s, s:b, s:s, s:s, s:O*, s:O*}", "Program", launch_program(), "PID",
+            getpid(), "CPUs", launch_cpus(), "DataDir", config->data_dir, "Server", config->server,
+            "Address", config->advertise_address, "IOVAMode", runtime_iova_mode(u->agent->runtime),
+            "Settings", u->launch.is_rollback ? config->merged : NULL, "Reloaded",
+            u->launch.is_rollback ? u->reloaded : NULL);
         const int ret = channel_send_json(u->channel, UPGRADE_OFFER, offer);
 
         json_decref(offer);

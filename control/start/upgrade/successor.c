@@ -15,6 +15,8 @@
 #include "dataplane/runtime/runtime_handover.h"
 #include "lictor/version.h"
 
+#define DESCRIPTOR_ROOM 1000
+
 // It begins before the agent exists.
 static struct {
         int channel; // -1 without a predecessor
@@ -128,10 +130,13 @@ int successor_begin(char *const argv[])
                 return -errno;
         if (child > 0)
                 _exit(0);
-        launch_remember(json_text(self.offer, "Program"), argv);
+        launch_remember(self.offer, argv);
         // A rollback would be called "exe".
         (void)prctl(PR_SET_NAME, basename(launch_program()));
         inherit_watchdog();
+        // Once there are threads the descriptor table takes a kernel grace period to grow, which
+        // could fall into the ports' pause.
+        (void)close(fcntl(self.channel, F_DUPFD, DESCRIPTOR_ROOM));
         return channel_say(self.channel, UPGRADE_HELLO, (uint32_t)getpid(), LICTOR_VERSION);
 }
 
@@ -230,6 +235,7 @@ int successor_catch_up(struct agent *agent, char *error, size_t error_size)
         self.resolver = agent->dns_resolver;
         if (!agent->stopping)
                 report_and_wait(UPGRADE_CAUGHT_UP, "", &agent->loop);
+        launch_take_all_cpus();
         return agent->stopping ? -ECANCELED : 0;
 }
 

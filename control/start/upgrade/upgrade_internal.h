@@ -95,8 +95,12 @@ void requests_answer(struct upgrade *upgrade, enum upgrade_outcome outcome, cons
     __attribute__((format(printf, 3, 4)));
 
 // launch.c
-// @program  where new releases are installed; NULL: where this process was started from.
-void launch_remember(const char *program, char *const argv[]);
+// @offer  the predecessor's, or NULL.
+void launch_remember(const json_t *offer, char *const argv[]);
+// A successor starts on the control plane's CPUs, to leave the old lcores alone. It is told all
+// CPUs of the agent, and takes them just before it places its own lcores.
+json_t *launch_cpus(void);
+void launch_take_all_cpus(void);
 const char *launch_program(void);
 // For libuv's pool. @work  of a struct upgrade_launch.
 void launch_in_pool(uv_work_t *work);
