@@ -159,8 +159,8 @@ struct queries {
 };
 
 static inline void classify_all(struct burst *b, const struct frame_host *host, struct queries *q,
-                                bool with_sources, const struct trunk *trunk,
-                                struct leftovers *leftovers, struct runtime_counters *counters)
+                                bool with_sources, bool is_trunk, struct leftovers *leftovers,
+                                struct runtime_counters *counters)
 {
         unsigned message_count = 0;
 
@@ -168,10 +168,10 @@ static inline void classify_all(struct burst *b, const struct frame_host *host, 
                 struct port_packet *p = &b->packets[i];
                 struct frame_info *info = &b->infos[i];
                 const bool is_plain =
-                    trunk != NULL ? trunk_classify_plain(trunk, p->data, p->length, p->capacity,
-                                                         p->checksums, info)
-                                  : frame_classify_plain(host, host->dns_port, p->data, p->length,
-                                                         p->capacity, p->checksums, info);
+                    is_trunk ? trunk_classify_plain(host->trunk, p->data, p->length, p->capacity,
+                                                    p->checksums, info)
+                             : frame_classify_plain(host, host->dns_port, p->data, p->length,
+                                                    p->capacity, p->checksums, info);
 
                 if (__builtin_expect(!is_plain, 0) &&
                     !classify_other(b, i, host, leftovers, counters))
@@ -189,17 +189,22 @@ static inline void classify_all(struct burst *b, const struct frame_host *host, 
         q->count = message_count;
 }
 
+STAGE void classify_trunk(struct burst *b, const struct frame_host *host, struct queries *q,
+                          bool with_sources, struct leftovers *leftovers,
+                          struct runtime_counters *counters)
+{
+        classify_all(b, host, q, with_sources, true, leftovers, counters);
+}
+
 // The loop is compiled three times, so that VLANs and sources cost nothing where there are none.
 STAGE void classify(struct burst *b, const struct frame_host *host, struct queries *q,
                     bool with_sources, struct leftovers *leftovers,
                     struct runtime_counters *counters)
 {
-        if (host->trunk != NULL)
-                classify_all(b, host, q, with_sources, host->trunk, leftovers, counters);
-        else if (with_sources)
-                classify_all(b, host, q, true, NULL, leftovers, counters);
+        if (with_sources)
+                classify_all(b, host, q, true, false, leftovers, counters);
         else
-                classify_all(b, host, q, false, NULL, leftovers, counters);
+                classify_all(b, host, q, false, false, leftovers, counters);
 }
 
 #define SWAP(a, b)                                                                                 \
@@ -325,7 +330,8 @@ void burst_serve_frames(struct burst *b, const struct frame_host *host, const st
         struct queries q;
 
         b->send_count = 0;
-        classify(b, host, &q, needs_sources(env, guard), &leftovers, counters);
+        (host->trunk != NULL ? classify_trunk : classify)(b, host, &q, needs_sources(env, guard),
+                                                          &leftovers, counters);
         settle_leftovers(b, host, &leftovers, counters);
         if (q.count == 0)
                 return;
