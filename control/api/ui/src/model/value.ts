@@ -13,8 +13,9 @@ export interface Written {
 
 export const toArray = (bytes: Bytes) => Uint8Array.from(bytes, (byte) => byte.charCodeAt(0));
 
+/** Each byte becomes a UTF-16 unit in native code: this runs over the whole value at every key. */
 export const fromArray = (array: ArrayLike<number>): Bytes =>
-  Array.from(array, (byte) => String.fromCharCode(byte)).join("");
+  new TextDecoder("utf-16le").decode(new Uint16Array(array));
 
 export function asHex(bytes: Bytes): Written {
   const pairs = Array.from(

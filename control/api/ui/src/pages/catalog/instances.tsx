@@ -1,7 +1,7 @@
 // Instances and their checks, for the pages of a service and of a node.
 import { useRef } from "preact/hooks";
 import type { Check, Instance, Status } from "../../model/catalog";
-import { hostPort } from "../../model/format";
+import { compareText, hostPort } from "../../model/format";
 import { byStatus, statusSince, tally, verdict, worstOf } from "../../model/health";
 import { keepOrder } from "../../model/lists";
 import { Copy } from "../../parts/copy";
@@ -132,7 +132,8 @@ export function Instances({
   of: Owner;
   linked?: string;
 }) {
-  const items = [...instances].sort(byStatus).map((instance): Item => {
+  const sorted = [...instances].sort((a, b) => byStatus(a, b) || compareText(a.ID, b.ID));
+  const items = sorted.map((instance): Item => {
     const since = statusSince(instance.Status, instance.Checks);
     return {
       key: `${instance.Node}/${instance.ID}`,

@@ -40,8 +40,14 @@ const allKinds = (): Source<ConfigEntry[]> => ({
   key: apiUrl("config", {}),
   async read(context) {
     const readings: Reading<ConfigEntry[]>[] = [];
-    for (const kind of KINDS)
-      readings.push(await polled<ConfigEntry[]>(`config/${kind}`, POLL_MS, LIST).read(context));
+    for (const kind of KINDS) {
+      try {
+        readings.push(await polled<ConfigEntry[]>(`config/${kind}`, POLL_MS, LIST).read(context));
+      } catch (error) {
+        // Older servers know fewer kinds.
+        if (!String(error).includes("invalid config entry kind")) throw error;
+      }
+    }
     return {
       value: readings.flatMap((reading) => reading.value),
       pauseMs: POLL_MS,
