@@ -6,6 +6,7 @@
 #include "control/base/log/log.h"
 #include "dataplane/runtime/runtime.h"
 
+/** At the start, and after placement_follow has moved threads. context  control thread. */
 void placement_report(const struct runtime *runtime, const struct log *log);
 
 #endif

@@ -43,6 +43,7 @@ struct cpu_plan {
 void cpu_plan_make(const struct cpu_topology *topology, const struct cpu_demand ports[],
                    unsigned port_count, unsigned lcore_max, struct cpu_plan *out);
 
+/** returns  how many CPUs it has. */
 unsigned cpu_mask_count(const struct cpu_mask *mask);
 
 #endif
