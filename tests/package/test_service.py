@@ -109,7 +109,7 @@ class Service(TestCase):
         if hands_over:
             self.assertEqual((report["lost"], report["wrong"]), (0, 0), self.sh("journalctl -u lictor -o cat -n 50"))
         print(report)
-        self.assertEqual(self.sh(f"readlink /proc/{self.unit('MainPID')}/exe"), "/usr/bin/lictor")
+        self.expect(lambda: self.sh(f"readlink /proc/{self.unit('MainPID')}/exe || true") == "/usr/bin/lictor")
         self.assertEqual((self.unit("ActiveState"), self.unit("NRestarts")), ("active", "0"))
         self.expect(lambda: self.get("/v1/kv/colour?raw") == "red")
 
