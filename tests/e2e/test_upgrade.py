@@ -168,6 +168,17 @@ class Cluster(TestCase):
         os.waitpid(server.process.pid, os.WUNTRACED)
         self.assertIn("unchanged", upgrade(client, "-timeout=200ms", status=1))
 
+    def test_questions_that_need_servers_wait_for_the_new_process(self):
+        other = self.enterContext(Agent({"datacenter": "dc2"}))
+        server = self.enterContext(Agent({"retry_join_wan": [f"127.0.0.1:{other.config['ports']['serf_wan']}"]}))
+        client = self.enterContext(joining(server, "client", server=False, dns_config={"allow_stale": False}))
+        register_web(other)
+        register_web(client)
+        for agent, name in ((client, "web.service.consul"), (server, "web.service.dc2.consul")):
+            agent.dig_until([WEB], name)
+            with asking(agent, name):
+                upgrade(agent)
+
     def test_an_agent_that_follows(self):
         server = self.enterContext(Agent())
         register_web(server)

@@ -22,6 +22,7 @@ void requests_answer(struct upgrade *upgrade, enum upgrade_outcome outcome, cons
         va_list arguments;
 
         va_start(arguments, format);
+        // NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): va_start is right above
         vsnprintf(text, sizeof(text), format, arguments);
         va_end(arguments);
         if (outcome == UPGRADE_DONE)

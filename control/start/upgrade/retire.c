@@ -9,6 +9,7 @@
 #include "control/agent/tokens/tokens.h"
 #include "control/api/api.h"
 #include "control/cluster/server/server.h"
+#include "control/gossip/serf.h"
 #include "control/start/start.h"
 #include "control/start/upgrade/upgrade_internal.h"
 #include "control/state/acl/identity.h"
@@ -21,6 +22,24 @@
 bool upgrade_dns_is_ready(const struct agent *agent)
 {
         return !plane_zone(agent->dataplane)->unready && own_rights_of_dns(agent) != acl_nobody();
+}
+
+int upgrade_joined_pools(const struct agent *agent)
+{
+        int pools = 0;
+
+        for (enum member_pool pool = 0; agent->members != NULL && pool < MEMBER_POOL_COUNT;
+             pool++) {
+                const struct serf *serf = members_serf(agent->members, pool);
+
+                for (size_t i = 0; serf != NULL && i < serf_member_count(serf); i++) {
+                        const struct serf_member *member = serf_member_at(serf, i);
+
+                        if (member != serf_self(serf) && member->status == SERF_ALIVE)
+                                pools |= 1 << pool;
+                }
+        }
+        return pools;
 }
 
 // A socket that cannot be kept is bound anew by the successor.
@@ -51,8 +70,9 @@ static void stop_control_plane(struct upgrade *upgrade)
         struct agent *agent = upgrade->agent;
 
         r->state =
-            json_pack("{s:b, s:o*, s:O*}", "Ready", upgrade_dns_is_ready(agent), "Checks",
-                      local_check_states(agent->local), "Tokens", tokens_given(agent->tokens));
+            json_pack("{s:b, s:i, s:o*, s:O*}", "Ready", upgrade_dns_is_ready(agent), "Pools",
+                      upgrade_joined_pools(agent), "Checks", local_check_states(agent->local),
+                      "Tokens", tokens_given(agent->tokens));
         heritage_give_sockets(&(struct heritage_sink){keep_socket, r});
         heritage_set_shared(true);
         deputy_start(&upgrade->deputy, agent->dns_resolver);

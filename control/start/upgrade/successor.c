@@ -16,6 +16,8 @@
 #include "lictor/version.h"
 
 #define DESCRIPTOR_ROOM 1000
+// The other members may have died meanwhile.
+#define REJOIN_MAX_MS 5000u
 
 // It begins before the agent exists.
 static struct {
@@ -215,8 +217,18 @@ static void wake(uv_timer_t *timer)
         (void)timer;
 }
 
+// Names of other datacenters would fail until gossip has found their servers again.
+static bool has_caught_up(const struct agent *agent, uint64_t began_ms)
+{
+        if (json_is_true(successor_state("Ready")) && !upgrade_dns_is_ready(agent))
+                return false;
+        return uv_now(&agent->loop) >= began_ms + REJOIN_MAX_MS ||
+               (json_integer_value(successor_state("Pools")) & ~upgrade_joined_pools(agent)) == 0;
+}
+
 int successor_catch_up(struct agent *agent, char *error, size_t error_size)
 {
+        const uint64_t began_ms = uv_hrtime() / 1000000;
         uv_timer_t timer;
 
         if (self.channel < 0)
@@ -227,8 +239,7 @@ int successor_catch_up(struct agent *agent, char *error, size_t error_size)
                 return -ENOMEM;
         uv_timer_init(&agent->loop, &timer);
         uv_timer_start(&timer, wake, 1, 1);
-        while (self.channel >= 0 && !agent->stopping && json_is_true(successor_state("Ready")) &&
-               !upgrade_dns_is_ready(agent))
+        while (self.channel >= 0 && !agent->stopping && !has_caught_up(agent, began_ms))
                 uv_run(&agent->loop, UV_RUN_ONCE);
         uv_close((uv_handle_t *)&timer, NULL);
         uv_run(&agent->loop, UV_RUN_NOWAIT);

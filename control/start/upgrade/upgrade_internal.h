@@ -37,7 +37,7 @@ struct retirement {
 
 // Questions that need servers, held for the successor.
 struct deputy {
-        TAILQ_HEAD(, held_question) questions; // those sent come first
+        TAILQ_HEAD(held_questions, held_question) questions; // those sent come first
         uint32_t last_id;
         int channel; // -1 while nobody can answer
 };
@@ -108,6 +108,8 @@ void launch_in_pool(uv_work_t *work);
 // retire.c
 // Whether DNS answers from a complete table with the rights of its token.
 bool upgrade_dns_is_ready(const struct agent *agent);
+// A bit for each gossip pool in which another member is alive.
+int upgrade_joined_pools(const struct agent *agent);
 // Goes on as far as it can without waiting. returns  whether the data directory is free.
 bool retire_step(struct upgrade *upgrade);
 void retire_fini(struct retirement *retirement);
