@@ -158,7 +158,7 @@ class Cluster(TestCase):
         acl = {"enabled": True, "default_policy": "deny"}
         server = self.enterContext(Agent({"acl": {**acl, "tokens": {"initial_management": "root", "default": "root"}}}))
         client = self.enterContext(joining(server, "client", server=False, acl=acl))
-        client.put("/v1/agent/token/default?token=root", {"Token": "root"})
+        eventually(lambda: client.request("PUT", "/v1/agent/token/default?token=root", {"Token": "root"})[0] == 200)
         register_web(client)
         with asking(client), asking(server):
             upgrade(client)

@@ -72,6 +72,7 @@ struct http_connection {
         char *out; // head, or a part of a body that is made while it is sent
         size_t out_at, out_len, out_capacity;
         size_t body_at;
+        bool was_answered; // at least once
         bool has_body;
         bool is_last; // nothing comes behind what is in out
 

@@ -352,6 +352,9 @@ static bool is_in_use(const struct http_connection *connection, uint64_t now_ms)
 {
         const struct http_request *request = connection->request;
 
+        // A client repeats a request only if the connection had been used before.
+        if (request == NULL && !connection->was_answered)
+                return true;
         if (request != NULL && request->is_stream)
                 return false;
         return now_ms - connection->active_ms < DRAIN_QUIET_MS ||

@@ -142,6 +142,7 @@ bool http_send_begin(struct http_connection *connection)
         connection->closes = connection->closes || connection->has_unread ||
                              connection->server->draining ||
                              (answer->read != NULL && connection->is_old);
+        connection->was_answered = true;
         put_head(connection, answer);
         http_reply_tell(request);
         connection->body_at = 0;
