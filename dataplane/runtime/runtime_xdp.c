@@ -124,8 +124,18 @@ static void yield(void *owner, const struct heritage_sink *sink)
         release(owner);
 }
 
+static int adopt(void *owner)
+{
+        const struct runtime *rt = owner;
+        int ret = 0;
+
+        for (unsigned i = 0; i < rt->xdp.port_count && ret == 0; i++)
+                ret = xdp_port_attract(rt->xdp.ports[i]);
+        return ret;
+}
+
 static const struct handover_operations operations = {
-    .describe = describe, .release = release, .yield = yield};
+    .describe = describe, .release = release, .yield = yield, .adopt = adopt};
 
 int runtime_xdp_open(struct runtime *rt, const struct runtime_config *config,
                      const struct port_error *error)

@@ -9,6 +9,7 @@
 #include <sys/param.h>
 #include <unistd.h>
 
+#include "dataplane/handover/devices.h"
 #include "dataplane/port/kernel_interface.h"
 #include "dataplane/port/xdp/xdp_filter.h"
 #include "dataplane/port/xdp/xdp_queue.h"
@@ -76,7 +77,7 @@ static int read_mtu(struct xdp_port *port, const char *interface)
 static int add_socket(struct xdp_port *port, const char *interface, unsigned receive_count)
 {
         const unsigned queue = port->socket_count;
-        int fd, ret = xdp_socket_open(interface, queue, receive_count, &port->sockets[queue]);
+        int ret = xdp_socket_open(interface, queue, receive_count, &port->sockets[queue]);
 
         for (unsigned i = 0; i < RELEASE_WAIT_COUNT && (ret == -EBUSY || ret == -ENOBUFS); i++) {
                 usleep(RELEASE_WAIT_US);
@@ -85,8 +86,19 @@ static int add_socket(struct xdp_port *port, const char *interface, unsigned rec
         if (ret < 0)
                 return ret;
         port->socket_count++;
-        fd = xdp_socket_fd(port->sockets[queue]);
-        return bpf_map_update_elem(port->map_fd, &queue, &fd, BPF_ANY);
+        return 0;
+}
+
+int xdp_port_attract(const struct xdp_port *port)
+{
+        int ret = 0;
+
+        for (unsigned queue = 0; queue < port->socket_count && ret == 0; queue++) {
+                const int fd = xdp_socket_fd(port->sockets[queue]);
+
+                ret = bpf_map_update_elem(port->map_fd, &queue, &fd, BPF_ANY);
+        }
+        return ret;
 }
 
 static int open_sockets(struct xdp_port *port, const char *interface)
@@ -168,6 +180,9 @@ static int open_parts(struct xdp_port *port, const struct xdp_interface *interfa
                 ret = open_sockets(port, interface->name);
         if (ret == 0)
                 ret = create_queues(port, worker_max);
+        // Exchanging a filter takes a kernel grace period, in which the rings would overflow.
+        if (ret == 0 && !handover_is_expected())
+                ret = xdp_port_attract(port);
         if (ret < 0)
                 return refuse(error, ret, "open an AF_XDP socket");
         ret = attach_filter(port, interface);

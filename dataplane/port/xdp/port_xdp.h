@@ -41,6 +41,9 @@ int xdp_port_update(struct xdp_port *port, const struct ifaddrs *list);
  */
 void xdp_port_describe(const struct xdp_port *port, const struct heritage_sink *sink);
 
+/** Take questions; a port opened beside a predecessor waits for this. returns  0 or -errno. */
+int xdp_port_attract(const struct xdp_port *port);
+
 /** Leave further questions to the kernel's sockets. */
 void xdp_port_divert(const struct xdp_port *port);
 
