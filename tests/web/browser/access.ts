@@ -94,6 +94,7 @@ describe("with ACLs, at a client agent", () => {
     await tab.expand("pager");
     await tab.submit("Save", { Description: "night pager" });
     await tab.shows("night pagerrole on-call", "summary");
+    await tab.shows(/Saved.*Created/s, ".result");
     await tab.inspect("tokens");
     await tab.click("Copy secret", "details");
     await tab.click("What may it do?");

@@ -37,7 +37,8 @@ describe("three servers and a second datacenter", () => {
     await tab.shows("consul.service.dc2.consul SRV");
     await tab.go("dc2/kv/create", "New key");
     await tab.submit("Create", { Name: "where", Value: "far" });
-    await becomes(() => remote.value("where"), "far");
+    await tab.heading("where");
+    assert.equal(await remote.value("where"), "far");
   });
 
   it("still shows the catalog and the keys without a leader", async () => {

@@ -115,4 +115,15 @@ describe("keys, below another content path", () => {
       await tab.click(button);
     await becomes(() => tab.texts("[data-row]"), ["100% ü?#", "checkout-2"]);
   });
+
+  it("stays where the reader has gone while a key was being created", async () => {
+    await tab.go("dc1/kv/create", "New key");
+    await tab.page.route(/cas=/, (route) =>
+      tab.go("dc1/kv", "2 keys").then(() => route.continue()),
+    );
+    await tab.submit("Create", { Name: "slow" });
+    await tab.heading("3 keys");
+    await agent.put("kv/later", "1");
+    await tab.heading("4 keys");
+  });
 });

@@ -29,6 +29,7 @@ describe("the pages under More", () => {
     await registerShop(agent, 0, 5);
     await tab.go("dc1/queries", "No prepared queries");
     await tab.submit("Create", { Name: "nearest", Service: "export-batch" });
+    await tab.shows("Created");
     await tab.expand("nearest");
     await tab.click("Try it");
     await tab.shows("3 instances of export-batch in dc1");

@@ -44,6 +44,14 @@ export function navigate(link: string): void {
   document.querySelector("main")?.focus({ preventScroll: true });
 }
 
+/** Prepares a navigation that follows a request. It lapses if the reader goes elsewhere first. */
+export function planNavigation(link: string): () => void {
+  const from = route.value;
+  return () => {
+    if (route.value === from) navigate(link);
+  };
+}
+
 // A long list draws its rows only after it has been scrolled to them, so this may take some frames.
 function restore(place: Place, framesLeft: number): void {
   if (history.state?.link !== place.link) return;

@@ -4,7 +4,7 @@ import { shown } from "../../api/live";
 import { folderOf, read, write, type Written } from "../../model/value";
 import { Destroy, useAction } from "../../parts/forms";
 import { Problem } from "../../parts/loaded";
-import { href, navigate } from "../../state/router";
+import { href, planNavigation } from "../../state/router";
 import { Conflict } from "./conflict";
 import { isEdited, useDraft } from "./drafts";
 import { ValueFacts, ValueTools } from "./value-tools";
@@ -30,10 +30,11 @@ function DeleteKey({ name, version }: { name: string; version: number }) {
   const { setDraft } = useDraft(name);
 
   async function action() {
+    const leave = planNavigation(href("folder", folderOf(name)));
     if (!(await shown(keys.deleteKey(name, version))))
       throw new Error("Someone changed this key meanwhile, so it was not deleted.");
     setDraft();
-    navigate(href("folder", folderOf(name)));
+    leave();
   }
   return <Destroy question="Delete this key?" action={action} />;
 }

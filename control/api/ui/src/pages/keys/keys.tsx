@@ -12,7 +12,7 @@ import { Icon } from "../../parts/icons";
 import { Card, Empty, Heading, type Trail } from "../../parts/layout";
 import { Loaded, MaybeHidden, Problem } from "../../parts/loaded";
 import { NoMatch, Search } from "../../parts/search";
-import { href, navigate, useParameter } from "../../state/router";
+import { href, planNavigation, useParameter } from "../../state/router";
 import { useHasDraft } from "./drafts";
 import { Editor } from "./editor";
 
@@ -105,8 +105,9 @@ function NewKeyPage({ folder }: { folder: string }) {
       throw new Error('No part of a name may be empty, "." or "..".');
     if (isFolder(key) && field("value")) throw new Error("A folder has no value.");
     const bytes = read({ notation: "text", text: field("value") }) ?? "";
+    const open = planNavigation(linkTo(key));
     if (!(await shown(keys.save(key, bytes, null)))) throw new Error(`${key} exists already.`);
-    navigate(linkTo(key));
+    open();
   }
   return (
     <>
@@ -143,8 +144,9 @@ function FolderPage({ folder }: { folder: string }) {
   const inside = listing.reading?.value.filter((key) => key !== folder) ?? [];
 
   async function deleteAll() {
+    const leave = planNavigation(href("folder", folderOf(folder)));
     await shown(keys.deleteFolder(folder));
-    navigate(href("folder", folderOf(folder)));
+    leave();
   }
   return (
     <Loaded live={listing} what="these keys">
