@@ -20,6 +20,8 @@
 #define ID_COUNT 65536u
 #define TURN_US  20u
 #define GRACE_S  0.3
+// Times the rate, at which the generator makes up for its own stalls.
+#define CATCH_UP 1.2
 
 static const uint8_t query[] = "\0\0\1\0\0\1\0\0\0\0\0\0\3web\7service\6consul\0\0\1\0\1";
 #define QUERY_LENGTH (sizeof(query) - 1)
@@ -32,7 +34,7 @@ struct load {
         uint8_t frames[PORT_BURST_MAX][HEADERS + QUERY_LENGTH];
         uint32_t waiting[ID_COUNT];
         unsigned long sent, answered, wrong;
-        double answered_s, silence_s;
+        double answered_s, silence_s, stall_s; // the longest times without an answer, and a turn
 };
 
 static double now_s(void)
@@ -114,7 +116,7 @@ static void collect(struct load *load)
 
 static void run(struct load *load, double rate)
 {
-        double began_s, ended_s;
+        double began_s, turn_s, ended_s;
 
         while (load->answered == 0 && !must_stop) {
                 ask(load, 1);
@@ -125,19 +127,24 @@ static void run(struct load *load, double rate)
         load->sent = load->answered = load->wrong = 0;
         puts("ready");
         fflush(stdout);
-        for (began_s = now_s(); !must_stop; collect(load)) {
-                const unsigned long due = (unsigned long)((now_s() - began_s) * rate);
+        for (began_s = turn_s = now_s(); !must_stop; collect(load)) {
+                const double passed_s = now_s() - turn_s;
+                const unsigned long due = (unsigned long)((turn_s + passed_s - began_s) * rate);
+                const unsigned long paced = (unsigned long)(CATCH_UP * passed_s * rate) + 1;
 
-                ask(load, (unsigned)MIN(due - load->sent, PORT_BURST_MAX));
+                turn_s += passed_s;
+                load->stall_s = MAX(load->stall_s, passed_s);
+                ask(load, (unsigned)MIN(MIN(due - load->sent, paced), PORT_BURST_MAX));
         }
+
         ended_s = now_s();
         while (now_s() < ended_s + GRACE_S)
                 collect(load);
         printf("{\"sent\": %lu, \"lost\": %lu, \"wrong\": %lu, \"rate\": %.0f, \"silence_ms\": "
-               "%.2f}\n",
+               "%.2f, \"stall_ms\": %.2f}\n",
                load->sent, load->sent - load->answered, load->wrong,
                (double)load->sent / (ended_s - began_s),
-               1e3 * MAX(load->silence_s, ended_s - load->answered_s));
+               1e3 * MAX(load->silence_s, ended_s - load->answered_s), 1e3 * load->stall_s);
 }
 
 static struct port_queue *open_device(const char *device)
