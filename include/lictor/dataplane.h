@@ -46,9 +46,9 @@ struct lictor_soa {
 
 /*
  * What the whole zone shares; Consul's dns_config, domain and datacenter settings. A zone of zeros,
- * or NULL in its place, is valid. Fields that are left zero mean: domain "consul", datacenter
- * "dc1", SOA timers of 3600, 600 and 86400 (if all three are zero), and a udp_answer_limit of 3.
- * With enable_truncate that limit stays 0, which sends clients without EDNS to TCP.
+ * or NULL, means domain "consul", datacenter "dc1", SOA timers of 3600, 600 and 86400, and a
+ * udp_answer_limit of 3; set what should differ. A zone with both domain and datacenter gets no
+ * defaults: set its udp_answer_limit too, or clients without EDNS get no records over UDP.
  */
 struct lictor_zone {
         const char *domain;     /* "consul"; a final dot is accepted, and one alone: the root */
