@@ -2,6 +2,7 @@
 
 #include "control/start/metrics_internal.h"
 #include "control/start/start_internal.h"
+#include "control/start/upgrade/upgrade.h"
 
 // Reads the files in this thread: the loop serves nobody yet.
 int agent_start_zones(struct agent *agent, char *error, size_t error_size)
@@ -11,8 +12,8 @@ int agent_start_zones(struct agent *agent, char *error, size_t error_size)
                                               .store = agent->store,
                                               .publisher = agent->publisher,
                                               .dataplane = agent->dataplane};
-        struct zone_set *set;
-        const int ret = zone_set_load(agent->config, &set, error, error_size);
+        struct zone_set *set = successor_take_zones();
+        const int ret = set != NULL ? 0 : zone_set_load(agent->config, &set, error, error_size);
 
         if (ret < 0)
                 return ret;

@@ -14,6 +14,9 @@ from lictor_e2e import BINARY, PATIENCE_S, Agent, TestCase, eventually, free_por
 from upgrading import WEB, Repeated, asking, check_answer, follow, install, install_faulty, installed, question, \
     upgrade
 
+ZONES = {"views": [{"name": "near", "subnets": ["127.0.0.1/32"]}],
+         "zones": [{"name": "test", "view": "near", "file": "zone"}]}
+
 
 def register_web(agent):
     # A restart would leave this check critical for up to a day.
@@ -36,16 +39,17 @@ def ask_by_tcp(agent):
 
 class LoneServer(TestCase):
     def start(self, **config):
-        agent = self.enterContext(installed(Agent(config)))
+        agent = self.enterContext(installed(Agent(config, files={"zone": "www CNAME web.service.consul.\n"})))
         register_web(agent)
         return agent
 
     def test_questions_and_writes_go_on(self):
-        agent = self.start(pid_file="pid")
+        agent = self.start(pid_file="pid", dns_config=ZONES)
         agent.request("POST", "/v1/query", {"Name": "any-", "Template": {"Type": "name_prefix_match"},
                                             "Service": {"Service": "${name.suffix}"}})
         writer = Repeated(lambda: agent.put(f"/v1/kv/{writer.count}", 1))
-        with asking(agent), asking(agent, "any-web.query.consul"), Repeated(lambda: ask_by_tcp(agent)), writer:
+        with asking(agent), asking(agent, "any-web.query.consul"), asking(agent, "www.test"), \
+                Repeated(lambda: ask_by_tcp(agent)), writer:
             upgrade(agent)
             agent.write("agent.json", {**agent.config, "dataplane": {"socket_workers": 3}})
             upgrade(agent)
@@ -66,8 +70,10 @@ class LoneServer(TestCase):
         self.assertFalse(any(path.exists() for path in paths))
 
     def test_what_fails_early_changes_nothing(self):
-        agent = self.start()
+        agent = self.start(dns_config=ZONES)
         with asking(agent):
+            agent.write("zone", "www A nonsense\n")
+            self.assertRegex(upgrade(agent, status=1), "zone:1.*unchanged")
             for settings, reason in (({"no_such_key": 1}, "no_such_key"), ({"data_dir": "other"}, "needs a restart")):
                 agent.write("agent.json", {**agent.config, **settings})
                 self.assertRegex(upgrade(agent, status=1), f"(?s){reason}.*unchanged")

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "control/base/text/json_text.h"
+#include "control/dns/zones/zones.h"
 #include "control/local/services/local.h"
 #include "control/start/check.h"
 #include "control/start/upgrade/upgrade_internal.h"
@@ -24,6 +25,7 @@ static struct {
         int channel; // -1 without a predecessor
         uv_poll_t *watch;
         json_t *offer, *state;
+        struct zone_set *zones;        // until the agent takes them
         struct dns_resolver *resolver; // once it has caught up
         bool may_proceed;
 } self = {.channel = -1};
@@ -171,6 +173,15 @@ int successor_build_config(const struct config_input *input, struct config **out
         return ret;
 }
 
+struct zone_set *successor_take_zones(void)
+{
+        struct zone_set *zones = self.zones;
+
+        self.zones = NULL;
+        return zones;
+}
+
+// A rollback reads the same certificates and zone files, so it could not make up for faulty ones.
 static int check(const struct config *config, const struct port_error *error)
 {
         struct tls_files *files = NULL;
@@ -183,8 +194,12 @@ static int check(const struct config *config, const struct port_error *error)
         if (ret < 0)
                 return ret;
         tls_files_free(files);
+        ret = zone_set_load(config, &self.zones, error->text, error->size);
         // auto_config has yet to complete the settings.
-        ret = config->tls.is_automatic ? 0 : start_check(config, error->text, error->size);
+        if (config->tls.is_automatic)
+                zone_set_destroy(successor_take_zones());
+        else if (ret == 0)
+                ret = start_check(config, error->text, error->size);
         return ret < 0
                    ? ret
                    : runtime_prepare(&config->dataplane, json_text(self.offer, "IOVAMode"), error);
@@ -253,6 +268,7 @@ int successor_catch_up(struct agent *agent, char *error, size_t error_size)
 static void free_heritage(void)
 {
         heritage_clear();
+        zone_set_destroy(successor_take_zones());
         json_decref(self.offer);
         json_decref(self.state);
         self.offer = self.state = NULL;

@@ -38,6 +38,8 @@ int successor_build_config(const struct config_input *input, struct config **out
                            struct config_report *report);
 /** Check what can be checked beforehand, then wait until the data directory is free. */
 int successor_prepare(const struct config *config, char *error, size_t error_size);
+/** The zones that successor_prepare() has read, now the caller's; or NULL. */
+struct zone_set *successor_take_zones(void);
 /** A member of the predecessor's state, borrowed until successor_serve(); or NULL. */
 json_t *successor_state(const char *name);
 /** Run the loop until DNS would answer as the predecessor's does. */
