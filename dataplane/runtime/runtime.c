@@ -98,6 +98,10 @@ static void destroy_workers(struct runtime *rt)
         for (unsigned i = 0; i < rt->worker_count; i++) {
                 struct runtime_worker *rw = &rt->workers[i];
 
+                for (struct worker_frame *f = rw->worker->frames, *older; f != NULL; f = older) {
+                        older = f->older;
+                        free(f);
+                }
                 slow_path_destroy(rw->worker->slow);
                 socket_queue_destroy(rw->socket);
                 sem_destroy(&rw->ready);

@@ -1,8 +1,11 @@
 #include "dataplane/runtime/runtime_handover.h"
 
 #include <errno.h>
+#include <linux/if_ether.h>
 #include <rte_eal.h>
 #include <signal.h>
+#include <stdlib.h>
+#include <string.h>
 
 #include "dataplane/port/eal.h"
 #include "dataplane/port/port_socket.h"
@@ -103,4 +106,67 @@ bool runtime_leave_sockets(struct runtime *rt)
                 have_left = false;
         }
         return have_left;
+}
+
+static unsigned port_index_of(const struct worker *w, const struct port_queue *queue)
+{
+        const struct worker_unit *u = w->units;
+
+        while (u->queue != queue)
+                u++;
+        return u->port_index;
+}
+
+void runtime_give_replies(struct runtime *rt,
+                          void (*give)(void *arg, unsigned port_index, const void *frame,
+                                       size_t length),
+                          void *arg)
+{
+        struct slow_item *item;
+        struct worker *w;
+
+        for (size_t i = 0; (w = runtime_lcore(rt, i)) != NULL; i++) {
+                while ((item = slow_path_next_reply(w->slow)) != NULL) {
+                        const struct dns_message *message = &item->query.message;
+                        uint8_t *frame = item->retained.packet.data;
+
+                        if (message->verdict == DNS_ANSWERED)
+                                give(arg, port_index_of(w, item->queue), frame,
+                                     frame_finish_answer(item->host, frame, &item->info,
+                                                         message->length, false));
+                        port_operations(item->queue)->drop_retained(item->queue, &item->retained);
+                        slow_path_release(w->slow, item);
+                }
+        }
+}
+
+// Frames are freed with the worker: there are no more than the predecessor's slow paths held.
+static void forward(struct worker *w, struct port_queue *queue, const void *bytes, size_t length)
+{
+        struct worker_frame *frame = malloc(sizeof(*frame) + length);
+
+        if (frame == NULL)
+                return;
+        *frame =
+            (struct worker_frame){.older = w->frames, .queue = queue, .length = (uint16_t)length};
+        memcpy(frame->bytes, bytes, length);
+        atomic_store(&w->frames, frame);
+        atomic_fetch_or(&w->orders, WORKER_FORWARD);
+        worker_wake(w);
+}
+
+void runtime_send_reply(struct runtime *rt, unsigned port_index, const void *frame, size_t length)
+{
+        const struct ethhdr *header = frame;
+        struct worker *w;
+
+        for (size_t i = 0; length >= ETH_HLEN && (w = runtime_lcore(rt, i)) != NULL; i++) {
+                for (const struct worker_unit *u = w->units; u < w->units + w->unit_count; u++) {
+                        if (u->port_index == port_index &&
+                            memcmp(header->h_source, u->host->mac, ETH_ALEN) == 0) {
+                                forward(w, u->queue, frame, length);
+                                return;
+                        }
+                }
+        }
 }

@@ -33,4 +33,15 @@ void runtime_resume(struct runtime *rt);
  */
 bool runtime_leave_sockets(struct runtime *rt);
 
+/**
+ * Predecessor: give away the slow path's answers that the paused lcores will never send.
+ * @give  borrows a finished frame.
+ */
+void runtime_give_replies(struct runtime *rt,
+                          void (*give)(void *arg, unsigned port_index, const void *frame,
+                                       size_t length),
+                          void *arg);
+/** Successor: send a copy of such a frame, unless the port is gone or has another MAC. */
+void runtime_send_reply(struct runtime *rt, unsigned port_index, const void *frame, size_t length);
+
 #endif

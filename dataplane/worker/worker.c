@@ -417,6 +417,17 @@ static void run_errand(struct worker *w)
         atomic_fetch_and_explicit(&w->orders, ~WORKER_ANNOUNCE, memory_order_release);
 }
 
+static void forward_frames(struct worker *w)
+{
+        const struct worker_frame *sent = w->forwarded;
+        struct worker_frame *f;
+
+        atomic_fetch_and(&w->orders, ~(unsigned)WORKER_FORWARD);
+        for (w->forwarded = f = atomic_load(&w->frames); f != sent; f = f->older)
+                (void)port_operations(f->queue)->send_copies(
+                    f->queue, &(struct port_packet){.data = f->bytes, .length = f->length}, 1);
+}
+
 void worker_run(struct worker *w)
 {
         unsigned orders;
@@ -437,6 +448,8 @@ void worker_run(struct worker *w)
                 moved = worker_turn(w);
                 if (orders != 0)
                         run_errand(w);
+                if ((orders & WORKER_FORWARD) != 0)
+                        forward_frames(w);
                 lictor_reader_quiescent();
                 worker_rest(w, moved);
         }

@@ -58,7 +58,15 @@ struct worker_errand {
         struct frame_announcement frames[FRAME_ANNOUNCEMENT_MAX];
 };
 
-enum { WORKER_STOP = 1u, WORKER_ANNOUNCE = 2u, WORKER_GIVE_WAY = 128u };
+/* A finished frame of another process's, for one of the worker's queues. */
+struct worker_frame {
+        struct worker_frame *older;
+        struct port_queue *queue;
+        uint16_t length;
+        uint8_t bytes[];
+};
+
+enum { WORKER_STOP = 1u, WORKER_ANNOUNCE = 2u, WORKER_FORWARD = 64u, WORKER_GIVE_WAY = 128u };
 
 struct worker {
         _Alignas(LICTOR_CACHE_LINE) struct runtime_counters counters; /* this worker writes */
@@ -77,7 +85,9 @@ struct worker {
         const struct guard_rules *_Atomic guard_rules;  /* under RCU; NULL: no guard */
         struct guard *guard;                            /* published by the first rules */
         _Alignas(LICTOR_CACHE_LINE) atomic_bool has_claim;
-        struct worker_errand errand; /* the worker's while WORKER_ANNOUNCE is set */
+        struct worker_errand errand;          /* the worker's while WORKER_ANNOUNCE is set */
+        struct worker_frame *_Atomic frames;  /* to send on WORKER_FORWARD; only grows */
+        const struct worker_frame *forwarded; /* the newest that the worker has sent */
 };
 
 /** Serve until worker_stop. Registers and unregisters the thread as a reader. */

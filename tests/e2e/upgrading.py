@@ -74,12 +74,13 @@ def follow(agent, pid):
     assert old.wait(PATIENCE_S) == 0, agent.log()
 
 
-def upgrade(agent, *flags, status=0):
+def upgrade(agent, *flags, status=0, after_switch=lambda: None):
     """Runs the command, and follows the agent to its new process if there is one. returns what was printed."""
     with agent.namespace.entered() if hasattr(agent, "namespace") else contextlib.nullcontext():
         result = subprocess.run([BINARY, "upgrade", f"-pid={agent.process.pid}", *flags], stdout=subprocess.PIPE,
                                 stderr=subprocess.STDOUT, text=True, timeout=3 * PATIENCE_S)
     if found := re.search(r"pid=(\d+)", result.stdout):
+        after_switch()
         follow(agent, int(found[1]))
     assert result.returncode == status, f"{result.returncode}: {result.stdout}{agent.log()}"
     return result.stdout

@@ -27,6 +27,7 @@ enum upgrade_type {
         UPGRADE_FAILED = 11,
         UPGRADE_QUESTION = 12,
         UPGRADE_ANSWER = 13,
+        UPGRADE_FRAME = 14,
 };
 
 /* The number of a result, and the exit status of `lictor upgrade`. */

@@ -286,6 +286,16 @@ static void launch(struct upgrade *u, bool is_rollback)
                 uv_queue_work(&u->agent->loop, &u->launch.work, launch_in_pool, on_launched);
 }
 
+static void send_frame(void *arg, unsigned port_index, const void *frame, size_t length)
+{
+        const struct upgrade_message message = {
+            .type = UPGRADE_FRAME, .number = port_index, .body = frame, .body_length = length};
+        struct upgrade *u = arg;
+
+        if (u->send_error == 0)
+                u->send_error = channel_send(u->channel, &message, NULL);
+}
+
 static void on_tick(uv_timer_t *tick)
 {
         struct upgrade *u = tick->data;
@@ -309,6 +319,7 @@ static void on_tick(uv_timer_t *tick)
                         finish(u);
                 break;
         case PHASE_LINGERING:
+                runtime_give_replies(agent->runtime, send_frame, u);
                 if (is_late || (waited_ms >= LINGER_MIN_MS && dns_tcp_drain(agent->dns_tcp) &&
                                 dns_resolver_is_idle(agent->dns_resolver)))
                         agent_shutdown(agent, 0);

@@ -27,6 +27,7 @@ static struct {
         json_t *offer, *state;
         struct zone_set *zones;        // until the agent takes them
         struct dns_resolver *resolver; // once it has caught up
+        struct runtime *runtime;       // once it serves
         bool may_proceed;
 } self = {.channel = -1};
 
@@ -60,6 +61,9 @@ static void receive(bool waits)
                 keep_item(&packet);
         } else if (packet.message.type == UPGRADE_QUESTION && self.resolver != NULL) {
                 deputy_answer(self.resolver, &self.channel, &packet.message);
+        } else if (packet.message.type == UPGRADE_FRAME && self.runtime != NULL) {
+                runtime_send_reply(self.runtime, packet.message.number, packet.message.body,
+                                   packet.message.body_length);
         } else if (packet.message.type == UPGRADE_PROCEED) {
                 self.may_proceed = true;
                 if (self.state == NULL)
@@ -280,6 +284,7 @@ int successor_serve(struct agent *agent, char *error, size_t error_size)
         (void)error_size;
         if (self.offer == NULL)
                 return 0;
+        self.runtime = agent->runtime;
         // The loop stands still, so no write is acknowledged while the old table still answers.
         report_and_wait(UPGRADE_SERVING, "", NULL);
         heritage_set_shared(false);

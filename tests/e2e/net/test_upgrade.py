@@ -1,24 +1,33 @@
 #!/usr/bin/env python3
 """`lictor upgrade` on each kind of port, before a peer that connects once."""
 import os
+import socket
 
 from bridge import bridge
 from namespaces import AGENT_IP, CLIENT_MAC, Namespace, NamespaceAgent, PortAgent, need_root_or_skip, raise_client, \
     wait_for_wire
-from lictor_e2e import TestCase, eventually, main
+from lictor_e2e import PATIENCE_S, TestCase, eventually, main
 from test_af_xdp import lay_wire
-from upgrading import WEB, asking, install_faulty, installed, upgrade
+from upgrading import WEB, asking, install_faulty, installed, question, upgrade
 
 
 class Ports(TestCase):
     def setUp(self):
         self.there = self.enterContext(Namespace("lictor-upgrade-a"))
         self.client = self.enterContext(Namespace("lictor-upgrade-c"))
+        with self.there.entered():
+            self.recursor = self.enterContext(socket.socket(type=socket.SOCK_DGRAM))
+        self.recursor.bind(("127.0.0.1", 5353))
+        self.recursor.settimeout(PATIENCE_S)
 
     def start(self, device, **more):
         agent = PortAgent(self.there, device, **more)
         if "memif" in device or "tap" in device:
             del agent.config["dataplane"]["ports"][0]["mac"]
+        return self.run_agent(agent)
+
+    def run_agent(self, agent):
+        agent.config.update(recursors=["127.0.0.1:5353"], dns_config={"recursor_timeout": "60s"})
         return self.enterContext(installed(agent))
 
     def connect(self, agent, device):
@@ -35,7 +44,12 @@ class Ports(TestCase):
         with self.client.entered():
             self.assertTrue(eventually(lambda: agent.dig("web.service.consul", server=AGENT_IP).data))
             self.enterContext(asking(agent, host=AGENT_IP))
-        upgrade(agent)
+            slow = self.enterContext(socket.socket(type=socket.SOCK_DGRAM))
+        slow.settimeout(PATIENCE_S)
+        slow.sendto(question("late.test", 7), (AGENT_IP, agent.dns_port))
+        asked, asker = self.recursor.recvfrom(512)
+        upgrade(agent, after_switch=lambda: self.recursor.sendto(asked[:2] + b"\x81\x80" + asked[4:], asker))
+        self.assertEqual(slow.recv(512)[:4], b"\0\7\x81\x80")
         install_faulty(agent, "claim", "die")
         self.assertIn("rolled back", upgrade(agent, status=1))
         self.assertEqual(self.interfaces(), interfaces)
@@ -61,7 +75,7 @@ class Ports(TestCase):
         lay_wire(self.there, self.client)
         self.there.ip("address", "add", AGENT_IP + "/24", "dev", "wire0")
         config = {"client_addr": "0.0.0.0", "dataplane": {"driver": "auto"}}
-        agent = self.enterContext(installed(NamespaceAgent(self.there, config)))
+        agent = self.run_agent(NamespaceAgent(self.there, config))
         self.assertLosesNothing(agent)
         self.assertTrue(eventually(lambda: agent.counters("received", by="worker")["xdp wire0 #0"]))
 
