@@ -118,6 +118,7 @@ void runtime_stop(struct runtime *take_rt)
 
         if (rt == NULL)
                 return;
+        handover_delist(&rt->cookie_secret);
         is_released = runtime_keeper_stop(rt);
         runtime_threads_stop(rt);
         runtime_captures_detach(rt);
@@ -156,6 +157,7 @@ static int open_everything(struct runtime *rt, const struct runtime_config *conf
                 return ret;
         if (getrandom(&rt->guard_seed, sizeof(rt->guard_seed), 0) < 0)
                 return port_fail(error, -errno, "dataplane: no random numbers");
+        runtime_inherit_cookie_secret(rt);
         if (runtime_set_guard(rt, &config->guard) < 0)
                 return port_fail(error, -ENOMEM, "dataplane: no memory for limits");
         ret = handover_adopt(error);

@@ -35,6 +35,24 @@ const char *runtime_iova_mode(const struct runtime *rt)
         return rte_eal_iova_mode() == RTE_IOVA_PA ? "pa" : "va";
 }
 
+static void give_cookie_secret(void *owner, const struct heritage_sink *sink)
+{
+        const struct runtime *rt = owner;
+
+        heritage_give(sink, rt->cookie_secret.name, rt->guard_seed.secret, GUARD_SECRET_SIZE, -1);
+}
+
+void runtime_inherit_cookie_secret(struct runtime *rt)
+{
+        static const struct handover_operations operations = {.describe = give_cookie_secret};
+        struct heritage_item item;
+
+        rt->cookie_secret = (struct handover_device){.name = "cookie secret"};
+        if (heritage_take(rt->cookie_secret.name, &item) && item.length == GUARD_SECRET_SIZE)
+                memcpy(rt->guard_seed.secret, item.bytes, GUARD_SECRET_SIZE);
+        handover_enlist(&rt->cookie_secret, &operations, rt);
+}
+
 void runtime_drop_handlers(struct runtime *rt)
 {
         for (unsigned i = 0; i < rt->worker_count; i++) {

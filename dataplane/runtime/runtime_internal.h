@@ -70,6 +70,7 @@ struct runtime {
         struct dpdk_port *ports[RUNTIME_PORT_MAX];
         struct runtime_keeper keeper;
         struct guard_seed guard_seed;
+        struct handover_device cookie_secret;
         struct guard_rules *guard_rules; /* NULL: no guard */
         struct guard *guard;             /* the control thread's */
         struct capture *captures;        /* a list */
@@ -111,6 +112,9 @@ bool runtime_keeper_stop(struct runtime *rt);
 
 /** Leave open captures to their owners. context  no worker runs. */
 void runtime_captures_detach(struct runtime *rt);
+
+/** Take a predecessor's secret into guard_seed, and enlist it for a successor. */
+void runtime_inherit_cookie_secret(struct runtime *rt);
 
 /** Register the calling thread with EAL. returns 0 or a negative errno. */
 int runtime_eal_enter(void);

@@ -37,6 +37,10 @@ def ask_by_tcp(agent):
         check_answer(tcp.recv(4096)[2:])
 
 
+def exchange_cookie(agent, cookie):
+    return re.search(r"COOKIE: (\w{48})", agent.dig("web.service.consul", "A", f"+cookie={cookie}").text)[1]
+
+
 class LoneServer(TestCase):
     def start(self, **config):
         agent = self.enterContext(installed(Agent(config, files={"zone": "www CNAME web.service.consul.\n"})))
@@ -106,14 +110,16 @@ class LoneServer(TestCase):
             self.assertRegex(upgrade(agent, status=1), "already in use.*rolled back")
         self.assertIn("reloaded", agent.get("/v1/agent/services")[1])
 
-    def test_ttl_checks_keep_their_status_and_expire_afterwards(self):
-        agent = self.start()
+    def test_cookies_and_the_status_of_checks_are_kept_and_ttls_expire_afterwards(self):
+        agent = self.start(dataplane={"limits": {"cookies": True}})
+        cookie = exchange_cookie(agent, "0123456789abcdef")
         for name, ttl in (("long", "1h"), ("beaten", "1h"), ("short", "1s")):
             agent.put("/v1/agent/check/register", {"Name": name, "TTL": ttl})
             agent.put(f"/v1/agent/check/warn/{name}?note=kept")
         port = agent.put("/v1/agent/check/beat/beaten")["Port"]
         upgrade(agent)
         self.assertEqual(agent.put("/v1/agent/check/beat/beaten")["Port"], port)
+        self.assertEqual(exchange_cookie(agent, cookie), cookie)
         check = agent.get("/v1/agent/checks")[1]["long"]
         self.assertEqual((check["Status"], check["Output"]), ("warning", "kept"))
         self.assertTrue(eventually(lambda: agent.get("/v1/agent/checks")[1]["short"]["Status"] == "critical"))
