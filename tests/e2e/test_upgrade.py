@@ -1,5 +1,7 @@
 #!/usr/bin/env python3
 """`lictor upgrade` on kernel sockets: every question is answered, and nothing acknowledged is lost."""
+import contextlib
+import http.client
 import os
 import re
 import signal
@@ -39,6 +41,22 @@ def ask_by_tcp(agent):
 
 def exchange_cookie(agent, cookie):
     return re.search(r"COOKIE: (\w{48})", agent.dig("web.service.consul", "A", f"+cookie={cookie}").text)[1]
+
+
+@contextlib.contextmanager
+def blocking(agent):
+    """Blocking queries that have to be answered by the end of a with block."""
+    with contextlib.ExitStack() as stack:
+        connections = []
+        for path in ("health/service/web", "catalog/nodes", "session/list", "config/service-defaults"):
+            connections.append(http.client.HTTPConnection("127.0.0.1", agent.http_port, timeout=PATIENCE_S))
+            stack.callback(connections[-1].close)
+            connections[-1].request("GET", f"/v1/{path}?wait=9m&index=999999")
+        agent.get("/v1/status/leader")  # accepted after them
+        yield
+        for connection in connections:
+            response = connection.getresponse()
+            assert response.status == 200 and len(response.headers.get_all("X-Consul-Index")) == 1, response.read()
 
 
 class LoneServer(TestCase):
@@ -162,7 +180,7 @@ class Cluster(TestCase):
             server.dig_until([WEB], "web.service.consul")
         address = eventually(lambda: first.get("/v1/status/leader")[1])
         for server in sorted(servers, key=lambda s: not address.endswith(f":{s.config['ports']['server']}"))[:2]:
-            with asking(server):
+            with asking(server), blocking(server):
                 upgrade(server)
         self.assertEqual(len(first.get("/v1/status/peers")[1]), 3)
 
@@ -172,7 +190,7 @@ class Cluster(TestCase):
         client = self.enterContext(joining(server, "client", server=False, acl=acl))
         eventually(lambda: client.request("PUT", "/v1/agent/token/default?token=root", {"Token": "root"})[0] == 200)
         register_web(client)
-        with asking(client), asking(server):
+        with asking(client), asking(server), blocking(client), blocking(server):
             upgrade(client)
             upgrade(server)
         server.signal(signal.SIGSTOP)

@@ -6,6 +6,7 @@ lictor_shell(ct_http
     browser.c
     compress.c
     connection.c
+    drain.c
     guard.c
     inject.c
     listen.c

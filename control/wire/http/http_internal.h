@@ -107,6 +107,7 @@ struct http_server {
         bool accept_paused;
         bool draining; // every answer ends its connection
         bool stopping;
+        uint64_t drain_began_ms;
         struct http_request *waiting; // suspended, doubly linked
         struct http_request *spare;   // to be used again, linked by next
         unsigned spare_count;
@@ -139,7 +140,8 @@ struct http_request {
         char *text;                         // the head, or only the target
         size_t text_capacity;               // kept when the request is used again
         const char *target;
-        const char *fields; // "name\0value\0" one after the other
+        char *hurried_target; // replaces it while the server drains
+        const char *fields;   // "name\0value\0" one after the other
         size_t fields_len;
         struct uri uri;
         bool uri_parsed;
@@ -217,6 +219,8 @@ bool http_request_begin(struct http_request *request, const struct http_head *he
 void http_request_take_body(struct http_request *request, const char *data, size_t len);
 // The body is complete: answer the request, now or later.
 void http_request_end(struct http_request *request);
+// Handle a suspended GET that has a cancel function anew, by its present target.
+void http_request_restart(struct http_request *request);
 void http_request_suspend(struct http_request *request);
 void http_request_resume(struct http_request *request);
 void http_request_free_spare(struct http_server *server);

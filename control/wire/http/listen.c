@@ -16,8 +16,6 @@
 #define ACCEPT_BURST 64
 // How long accepting rests when descriptors ran out.
 #define ACCEPT_PAUSE_MS 100
-// A connection that was used this recently is likely to bring another request.
-#define DRAIN_QUIET_MS 50u
 
 unsigned http_server_connections(const struct http_server *server)
 {
@@ -345,29 +343,4 @@ void http_listen_close(struct http_server *server)
                 close(server->listeners[i].fd);
                 uv_close((uv_handle_t *)&server->listeners[i].poll, on_listener_closed);
         }
-}
-
-// Blocking queries and streams may last for minutes, and their clients expect to repeat them.
-static bool is_in_use(const struct http_connection *connection, uint64_t now_ms)
-{
-        const struct http_request *request = connection->request;
-
-        // A client repeats a request only if the connection had been used before.
-        if (request == NULL && !connection->was_answered)
-                return true;
-        if (request != NULL && request->is_stream)
-                return false;
-        return now_ms - connection->active_ms < DRAIN_QUIET_MS ||
-               (request != NULL && (request->method != HTTP_GET || !request->suspended));
-}
-
-bool http_server_drain(struct http_server *server)
-{
-        server->draining = true;
-        for (size_t i = 0; i < server->listener_count; i++)
-                uv_poll_stop(&server->listeners[i].poll);
-        for (const struct http_connection *c = server->newest; c != NULL; c = c->older)
-                if (is_in_use(c, uv_now(server->loop)))
-                        return false;
-        return true;
 }

@@ -38,6 +38,7 @@ void http_request_destroy(struct http_request *request)
         http_answer_release(request->answer);
         free(request->headers);
         free(request->error);
+        free(request->hurried_target);
         free(request->body);
         drop_spool(request);
         if (server->stopping || server->spare_count >= HTTP_SPARE_MAX ||
@@ -412,6 +413,20 @@ void http_request_take_injected(struct http_request *request, const char *method
         request->method = http_method_parse(method);
         check_target(request, method);
         if (!http_injected_is_answered(request))
+                dispatch(request);
+}
+
+void http_request_restart(struct http_request *request)
+{
+        request->cancel(request->cancel_arg);
+        request->cancel = NULL;
+        if (request->attached != NULL)
+                request->release_attached(request->attached);
+        request->attached = NULL;
+        request->headers_len = 0;
+        uri_fini(&request->uri);
+        check_target(request, "GET");
+        if (!request->is_answered)
                 dispatch(request);
 }
 
