@@ -236,6 +236,11 @@ static int start_api(struct agent *agent, char *error, size_t error_size)
                                                  : ret;
 }
 
+static int start_health_answers(struct agent *agent, char *error, size_t error_size)
+{
+        return health_answers_start(agent, successor_state("DrainKeys"), error, error_size);
+}
+
 static int check_settings(struct agent *agent, char *error, size_t error_size)
 {
         return start_check(agent->config, error, error_size);
@@ -273,7 +278,7 @@ int agent_start(struct agent *agent, char *error, size_t error_size)
             start_api,
             agent_set_limits,
             agent_start_own,
-            health_answers_configure,
+            start_health_answers,
             upgrade_listen,
             successor_serve,
             telemetry_start,

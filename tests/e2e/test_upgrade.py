@@ -39,6 +39,12 @@ def ask_by_tcp(agent):
         check_answer(tcp.recv(4096)[2:])
 
 
+def probe(agent):
+    with socket.create_connection(("127.0.0.1", agent.config["ports"]["health"]), PATIENCE_S) as tcp:
+        tcp.sendall(b"web\n")
+        return tcp.recv(99)
+
+
 def exchange_cookie(agent, cookie):
     return re.search(r"COOKIE: (\w{48})", agent.dig("web.service.consul", "A", f"+cookie={cookie}").text)[1]
 
@@ -187,10 +193,15 @@ class Cluster(TestCase):
     def test_a_client_keeps_the_token_it_was_given_and_waits_for_servers(self):
         acl = {"enabled": True, "default_policy": "deny"}
         server = self.enterContext(Agent({"acl": {**acl, "tokens": {"initial_management": "root", "default": "root"}}}))
-        client = self.enterContext(joining(server, "client", server=False, acl=acl))
+        client = joining(server, "client", server=False, acl=acl)
+        client.config["ports"]["health"] = free_port()
+        self.enterContext(client)
         eventually(lambda: client.request("PUT", "/v1/agent/token/default?token=root", {"Token": "root"})[0] == 200)
         register_web(client)
-        with asking(client), asking(server), blocking(client), blocking(server):
+        server.put("/v1/kv/lictor/drain/web")
+        eventually(lambda: b"drain" in probe(client))
+        with asking(client), asking(server), blocking(client), blocking(server), \
+                Repeated(lambda: self.assertIn(b"drain", probe(client))):
             upgrade(client)
             upgrade(server)
         server.signal(signal.SIGSTOP)

@@ -47,6 +47,24 @@ static void publish(struct drain_keys *keys, struct name_list *take_names)
         free(take_names->items);
 }
 
+void drain_keys_set(struct drain_keys *keys, const json_t *list)
+{
+        struct name_list names = {0};
+
+        for (size_t i = 0; i < json_array_size(list); i++)
+                add_key(&names, json_string_value(json_array_get(list, i)));
+        publish(keys, &names);
+}
+
+json_t *drain_keys_list(const struct drain_keys *keys)
+{
+        json_t *list = json_array();
+
+        for (size_t i = 0; i < keys->source->drained_count; i++)
+                json_array_append_new(list, json_sprintf(PREFIX "%s", keys->source->drained[i]));
+        return list;
+}
+
 static void on_key_changed(struct watch *watch)
 {
         struct drain_keys *keys = watch->arg;
@@ -86,7 +104,6 @@ static void on_answer(void *arg, const struct ask_answer *answer)
         json_t *list =
             answer->status == 200 ? json_loadb(answer->body, answer->length, 0, NULL) : NULL;
         struct drain_keys *keys = arg;
-        struct name_list names = {0};
 
         keys->ask = NULL;
         if (list == NULL && answer->status != 404) {
@@ -94,9 +111,7 @@ static void on_answer(void *arg, const struct ask_answer *answer)
                              answer->status == 0 ? answer->error : answer->body);
                 return;
         }
-        for (size_t i = 0; i < json_array_size(list); i++)
-                add_key(&names, json_string_value(json_array_get(list, i)));
-        publish(keys, &names);
+        drain_keys_set(keys, list);
         json_decref(list);
         keys->is_failing = false;
         keys->index = answer->index;

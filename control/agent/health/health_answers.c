@@ -28,7 +28,8 @@ static int start(struct agent *agent, char *error, size_t error_size)
                                      error_size);
 }
 
-int health_answers_configure(struct agent *agent, char *error, size_t error_size)
+int health_answers_start(struct agent *agent, const json_t *drain_keys, char *error,
+                         size_t error_size)
 {
         const struct config *config = agent->config;
         struct health_answers *answers;
@@ -46,12 +47,19 @@ int health_answers_configure(struct agent *agent, char *error, size_t error_size
                         return ret;
         }
         answers = agent->health_answers;
+        if (drain_keys != NULL && !answers->source.is_ready)
+                drain_keys_set(&answers->drain_keys, drain_keys);
         answers->source.only_passing = config->dns.only_passing;
         ret = bound_addresses_configure(&answers->bound, &answers->source);
         if (ret < 0)
                 snprintf(error, error_size, "cannot bind dataplane.reflect: %s", strerror(-ret));
         health_source_touch(&answers->source);
         return ret;
+}
+
+int health_answers_configure(struct agent *agent, char *error, size_t error_size)
+{
+        return health_answers_start(agent, NULL, error, error_size);
 }
 
 void health_answers_set_identity(struct health_answers *answers,
@@ -93,4 +101,18 @@ void health_answers_freeze(struct health_answers *answers)
 {
         if (answers != NULL)
                 drain_keys_freeze(&answers->drain_keys);
+}
+
+json_t *health_answers_drain_keys(const struct health_answers *answers)
+{
+        return answers != NULL && answers->source.is_ready ? drain_keys_list(&answers->drain_keys)
+                                                           : NULL;
+}
+
+bool health_answers_leave(struct health_answers *answers)
+{
+        if (answers == NULL)
+                return true;
+        health_listener_close_sockets(&answers->listener);
+        return answers->listener.connection_count == 0;
 }

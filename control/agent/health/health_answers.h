@@ -13,6 +13,7 @@
 struct acl_identity;
 struct agent;
 struct health_answers;
+struct json_t;
 struct reflector;
 
 /* Connections of the health port since the start. */
@@ -46,5 +47,14 @@ void health_answers_set_identity(struct health_answers *answers,
 
 /** Go on with the drain keys last read, without the agent's HTTP client. NULL is allowed. */
 void health_answers_freeze(struct health_answers *answers);
+
+/** returns  a new list of the drain keys, or NULL if they are unknown. NULL is allowed. */
+struct json_t *health_answers_drain_keys(const struct health_answers *answers);
+/** As health_answers_configure(). @drain_keys  such a list, until they are read; or NULL. */
+int health_answers_start(struct agent *agent, const struct json_t *drain_keys, char *error,
+                         size_t error_size);
+
+/** Accept no more connections. returns  whether none is left. NULL is allowed. */
+bool health_answers_leave(struct health_answers *answers);
 
 #endif

@@ -206,12 +206,17 @@ int health_listener_start(struct health_listener *listener, struct agent *agent,
         return 0;
 }
 
+void health_listener_close_sockets(struct health_listener *listener)
+{
+        while (listener->socket_count > 0)
+                uv_close((uv_handle_t *)&listener->sockets[--listener->socket_count], NULL);
+}
+
 void health_listener_stop(struct health_listener *listener)
 {
         while (!TAILQ_EMPTY(&listener->connections))
                 close_connection(TAILQ_FIRST(&listener->connections));
-        for (size_t i = 0; i < listener->socket_count; i++)
-                uv_close((uv_handle_t *)&listener->sockets[i], NULL);
+        health_listener_close_sockets(listener);
         uv_close((uv_handle_t *)&listener->timer, NULL);
         for (size_t set = 0; set < HEALTH_CACHE_SETS; set++)
                 for (size_t way = 0; way < HEALTH_CACHE_WAYS; way++)

@@ -24,6 +24,9 @@ struct drain_keys {
 };
 
 void drain_keys_start(struct drain_keys *keys, struct agent *agent, struct health_source *source);
+/** The keys as ?keys lists them. */
+json_t *drain_keys_list(const struct drain_keys *keys);
+void drain_keys_set(struct drain_keys *keys, const json_t *list);
 void drain_keys_freeze(struct drain_keys *keys);
 void drain_keys_stop(struct drain_keys *keys);
 
@@ -42,6 +45,7 @@ struct health_listener {
 /** To be stopped even after a failure. returns  0, or a negative errno with the error written. */
 int health_listener_start(struct health_listener *listener, struct agent *agent,
                           const struct health_source *source, char *error, size_t error_size);
+void health_listener_close_sockets(struct health_listener *listener);
 void health_listener_stop(struct health_listener *listener);
 
 /* Keeps the lcores' table in step with dataplane.reflect and with the health of its services. */

@@ -6,6 +6,7 @@
 #include <sys/param.h>
 #include <unistd.h>
 
+#include "control/agent/health/health_answers.h"
 #include "control/agent/remote.h"
 #include "control/dns/dns_tcp.h"
 #include "control/start/notify.h"
@@ -157,6 +158,7 @@ static void finish(struct upgrade *u)
 {
         enter(u, PHASE_LINGERING, LINGER_MAX_MS);
         (void)dns_tcp_drain(u->agent->dns_tcp);
+        (void)health_answers_leave(u->agent->health_answers);
         let_proceed(u, NULL);
         channel_close(&u->requests.listener_watch, &u->requests.listener);
         if (u->must_reload && u->successor > 0)
@@ -321,6 +323,7 @@ static void on_tick(uv_timer_t *tick)
         case PHASE_LINGERING:
                 runtime_give_replies(agent->runtime, send_frame, u);
                 if (is_late || (waited_ms >= LINGER_MIN_MS && dns_tcp_drain(agent->dns_tcp) &&
+                                health_answers_leave(agent->health_answers) &&
                                 dns_resolver_is_idle(agent->dns_resolver)))
                         agent_shutdown(agent, 0);
                 break;

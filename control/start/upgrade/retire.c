@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "control/agent/health/health_answers.h"
 #include "control/agent/rights/own_rights.h"
 #include "control/agent/tokens/tokens.h"
 #include "control/api/api.h"
@@ -70,9 +71,10 @@ static void stop_control_plane(struct upgrade *upgrade)
         struct agent *agent = upgrade->agent;
 
         r->state =
-            json_pack("{s:b, s:i, s:o*, s:O*}", "Ready", upgrade_dns_is_ready(agent), "Pools",
+            json_pack("{s:b, s:i, s:o*, s:O*, s:o*}", "Ready", upgrade_dns_is_ready(agent), "Pools",
                       upgrade_joined_pools(agent), "Checks", local_check_states(agent->local),
-                      "Tokens", tokens_given(agent->tokens));
+                      "Tokens", tokens_given(agent->tokens), "DrainKeys",
+                      health_answers_drain_keys(agent->health_answers));
         heritage_give_sockets(&(struct heritage_sink){keep_socket, r});
         heritage_set_shared(true);
         deputy_start(&upgrade->deputy, agent->dns_resolver);
