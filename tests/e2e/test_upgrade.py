@@ -168,6 +168,13 @@ class LoneServer(TestCase):
                                  BINARY, "upgrade", f"-pid={agent.process.pid}"], capture_output=True, text=True)
         self.assertIn("only root and the agent's user", result.stderr)
 
+    def test_a_unit_that_would_end_needs_a_restart(self):
+        agent = Agent()
+        with installed(agent, f'SYSTEMD_EXEC_PID=$$ exec {BINARY} "$@"'):
+            agent.signal(signal.SIGUSR2)
+            self.assertLogged("Not upgraded", agent)
+            self.assertIn("Type=notify", upgrade(agent, status=2))
+
     def test_a_development_agent_needs_a_restart(self):
         with Agent(args=["-dev"]) as agent:
             self.assertIn("memory", upgrade(agent, status=2))

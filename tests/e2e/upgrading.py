@@ -61,10 +61,10 @@ def install_faulty(agent, step, fault):
 
 
 @contextlib.contextmanager
-def installed(agent):
+def installed(agent, script=None):
     """Runs the agent from a path that install() can replace."""
     with contextlib.ExitStack() as stack:
-        with mock.patch.object(lictor_e2e, "BINARY", install(agent)):
+        with mock.patch.object(lictor_e2e, "BINARY", install(agent, script)):
             stack.enter_context(agent)
         yield agent
 

@@ -21,6 +21,7 @@
 static struct {
         char program[PATH_MAX]; // links are not resolved, so that one may select the release
         char *const *argv;
+        pid_t parent;   // 0 in a successor, which has only been adopted
         cpu_set_t cpus; // before threads left the lcores' CPUs
 } origin;
 
@@ -31,6 +32,7 @@ void launch_remember(const json_t *offer, char *const argv[])
         snprintf(origin.program, sizeof(origin.program), "%s",
                  offer != NULL ? json_text(offer, "Program") : (const char *)getauxval(AT_EXECFN));
         origin.argv = argv;
+        origin.parent = offer == NULL ? getppid() : 0;
         (void)sched_getaffinity(0, sizeof(origin.cpus), &origin.cpus);
         for (size_t i = 0; i < json_array_size(cpus); i++)
                 CPU_SET((size_t)json_integer_value(json_array_get(cpus, i)), &origin.cpus);
@@ -54,6 +56,38 @@ void launch_take_all_cpus(void)
 const char *launch_program(void)
 {
         return origin.program;
+}
+
+static bool is_parent_a_supervisor(void)
+{
+        static const char *const supervisors[] = {"catatonit",   "docker-init", "dumb-init",
+                                                  "podman-init", "runsv",       "s6-supervise",
+                                                  "supervise",   "supervisord", "tini"};
+        char path[32], name[32] = "";
+        FILE *file;
+
+        snprintf(path, sizeof(path), "/proc/%d/comm", origin.parent);
+        file = fopen(path, "re");
+        if (file == NULL)
+                return false;
+        (void)!fscanf(file, "%31s", name);
+        fclose(file);
+        for (size_t i = 0; i < ARRAY_LEN(supervisors); i++)
+                if (strcmp(name, supervisors[i]) == 0)
+                        return true;
+        return false;
+}
+
+const char *launch_obstacle(void)
+{
+        const char *main_pid = getenv("SYSTEMD_EXEC_PID");
+
+        if (getpid() == 1)
+                return "the container would end with this process";
+        if (main_pid != NULL && strtol(main_pid, NULL, 10) == getpid() &&
+            getenv("NOTIFY_SOCKET") == NULL)
+                return "a unit without Type=notify would end with this process";
+        return is_parent_a_supervisor() ? "the supervisor cannot follow a change of process" : NULL;
 }
 
 // Only ambient capabilities survive exec. A successor that lacks one it needs says so.

@@ -361,13 +361,14 @@ static void on_checked(void *arg, const char *error)
 void upgrade_begin(struct upgrade *u, uint64_t timeout_ms)
 {
         struct agent *agent = u->agent;
+        const char *obstacle = agent->config->dev_mode ? "a -dev agent has its state only in memory"
+                                                       : launch_obstacle();
 
-        if (agent->config->dev_mode) {
-                requests_answer(u, UPGRADE_NEEDS_RESTART,
-                                "a -dev agent has its state only in memory");
-        } else if (getpid() == 1) {
-                requests_answer(u, UPGRADE_NEEDS_RESTART,
-                                "the container would end with this process");
+        if (obstacle != NULL) {
+                requests_answer(u, UPGRADE_NEEDS_RESTART, "%s; restart the agent instead",
+                                obstacle);
+        } else if (agent->leaving) {
+                requests_answer(u, UPGRADE_NOT_DONE, "the agent is leaving the cluster");
         } else {
                 log_info(agent->log, "agent.upgrade", "Upgrading: program=%s", launch_program());
                 u->timeout_ms = timeout_ms;
@@ -413,6 +414,7 @@ void upgrade_note_reload(struct upgrade *u, json_t *settings)
 {
         if (u == NULL)
                 return;
+        u->must_reload |= u->phase != PHASE_IDLE;
         json_decref(u->reloaded);
         u->reloaded = json_incref(settings);
 }

@@ -150,4 +150,7 @@ void requests_close(struct upgrade *upgrade)
         hang_up(&upgrade->requests);
         channel_close(&upgrade->requests.listener_watch, &upgrade->requests.listener);
         uv_close((uv_handle_t *)&upgrade->requests.signal, NULL);
+        // libuv has restored the default, which would kill the process while it writes its last
+        // files.
+        signal(SIGUSR2, SIG_IGN);
 }

@@ -102,6 +102,8 @@ void launch_remember(const json_t *offer, char *const argv[]);
 json_t *launch_cpus(void);
 void launch_take_all_cpus(void);
 const char *launch_program(void);
+// returns  why the service would not outlive this process, or NULL.
+const char *launch_obstacle(void);
 // For libuv's pool. @work  of a struct upgrade_launch.
 void launch_in_pool(uv_work_t *work);
 
