@@ -34,6 +34,8 @@ def micro(results: Results) -> Iterator[Figure]:
                 yield Figure(f"{stage}, {size}", row["cycles"], "cycles", "lower")
             case "clients", what:
                 yield Figure(f"an answer, {what}", row["cycles"], "cycles", "lower")
+            case "zones", what:
+                yield Figure(f"an answer, {what}, {row['numbers']:,} numbers", row["cycles"], "cycles", "lower")
             case "change", "port":
                 yield Figure(f"a change to one of {row['instances']:,} instances", row["us"], "µs", "lower",
                              "< 100 µs" if row["instances"] == 10000 else "")

@@ -98,7 +98,7 @@ class Part:
                 case "micro":
                     return {"rows": rows_of(build.program("micro/table"), str(self.names_max))
                             + rows_of(build.program("micro/answer"), str(self.names_max))
-                            + rows_of(build.program("micro/clients"))
+                            + rows_of(build.program("micro/clients")) + rows_of(build.program("micro/zones"))
                             + rows_of(build.program("micro/frames")) + rows_of(build.program("store/changes"))}
                 case "churn":
                     return rows_of(build.program("churn"))[0]
