@@ -5,7 +5,7 @@ import os
 import socket
 import subprocess
 
-from lictor_e2e import BINARY, PATIENCE_S, Agent, TestCase, eventually, main
+from lictor_e2e import BINARY, PATIENCE_S, Agent, TestCase, eventually, free_port, main
 
 DNS = {"service_ttl": {"web": "7s"}, "soa": {"min_ttl": 9},
        "views": [{"name": "ams", "subnets": ["127.1.0.0/16"], "tags": ["ams", "eu"]},
@@ -22,7 +22,8 @@ def lictor(agent, *arguments):
 class Why(TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.agent = cls.enterClassContext(Agent({"dns_config": DNS, "dataplane": {"deny": ["127.9.0.0/16"]}}))
+        cls.agent = cls.enterClassContext(Agent({"dns_config": DNS, "dataplane": {"deny": ["127.9.0.0/16"]},
+                                                 "leave_on_terminate": False}))
         cls.register(0, "web", "critical", Tags=["ams"])
         cls.register(1, "web", "warning", Tags=["eu"])
         cls.register(2, "web", Address="fd00::2")
@@ -88,6 +89,24 @@ class Why(TestCase):
         self.assertEqual((denied.returncode, "deny this client" in denied.stdout), (2, True))
         for arguments in [], ["a", "b"], ["a", "-client=x"], ["a", "-format=x"]:
             self.assertEqual(lictor(self.agent, "why", *arguments).returncode, 1)
+
+    def test_nothing_more_is_asked_for_a_cancelled_request(self):
+        """In an upgrade, the API is gone by then."""
+        def figure(name):
+            metrics = agent.get("/v1/agent/metrics")[1]
+            return next(m.get("Value", m.get("Count")) for m in metrics["Gauges"] + metrics["Counters"] if m["Name"] == name)
+        recursor = self.enterContext(socket.socket(type=socket.SOCK_DGRAM))
+        recursor.bind(("127.0.0.1", free_port()))
+        recursor.settimeout(PATIENCE_S)
+        agent = self.enterContext(Agent({"recursors": ["%s:%d" % recursor.getsockname()], "leave_on_terminate": False,
+                                         "dns_config": {"recursor_timeout": "60s"}}))
+        with socket.create_connection(("127.0.0.1", agent.http_port)) as client:
+            client.sendall(b"GET /v1/lictor/why/example.test HTTP/1.1\r\nHost: x\r\n\r\n")
+            question, sender = recursor.recvfrom(512)
+        self.assertTrue(eventually(lambda: figure("lictor.http.connections") == 1))
+        recursor.sendto(question[:2] + b"\x83\x80" + question[4:], sender)  # truncated
+        self.assertTrue(eventually(lambda: figure("lictor.recursors.answered")))
+        self.assertEqual(figure("lictor.recursors.asked"), 1)
 
     def test_workers_history_and_dns_settings(self):
         def shows_both():

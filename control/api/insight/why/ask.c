@@ -8,7 +8,6 @@
 #include "control/api/insight/why/records.h"
 #include "control/api/insight/why/why.h"
 #include "control/api/read.h"
-#include "control/api/write.h"
 #include "control/state/store/address.h"
 #include "dataplane/dns/auth/auth.h"
 #include "dataplane/dns/dns_answer.h"
@@ -80,9 +79,11 @@ static void resolve(struct why *why, enum dns_transport transport,
 static void on_answered(struct dns_job *job)
 {
         struct why *why = (struct why *)job;
-        struct http_request *request = api_pending_end(why->pending, NULL);
+        struct http_request *request = why->request;
         struct json_writer w;
 
+        if (request != NULL)
+                http_request_on_cancel(request, NULL, NULL);
         if (request != NULL && job->message.verdict != DNS_ANSWERED) {
                 http_reply_text(request, 500, "The question was dropped");
         } else if (request != NULL) {
@@ -100,7 +101,7 @@ static void on_answered_by_udp(struct dns_job *job)
 
         why->udp_count = load_be16(why->buffer + 6);
         why->udp_is_truncated = load_be16(why->buffer + 2) & DNS_FLAG_TC;
-        if (job->message.verdict == DNS_ANSWERED &&
+        if (why->request != NULL && job->message.verdict == DNS_ANSWERED &&
             (why->udp_is_truncated || (why->udp_count > 0 && !why_is_foreign(why))))
                 resolve(why, DNS_TCP, on_answered);
         else
@@ -179,10 +180,15 @@ static bool prepare(struct why *why, struct http_request *request)
         }
         pose(why, DNS_UDP);
         why->has_subject = dns_question_name(&why->job.query, &why->subject);
-        if (!api_check_datacenter(why->api, request) || !is_permitted(why, request))
-                return false;
-        why->pending = api_pending_create(why->api, request);
-        return why->pending != NULL;
+        return api_check_datacenter(why->api, request) && is_permitted(why, request);
+}
+
+// The resolver keeps the job to its end, which in an upgrade may come after that of the API.
+static void on_cancelled(void *arg)
+{
+        struct why *why = arg;
+
+        why->request = NULL;
 }
 
 void api_insight_why(struct http_request *request, void *app)
@@ -199,6 +205,8 @@ void api_insight_why(struct http_request *request, void *app)
                 free_why(why);
                 return;
         }
+        why->request = request;
+        http_request_on_cancel(request, on_cancelled, why);
         ask_as_worker(why);
         resolve(why, DNS_UDP, on_answered_by_udp);
 }

@@ -14,9 +14,9 @@
 #include "dataplane/dns/dns_name.h"
 
 struct why {
-        struct dns_job job; // its message ends as the fullest answer
+        struct dns_job job;           // its message ends as the fullest answer
+        struct http_request *request; // NULL once it is cancelled; then api may be gone
         struct api *api;
-        struct api_pending *pending;
         struct acl_identity *identity; // the caller's
         char name[DNS_NAME_MAX + 1];
         struct dns_name wire_name;
