@@ -44,8 +44,12 @@ def record(path):
     put(agent, "catalog/deregister", {"Node": "node1", "ServiceID": "log"})
     with open(path + ".json", "w", encoding="utf-8") as file:
         json.dump({"secrets": secrets, "answers": {p: ask(agent, "GET", p)[1] for p in PATHS}}, file, indent=1)
+    pack(agent, path)
+
+
+def pack(agent, path):
     agent.kill()
-    for segment in glob.glob(f"{folder}/raft/log/*.wal"):
+    for segment in glob.glob(f"{agent.config['data_dir']}/raft/log/*.wal"):
         subprocess.run(["cp", "--sparse=always", segment, segment + ".sparse"], check=True)
         os.replace(segment + ".sparse", segment)
     # Gossip's files name ports that other tests may use.
@@ -73,6 +77,16 @@ class DataFolder(e2e.TestCase):
             for path, answer in as_in_0_1_0(json.load(file)).items():
                 e2e.eventually(lambda: as_in_0_1_0(agent.get(path)[1]) == answer)
                 self.assertEqual(as_in_0_1_0(agent.get(path)[1]), answer, path)
+
+    def test_times_of_checks_are_read_from_snapshot_and_log(self):
+        def times():
+            return {check["CheckID"]: check.get("Since") for check in agent.get("/v1/lictor/node/n")[1]["Checks"]}
+        agent = e2e.Agent({"server_rejoin_age_max": "876000h", "leave_on_terminate": False})
+        subprocess.run(["tar", "-xf", os.path.join(STORED, "data-format-1-times.tar.gz"), "--no-same-owner",
+                        "-C", agent.folder], check=True)
+        with agent:
+            e2e.eventually(lambda: len(times()) == 3)
+            self.assertEqual(times(), {"register": 1798196371096, "snapshot": 1798196370116, "txn": 1798196371108})
 
     def test_format_2_opens_whole(self):
         path = os.path.join(STORED, "data-format-2")

@@ -3,6 +3,7 @@
 
 #include "control/base/bytes/arena.h"
 #include "control/base/bytes/msgpack.h"
+#include "control/state/fsm/command_time.h"
 #include "control/state/fsm/fsm.h"
 #include <stdint.h>
 #include <stdlib.h>
@@ -29,6 +30,21 @@ static void check_round_trip(const struct command *command)
         arena_fini(&arena);
         byte_buffer_fini(&first);
         byte_buffer_fini(&second);
+}
+
+static void check_time(const uint8_t *entry, size_t len)
+{
+        struct byte_buffer timed = BYTE_BUFFER_INIT;
+        struct arena arena = ARENA_INIT;
+        struct command command;
+
+        if (command_add_time(entry, len, 7, &timed) &&
+            command_decode(entry, len, &arena, &command) == 0 &&
+            (command_decode(timed.bytes, timed.len, &arena, &command) < 0 ||
+             command_time_ms(&command) != 7))
+                abort();
+        arena_fini(&arena);
+        byte_buffer_fini(&timed);
 }
 
 static void check_snapshot(struct store *s)
@@ -66,6 +82,7 @@ static void apply_entries(const uint8_t *data, size_t size)
                 if (command_decode(data, len, &arena, &command) == 0)
                         check_round_trip(&command);
                 arena_fini(&arena);
+                check_time(data, len);
                 fsm_apply(fsm, ++index, data, len, &result);
                 fsm_result_fini(&result);
                 data += len;

@@ -14,7 +14,7 @@
 
 /**
  * Append a copy of an encoded command that has the time.
- * returns  false, with nothing appended, if it sets no check, is damaged or would be too large.
+ * returns  false, with nothing appended, if no check is found or the copy would be too large.
  */
 bool command_add_time(const uint8_t *bytes, size_t len, uint64_t unix_ms, struct byte_buffer *out);
 

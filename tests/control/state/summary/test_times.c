@@ -42,6 +42,61 @@ Test(check_times, only_a_change_of_the_status_moves_the_time)
         machine_fini(&m);
 }
 
+Test(check_times, a_check_that_is_set_again_keeps_its_index)
+{
+        struct machine m;
+        uint64_t index;
+
+        machine_init(&m);
+        machine_node(&m, "n", "10.0.0.1");
+        set_check(&m, "c", "passing", "", 100);
+        index = store_table_index(m.store, STORE_CHECKS);
+        set_check(&m, "c", "passing", "", 200);
+        cr_expect_eq(store_check_get(m.store, "n", "c")->head.modify_index, index);
+        machine_fini(&m);
+}
+
+static void expect_time_in(const struct command *command, struct catalog_check *check)
+{
+        static const char *const tags[] = {"~at=7", "other"};
+        struct byte_buffer plain = BYTE_BUFFER_INIT, timed = plain, expected = plain;
+
+        check->service_tags = (struct text_list){tags, 2};
+        command_encode(command, &plain);
+        check->service_tags.count = 1;
+        command_encode(command, &expected);
+        cr_expect_eq(command_time_ms(command), 7);
+        cr_assert(command_add_time(plain.bytes, plain.len, 7, &timed) && timed.len == expected.len);
+        cr_expect_arr_eq(timed.bytes, expected.bytes, timed.len);
+        for (size_t len = 0; len < plain.len; len++) {
+                timed.len = 0;
+                if (!command_add_time(plain.bytes, len, 7, &timed))
+                        cr_expect_eq(timed.len, 0);
+        }
+        byte_buffer_fini(&plain);
+        byte_buffer_fini(&timed);
+        byte_buffer_fini(&expected);
+}
+
+Test(check_times, a_command_changes_in_the_first_check_that_it_sets_and_nowhere_else)
+{
+        struct catalog_check checks[] = {CATALOG_CHECK_INIT, CATALOG_CHECK_INIT};
+        struct txn_op ops[] = {
+            {.kind = TXN_KV, .verb = TXN_SET, .kv = {.key = "Checks", .session = ""}},
+            {.kind = TXN_CHECK, .verb = TXN_DELETE, .check = CATALOG_CHECK_INIT},
+            {.kind = TXN_CHECK, .verb = TXN_CAS, .index = 70000, .check = CATALOG_CHECK_INIT},
+            {.kind = TXN_CHECK, .verb = TXN_SET, .check = CATALOG_CHECK_INIT}};
+        const struct command_register reg = {.node = CATALOG_NODE_INIT,
+                                             .skip_node_update = true,
+                                             .has_service = true,
+                                             .service = CATALOG_SERVICE_INIT,
+                                             .checks = checks,
+                                             .check_count = 2};
+
+        expect_time_in(&(struct command){.type = COMMAND_TXN, .txn = {ops, 4}}, &ops[2].check);
+        expect_time_in(&(struct command){.type = COMMAND_REGISTER, .reg = reg}, &checks[0]);
+}
+
 static int append(void *arg, const uint8_t *bytes, size_t len)
 {
         byte_buffer_append(arg, bytes, len);
