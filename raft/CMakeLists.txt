@@ -48,6 +48,7 @@ lictor_shell(raft_node DEPENDS raft_core raft_transport raft_wal raft_snapshot P
   node/peers.c
   node/recover.c
   node/room.c
+  node/round_trips.c
   node/salvage.c
   node/short_slice.c
   node/memory_files.c

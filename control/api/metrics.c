@@ -213,6 +213,35 @@ static void write_sample(FILE *file, const struct metric *metric)
         }
 }
 
+static const char *type_of(const struct metric *metric)
+{
+        if (metric->kind == METRIC_SAMPLE)
+                return metric->histogram != NULL ? "histogram" : "summary";
+        return metric->kind == METRIC_GAUGE ? "gauge" : "counter";
+}
+
+static void write_head(FILE *file, const struct metric *metric, const char *ending,
+                       const char *type)
+{
+        fputs("# HELP ", file);
+        write_name(file, metric->name);
+        fprintf(file, "%s %s\n# TYPE ", ending, metric->help);
+        write_name(file, metric->name);
+        fprintf(file, "%s %s\n", ending, type);
+}
+
+// Strict parsers refuse a summary that has a series without a quantile. A gauge may have both.
+static void write_namesakes(FILE *file, const struct metric *samples, const struct metric *gauge)
+{
+        write_head(file, gauge, "", "gauge");
+        write_sample(file, gauge);
+        write_quantiles(file, samples);
+        write_head(file, samples, "_count", "counter");
+        write_line(file, samples, "_count", (double)samples->count);
+        write_head(file, samples, "_sum", "counter");
+        write_line(file, samples, "_sum", samples->value);
+}
+
 static void reply_prometheus(struct http_request *request, const struct metric *metrics,
                              size_t count)
 {
@@ -225,18 +254,16 @@ static void reply_prometheus(struct http_request *request, const struct metric *
                 return;
         }
         for (size_t i = 0; i < count; i++) {
-                if (i == 0 || strcmp(metrics[i].name, metrics[i - 1].name) != 0) {
-                        fputs("# HELP ", file);
-                        write_name(file, metrics[i].name);
-                        fprintf(file, " %s\n# TYPE ", metrics[i].help);
-                        write_name(file, metrics[i].name);
-                        fputs(metrics[i].kind == METRIC_GAUGE    ? " gauge\n"
-                              : metrics[i].histogram != NULL     ? " histogram\n"
-                              : metrics[i].kind == METRIC_SAMPLE ? " summary\n"
-                                                                 : " counter\n",
-                              file);
+                const struct metric *metric = &metrics[i];
+
+                if (i + 1 < count && metric[1].kind != metric->kind &&
+                    strcmp(metric[1].name, metric->name) == 0) {
+                        write_namesakes(file, metric, &metrics[++i]);
+                        continue;
                 }
-                write_sample(file, &metrics[i]);
+                if (i == 0 || strcmp(metric->name, metric[-1].name) != 0)
+                        write_head(file, metric, "", type_of(metric));
+                write_sample(file, metric);
         }
         if (fclose(file) != 0) {
                 free(text);

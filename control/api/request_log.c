@@ -28,6 +28,7 @@ static const enum http_method methods[] = {HTTP_GET, HTTP_PUT, HTTP_POST, HTTP_D
 struct api_request_times {
         size_t route_count;
         uint64_t warn_token_ms, warn_body_ms; // when these warnings are due again
+        struct api_query_counts queries;
         struct summary times[][METHOD_COUNT];
 };
 
@@ -58,6 +59,11 @@ static void note_time(struct api_request_times *all, const struct http_request *
                 method++;
         if (method < METHOD_COUNT && route < all->route_count)
                 summary_add(&all->times[route][method], (double)took_ns / NS_IN_MS, time(NULL));
+}
+
+struct api_query_counts *api_query_counts(const struct api *api)
+{
+        return &api->times->queries;
 }
 
 bool api_next_request_time(const struct api *api, size_t *cursor, struct api_request_time *out)

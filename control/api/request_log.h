@@ -27,4 +27,13 @@ struct api;
 // Log a token in the URL, and a body in a GET.
 void api_warn_of_habits(const struct api *api, const struct http_request *request);
 
+// Reads of the store, by HTTP and by Consul's RPC.
+struct api_query_counts {
+        uint64_t begun;
+        uint64_t blocking; // now
+};
+
+// Borrowed, for those who count and those who report.
+struct api_query_counts *api_query_counts(const struct api *api);
+
 #endif

@@ -6,6 +6,7 @@
 #include "control/api/context.h"
 #include "control/api/gate.h"
 #include "control/api/read.h"
+#include "control/api/request_log.h"
 #include "control/api/rights/admit.h"
 #include "control/api/routes.h"
 #include "control/base/text/duration.h"
@@ -115,8 +116,14 @@ static void stop_watching(struct api_read *read)
                 watch_remove(read->hub, &read->watches[--read->watch_count]);
 }
 
+static bool is_of_store(const struct api_read *read)
+{
+        return read->query->has_changed == NULL;
+}
+
 static void end_read(struct api_read *read)
 {
+        api_query_counts(read->api)->blocking -= is_of_store(read);
         stop_watching(read);
         filter_destroy(read->filter);
         uv_close((uv_handle_t *)&read->timer, free_read);
@@ -202,6 +209,7 @@ static int block(const struct api_read *from, uint64_t wait_ms)
         if (read == NULL)
                 return -ENOMEM;
         *read = *from;
+        api_query_counts(api)->blocking += is_of_store(read);
         uv_timer_init(&api->agent->loop, &read->timer);
         read->timer.data = read;
         uv_timer_start(&read->timer, on_wait_over, wait_ms, 0);
@@ -228,11 +236,12 @@ void api_read(struct api *api, struct http_request *request, const struct api_qu
         uint64_t wait_ms;
 
         // The agent's own state has no datacenter and is always fresh.
-        if ((query->has_changed == NULL && !api_check_consistency(request)) ||
+        if ((is_of_store(&read) && !api_check_consistency(request)) ||
             !api_parse_wait(api, request, &read.min_index, &wait_ms) ||
-            (query->has_changed == NULL && !api_check_datacenter(api, request)) ||
-            !is_permitted(&read) || !api_compile_filter(request, query->selectors, &read.filter))
+            (is_of_store(&read) && !api_check_datacenter(api, request)) || !is_permitted(&read) ||
+            !api_compile_filter(request, query->selectors, &read.filter))
                 return;
+        api_query_counts(api)->begun += is_of_store(&read);
         if (!is_behind(&read) && block(&read, wait_ms) == 0)
                 return;
         answer(&read);

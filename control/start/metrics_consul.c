@@ -8,6 +8,7 @@
 #include "control/api/api.h"
 #include "control/api/cache.h"
 #include "control/api/consul/service.h"
+#include "control/api/request_log.h"
 #include "control/cluster/server/raft_log.h"
 #include "control/cluster/server/server.h"
 #include "control/dns/dns_tcp.h"
@@ -15,9 +16,9 @@
 #include "control/start/metrics_internal.h"
 #include "control/start/telemetry/telemetry.h"
 #include "control/state/mesh/entries/entry.h"
-#include "control/state/query/census.h"
 #include "lictor/bytes.h"
 #include "lictor/version.h"
+#include "raft/node/round_trips.h"
 
 // Figures under the names that dashboards made for Consul ask for. Those with a name of Lictor's
 // have both.
@@ -56,7 +57,7 @@ static void add_entries(struct metric_list *list, const struct agent *agent)
 static void add_state(struct metric_list *list, const struct agent *agent)
 {
         const struct store *store = agent->store;
-        json_t *usage = census_usage(store), *count;
+        json_t *usage = telemetry_usage(agent), *count;
         const struct {
                 const char *name, *help;
                 uint64_t value;
@@ -143,6 +144,40 @@ static void add_changes(struct metric_list *list, const struct server *server)
                                    "Milliseconds of this change in the state machine.",
                                    &times->applying);
         }
+}
+
+static void add_replication(struct metric_list *list, const struct raft_node *node)
+{
+        const struct raft_configuration *servers = raft_node_configuration(node);
+
+        for (unsigned i = 0; i < servers->server_count; i++) {
+                const struct round_trips *trips =
+                    raft_node_round_trips(node, servers->servers[i].id);
+                const char *id = servers->servers[i].node_id;
+
+                if (trips == NULL)
+                        continue;
+                metric_label(
+                    metric_add_summary(list, "consul.raft.replication.heartbeat",
+                                       "Milliseconds until a follower answers a heartbeat.",
+                                       &trips->heartbeat.times),
+                    "peer_id", id);
+                metric_label(metric_add_summary(list, "consul.raft.replication.appendEntries.rpc",
+                                                "Milliseconds until a follower has stored entries.",
+                                                &trips->append.times),
+                             "peer_id", id);
+                metric_label(metric_add(list, METRIC_COUNTER,
+                                        "consul.raft.replication.appendEntries.logs",
+                                        "Entries sent to a follower.", trips->entries_sent),
+                             "peer_id", id);
+        }
+}
+
+static void add_queries(struct metric_list *list, const struct api_query_counts *counts)
+{
+        metric_add(list, METRIC_COUNTER, "consul.rpc.query", "Reads of the state.", counts->begun);
+        metric_add(list, METRIC_GAUGE, "consul.rpc.queries_blocking",
+                   "Reads that wait for a change.", counts->blocking);
 }
 
 int metrics_dns_work(const struct agent *agent, struct dns_work *out)
@@ -304,10 +339,13 @@ void metrics_add_consul(struct metric_list *list, const struct agent *agent)
         if (agent->server != NULL) {
                 add_autopilot(list, agent->server);
                 add_changes(list, agent->server);
+                add_replication(list, server_raft_node(agent->server));
                 metric_add_summary(list, "consul.raft.leader.lastContact",
                                    "Milliseconds by which a follower's answer is overdue.",
                                    &telemetry_figures(agent)->follower_contact);
         }
+        if (agent->server != NULL && agent->api != NULL)
+                add_queries(list, api_query_counts(agent->api));
         if (agent->runtime != NULL)
                 add_dns(list, agent);
         if (agent->api != NULL) {

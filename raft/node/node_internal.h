@@ -9,6 +9,7 @@
 
 #include "raft/core/configuration.h"
 #include "raft/node/node.h"
+#include "raft/node/round_trips.h"
 #include "raft/node/storage.h"
 #include "raft/transport/transport.h"
 
@@ -177,6 +178,7 @@ struct raft_node {
 
         struct node_snapshots *snapshots;
         struct raft_node_metrics metrics;
+        struct round_trips round_trips[RAFT_SERVER_MAX];
 };
 
 /* node.c */
@@ -208,6 +210,13 @@ void peers_set_servers(struct raft_node *node);
 void peers_find(const struct raft_node *node, struct raft_server *server);
 
 void latency_add(struct raft_latency *latency, uint64_t us);
+
+/* round_trips.c */
+
+/** Note an append request that is being sent. */
+void round_trips_begin(struct raft_node *node, const struct raft_message *request);
+/** Note the response to one. */
+void round_trips_end(struct raft_node *node, const struct raft_message *response);
 
 /* recover.c */
 

@@ -77,6 +77,8 @@ static bool receive(void *arg, const struct raft_message *message)
                 node->heard_leader = true;
                 disk_mark_rejoining(node);
         }
+        if (message->type == RAFT_APPEND_RESPONSE)
+                round_trips_end(node, message);
         if (chunk.index != 0)
                 snapshots_take_chunk(node, &chunk);
         node_wake(node);
@@ -168,6 +170,8 @@ void node_send(struct raft_node *node, const struct raft_message *message)
 {
         if (node->closing || node->failed)
                 return;
+        if (message->type == RAFT_APPEND_REQUEST)
+                round_trips_begin(node, message);
         if (message->type == RAFT_SNAPSHOT_REQUEST)
                 snapshots_send(node, message);
         else

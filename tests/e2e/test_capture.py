@@ -30,7 +30,7 @@ def command(agent, name, *arguments):
 class Traffic(TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.agent = cls.enterClassContext(Agent({"services": [
+        cls.agent = cls.enterClassContext(Agent({"leave_on_terminate": False, "services": [
             {"name": "web", "address": "10.0.0.7"}, {"name": "alias", "address": "web.service.consul"}]}))
         assert eventually(lambda: "10.0.0.7" in cls.agent.dig("alias.service.consul").data)
 
@@ -139,7 +139,7 @@ class Traffic(TestCase):
 
 class Rights(TestCase):
     def test_traffic_needs_the_agent_and_the_whole_catalog(self):
-        agent = self.enterContext(Agent({"acl": {
+        agent = self.enterContext(Agent({"leave_on_terminate": False, "acl": {
             "enabled": True, "default_policy": "deny", "tokens": {"initial_management": "root"}}}))
         self.assertTrue(eventually(lambda: agent.get("/v1/acl/policies?token=root")[0] == 200))
         rules = ['agent "node1" { policy = "write" }'] + \

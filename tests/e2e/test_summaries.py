@@ -103,6 +103,28 @@ class Cluster(TokenCase):
         put(self.server, f"acl/policy/{policy['ID']}", {"Name": "open", "Rules": ""})
         pages[0].until(lambda rows: not rows)
 
+    def test_servers_count_reads_instances_and_replication(self):
+        def total(name):
+            readings = [ask(server, "GET", "agent/metrics")[1] for server in (self.server, self.follower)]
+            return sum(m.get("Value", m.get("Count")) for reading in readings for kind in ("Gauges", "Counters", "Samples")
+                       for m in reading[kind] if m["Name"] == "consul." + name)
+        reads, instances = total("rpc.query"), total("state.billable_service_instances")
+        index = put(self.server, "txn", [{"KV": {"Verb": "set", "Key": "awaited"}}])["Results"][0]["KV"]["ModifyIndex"]
+        # The agents' own blocking reads are fewer than 20.
+        for agent in [self.client, self.by_rpc] * 20:
+            connection = http.client.HTTPConnection("127.0.0.1", agent.http_port)
+            self.addCleanup(connection.close)
+            connection.request("GET", f"/v1/kv/awaited?index={index}&token={ROOT}")
+        self.assertTrue(eventually(lambda: total("rpc.queries_blocking") >= 40))
+        self.assertGreaterEqual(total("rpc.query"), reads + 40)
+        put(self.server, "kv/awaited", 1)
+        self.assertTrue(eventually(lambda: total("rpc.queries_blocking") < 20))
+        put(self.server, "catalog/register", entry("n4", "counted", "passing"))
+        put(self.server, "catalog/register", entry("n5", "counted", "passing"))
+        self.assertTrue(eventually(lambda: total("state.billable_service_instances") > instances))
+        for name in "heartbeat", "appendEntries.rpc", "appendEntries.logs":
+            self.assertTrue(eventually(lambda: put(self.server, "kv/a") and total("raft.replication." + name)), name)
+
     def test_bad_requests_are_refused_and_readers_may_leave(self):
         for path in "services?cursor=1.2", "nodes?consistent", "service/", "workers?seconds=121", "why/a..b", "why/a?type=x":
             self.assertEqual(ask(self.server, "GET", f"lictor/{path}")[0], 400, path)
@@ -118,7 +140,7 @@ class Cluster(TokenCase):
 class Restarts(TestCase):
     def test_times_outlast_a_restart_and_an_archive(self):
         with Agent({"raft_snapshot_threshold": 40, "raft_snapshot_interval": "100ms", "raft_trailing_logs": 1,
-                    "performance": {"raft_multiplier": 1}}) as agent:
+                    "performance": {"raft_multiplier": 1}, "leave_on_terminate": False}) as agent:
             agent.put("/v1/catalog/register", entry("n", "early", "critical"))
             snapshots = f"{agent.config['data_dir']}/raft/snapshots/*.snapshot"
             self.assertTrue(eventually(lambda: agent.put("/v1/kv/filler") and glob.glob(snapshots)))

@@ -47,7 +47,7 @@ class Telemetry(TestCase):
         path = os.path.join(self.enterContext(tempfile.TemporaryDirectory()), "dog")
         statsd, dog = Server(self.bound(socket.SOCK_DGRAM)), Server(self.bound(socket.SOCK_DGRAM, path))
         listener = self.bound(socket.SOCK_STREAM)
-        agent = self.enterContext(Agent({"telemetry": {
+        agent = self.enterContext(Agent({"leave_on_terminate": False, "telemetry": {
             "statsd_address": "%s:%d" % statsd.connection.getsockname(),
             "statsite_address": "%s:%d" % listener.getsockname(),
             "dogstatsd_addr": "unix://" + path, "dogstatsd_tags": ["env:x"]}}))
@@ -69,13 +69,17 @@ class Telemetry(TestCase):
         self.assertEqual(len(statsd.lines(r"lictor\.dataplane\.answered\..*:1\|c")), 1)
 
     def test_a_reload_changes_names_and_filter_and_reopens_the_log(self):
-        agent = self.enterContext(Agent({"log_file": "agent.log", "telemetry": {"prometheus_retention_time": "1m"}}))
+        agent = self.enterContext(Agent({"log_file": "agent.log", "leave_on_terminate": False,
+                                         "telemetry": {"prometheus_retention_time": "1m"}}))
 
         def has_quantiles():
             agent.put("/v1/kv/a", 1)
             return re.search(r'consul_kvs_apply\{quantile="0.99"\} \d', exposition(agent))
         self.assertTrue(eventually(has_quantiles))
-        self.assertIn("# TYPE consul_raft_leader_lastContact summary", exposition(agent))
+        text = exposition(agent)
+        self.assertRegex(text, r'(consul_raft_leader_lastContact) gauge\n\1 0\n\1\{quantile="0.5"')
+        for summary in re.findall(r"# TYPE (\w+) summary", text):
+            self.assertNotRegex(text, rf"\n{summary}\b(?!.*quantile=)")
         log = Path(agent.folder, "agent.log")
         log.rename(log.with_suffix(".1"))
         agent.config["telemetry"].update({"metrics_prefix": "site", "filter_default": False, "disable_compat_1.9": False,

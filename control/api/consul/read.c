@@ -4,6 +4,7 @@
 #include <strings.h>
 
 #include "control/api/consul/consul_internal.h"
+#include "control/api/request_log.h"
 #include "control/base/text/filter.h"
 #include "control/config/query_time.h"
 #include "control/state/mesh/central.h"
@@ -21,6 +22,7 @@
 // for long holds nothing else.
 struct consul_waiting {
         struct consul_call *call;
+        struct api_query_counts *counts;
         uint64_t restores; // the store's count of them when the wait began
         uv_timer_t timer;
         struct watch_hub *hub;
@@ -44,6 +46,7 @@ static void end_waiting(void *take_waiting)
 {
         struct consul_waiting *waiting = take_waiting;
 
+        waiting->counts->blocking--;
         stop_watching(waiting);
         uv_close((uv_handle_t *)&waiting->timer, free_waiting);
 }
@@ -162,6 +165,8 @@ static struct consul_waiting *begin_waiting(struct consul_call *call,
         if (waiting == NULL)
                 return NULL;
         waiting->call = call;
+        waiting->counts = api_query_counts(read->service->agent->api);
+        waiting->counts->blocking++;
         waiting->restores = store_restore_count(read->store);
         waiting->hub = store_watches(read->store);
         wait_ms += random_next(&read->service->random) % (wait_ms / WAIT_JITTER_DIVISOR + 1);
@@ -250,6 +255,7 @@ static void proceed(struct consul_call *call, struct consul_waiting *waiting, bo
 
 static void begin_admitted(struct consul_call *call)
 {
+        api_query_counts(call->service->agent->api)->begun++;
         proceed(call, NULL, true);
 }
 

@@ -6,6 +6,7 @@
  * the sinks of the telemetry block. It follows reloads by itself.
  */
 
+#include <jansson.h>
 #include <stddef.h>
 
 #include "raft/node/summary.h"
@@ -27,5 +28,8 @@ void telemetry_stop(struct agent *agent);
 
 /** All zero while it does not run. */
 const struct telemetry_figures *telemetry_figures(const struct agent *agent);
+
+/** As census_usage(), but instances are counted again only after a change of the catalog. */
+json_t *telemetry_usage(const struct agent *agent);
 
 #endif
