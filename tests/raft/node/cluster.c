@@ -238,7 +238,7 @@ void cluster_init(struct cluster *c, unsigned count, bool on_disk)
                 s->cluster = c;
                 s->number = i;
                 snprintf(s->node_id, sizeof(s->node_id), "%08x-0000-4000-8000-00000000000%u",
-                         0x1000 + i, i);
+                         0x1000 + i, i % 10);
                 if (on_disk) {
                         snprintf(s->dir, sizeof(s->dir), "%s/lictor-raft-XXXXXX",
                                  getenv("TMPDIR") ? getenv("TMPDIR") : "/tmp");
