@@ -11,13 +11,20 @@ import unittest
 from pathlib import Path
 from unittest import mock
 
+import lictor_e2e
 from followed import Front, url_of
-from lictor_e2e import BINARY, PATIENCE_S, Agent, TestCase, eventually, free_port, main
+from lictor_e2e import BINARY, PATIENCE_S, TestCase, eventually, free_port, main
 from upgrading import WEB, Repeated, asking, check_answer, follow, install, install_faulty, installed, question, \
     upgrade
 
 ZONES = {"views": [{"name": "near", "subnets": ["127.0.0.1/32"]}],
          "zones": [{"name": "test", "view": "near", "file": "zone"}]}
+
+
+class Agent(lictor_e2e.Agent):
+    def __init__(self, config=None, **more):
+        # Leaving waits seconds for members that have ended.
+        super().__init__({"leave_on_terminate": False, **(config or {})}, **more)
 
 
 def register_web(agent):
@@ -28,7 +35,7 @@ def register_web(agent):
 
 
 def joining(first, name, **config):
-    return Agent({"node_name": name, "bootstrap": False, "leave_on_terminate": False,
+    return Agent({"node_name": name, "bootstrap": False,
                   "retry_join": [f"127.0.0.1:{first.config['ports']['serf_lan']}"], **config})
 
 
@@ -182,7 +189,7 @@ class LoneServer(TestCase):
 
 class Cluster(TestCase):
     def test_a_leader_hands_over_first(self):
-        settings = {"bootstrap": False, "bootstrap_expect": 3, "leave_on_terminate": False}
+        settings = {"bootstrap": False, "bootstrap_expect": 3}
         first = Agent(settings)
         servers = [first, joining(first, "s2", **settings), joining(first, "s3", **settings)]
         with mock.patch.object(Agent, "is_ready", lambda agent: "agent running" in agent.log()):

@@ -57,7 +57,7 @@ def install(agent, script=None):
 
 
 def install_faulty(agent, step, fault):
-    install(agent, f"exec python3 {os.path.dirname(os.path.abspath(__file__))}/faulty_successor.py {step} {fault}")
+    install(agent, f"exec python3 -S {os.path.dirname(os.path.abspath(__file__))}/faulty_successor.py {step} {fault}")
 
 
 @contextlib.contextmanager
@@ -95,7 +95,7 @@ class Repeated(threading.Thread):
 
     def run(self):
         try:
-            while not self.ended.wait(0.001):
+            while not self.ended.wait(0.002):
                 self.step()
                 self.count += 1
         except Exception as error:

@@ -27,7 +27,8 @@ class Ports(TestCase):
         return self.run_agent(agent)
 
     def run_agent(self, agent):
-        agent.config.update(recursors=["127.0.0.1:5353"], dns_config={"recursor_timeout": "60s"})
+        agent.config.update(recursors=["127.0.0.1:5353"], dns_config={"recursor_timeout": "60s"},
+                            leave_on_terminate=False)
         return self.enterContext(installed(agent))
 
     def connect(self, agent, device):
