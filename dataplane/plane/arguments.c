@@ -4,11 +4,14 @@ struct lictor_zone plane_zone_with_defaults(const struct lictor_zone *zone)
 {
         struct lictor_zone full = zone != NULL ? *zone : (struct lictor_zone){0};
 
+        // Such a zone is valid in 0.1.0, where its zeros mean zero.
+        if (full.domain != NULL && full.datacenter != NULL)
+                return full;
         if (full.domain == NULL)
                 full.domain = "consul";
         if (full.datacenter == NULL)
                 full.datacenter = "dc1";
-        if (full.udp_answer_limit == 0 && !full.enable_truncate)
+        if (full.udp_answer_limit == 0)
                 full.udp_answer_limit = 3;
         if (full.soa.refresh_s == 0 && full.soa.retry_s == 0 && full.soa.expire_s == 0) {
                 full.soa.refresh_s = 3600;

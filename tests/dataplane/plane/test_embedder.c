@@ -69,8 +69,18 @@ Test(embedder, a_zone_of_zeros_has_the_defaults)
         ask(LICTOR_UDP, "consul", "SOA");
         cr_expect_not_null(strstr(text, "3600 600 86400"), "%s", text);
         cr_assert_eq(lictor_zone_set(dp, &(struct lictor_zone){.enable_truncate = true}), 0);
-        cr_expect_eq(ask(LICTOR_UDP, "web.service.consul", "A"), 0);
+        cr_expect_eq(ask(LICTOR_UDP, "web.service.consul", "A"), 3);
         cr_expect_not_null(strstr(text, " tc"), "%s", text);
+}
+
+Test(embedder, a_zone_with_both_names_keeps_its_zeros)
+{
+        const struct lictor_zone zone = {.domain = "consul", .datacenter = "dc1"};
+
+        cr_assert_eq(lictor_zone_set(dp, &zone), 0);
+        cr_expect_eq(ask(LICTOR_UDP, "web.service.consul", "A"), 0);
+        ask(LICTOR_TCP, "consul", "SOA");
+        cr_expect_not_null(strstr(text, " 0 0 0 0"), "%s", text);
 }
 
 Test(embedder, null_is_refused_where_it_has_no_meaning)
