@@ -30,6 +30,7 @@ set(CMAKE_INSTALL_DEFAULT_COMPONENT_NAME agent)
 add_dependencies(lictor-installable lictor)
 target_link_options(lictor PRIVATE LINKER:-z,relro,-z,now)
 install(TARGETS lictor)
+install(TARGETS lictor COMPONENT Unspecified EXCLUDE_FROM_ALL) # its component in 0.1.0
 install(FILES README.md CHANGELOG.md SECURITY.md TYPE DOC)
 install(FILES ${packaging}/README.md TYPE DOC RENAME running.md)
 install(FILES ${packaging}/lictor.hcl ${packaging}/af_xdp.conf DESTINATION ${CMAKE_INSTALL_DATADIR}/lictor)

@@ -35,6 +35,7 @@ class Install(TestCase):
     def test_the_components_add_up_to_the_whole(self):
         agent, dataplane = (files(self.install(name, "--component", name)) for name in ("agent", "dataplane"))
         self.assertEqual(sorted([*agent, *dataplane]), sorted(files(self.install("all"))))
+        self.assertEqual(files(self.install("bare", "--component", "Unspecified")), {"bin/lictor"})
         self.assertIn("share/lictor/monitoring/grafana-dashboard.json", agent)
         self.assertIn(f"ExecStart={self.folder}/all/bin/lictor ",
                       (self.folder / "all/lib/systemd/system/lictor.service").read_text())
