@@ -90,7 +90,9 @@ void raft_status(const struct raft *r, struct raft_status *out)
             .snapshot_index = r->snapshot_index,
             .log_entries = r->log.count,
             .log_bytes = r->log.bytes,
-            .leader_contact_ms = r->role == RAFT_LEADER ? r->now_ms : r->contact_ms,
+            .leader_contact_ms = r->role == RAFT_LEADER      ? r->now_ms
+                                 : r->led_ms > r->contact_ms ? r->led_ms
+                                                             : r->contact_ms,
             .is_rejoining = r->is_rejoining,
         };
 }

@@ -81,8 +81,10 @@ void raft_become_follower(struct raft *r, raft_term term, raft_server_id leader)
 {
         if (term > r->hard_state.term)
                 raft_set_hard_state(r, term, RAFT_NO_SERVER);
-        if (r->role == RAFT_LEADER)
+        if (r->role == RAFT_LEADER) {
                 read_fail_all(r);
+                r->led_ms = r->now_ms;
+        }
         if (r->role != RAFT_FOLLOWER || r->leader != leader)
                 raft_restart_election_timer(r);
         r->role = RAFT_FOLLOWER;

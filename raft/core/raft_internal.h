@@ -82,6 +82,7 @@ struct raft {
         enum raft_role role;
         raft_server_id leader;
         uint64_t contact_ms;  /* when the current leader was last heard; at first the start */
+        uint64_t led_ms;      /* when this server last ceased to lead */
         uint64_t deadline_ms; /* followers and candidates: the election timeout */
 
         struct raft_log log;

@@ -70,6 +70,7 @@ void watch_update(struct raft_node *node)
         if (status.role == RAFT_CANDIDATE && node->role != RAFT_CANDIDATE)
                 node->metrics.elections_started++;
         node->role = status.role;
+        node->heard_leader |= status.role == RAFT_LEADER;
         node->snapshot_index = status.snapshot_index;
         watch_configuration(node);
         room_watch_followers(node, &status);

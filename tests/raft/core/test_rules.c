@@ -252,6 +252,7 @@ Test(raft_rules, a_leader_cut_off_from_the_majority_steps_down)
         raft_tick(r, QUIET_MS + ELECTION_MS);
         raft_status(r, &status);
         cr_expect_eq(status.role, RAFT_FOLLOWER);
+        cr_expect_eq(status.leader_contact_ms, QUIET_MS + ELECTION_MS);
         raft_destroy(r);
 }
 

@@ -112,6 +112,7 @@ static bool nobody_leads(struct cluster *c)
 
 Test(raft_cluster, without_a_majority_the_leader_gives_up_and_says_what_is_lost)
 {
+        struct raft_node_status status;
         struct cluster_server *leader;
         struct cluster c;
 
@@ -133,6 +134,8 @@ Test(raft_cluster, without_a_majority_the_leader_gives_up_and_says_what_is_lost)
         cr_expect_eq(c.abandoned, 1, "the write");
         cr_expect_eq(leader->lost, 1);
         cr_expect_eq(leader->known_leader, RAFT_NO_SERVER);
+        raft_node_status(leader->node, &status);
+        cr_expect_neq(status.last_contact_ms, UINT64_MAX, "its state ages from now on");
         cluster_fini(&c);
 }
 
