@@ -53,8 +53,9 @@ static const struct schema_field view_fields[] = {
     STRING("name"), STRINGS("subnets"), STRINGS("tags"), BOOL("strict"), INT("subset"), END};
 
 static const struct schema_field zone_fields[] = {
-    STRING("name"), STRING("file"),      STRINGS("records"), STRINGS("services"),
-    STRING("view"), STRING("wildcards"), DURATION("ttl"),    END};
+    STRING("name"),      STRING("file"),  STRINGS("records"),
+    STRINGS("services"), STRING("view"),  STRING("wildcards"),
+    DURATION("ttl"),     STRINGS("tags"), END};
 
 static const struct schema_field dns_fields[] = {
     BOOL("allow_stale"),

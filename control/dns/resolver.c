@@ -43,6 +43,7 @@ static void respond(struct dns_job *job, bool answer_all)
 {
         struct dns_env env = make_env(job, answer_all);
 
+        env.key_hashes = &job->key_hash;
         dns_respond(&env, &job->message, &job->query);
 }
 

@@ -74,6 +74,7 @@ struct dns_job {
         void (*done)(struct dns_job *job); /* once; the verdict says whether to send */
 
         struct dns_query query; /* the parsed message */
+        uint64_t key_hash;      /* of the entry of a zone that answered, or 0 */
         struct dns_resolver *resolver;
         struct dns_job *next, **link;
         struct recursor_call *call;

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "dataplane/port/port.h"
+#include "dataplane/runtime/runtime_slow.h"
 
 // Bursts answered before other events get their turn.
 #define BURSTS_PER_TURN 16u
@@ -25,7 +26,7 @@ static void on_resolved(struct dns_job *done)
         struct slow_job *job = (struct slow_job *)done;
 
         job->query->message = done->message;
-        runtime_slow_reply(job->slow->runtime, job->query);
+        runtime_slow_reply_keyed(job->slow->runtime, job->query, done->key_hash);
         free(job);
 }
 

@@ -245,6 +245,7 @@ STAGE void answer_others(struct dns_env env, const struct svc_directory *directo
                          struct dns_query queries[], uint32_t others)
 {
         const bool by_client = is_by_client(&env);
+        uint64_t *const hashes = env.key_hashes;
 
         for (; others != 0; others &= others - 1) {
                 const int i = __builtin_ctz(others);
@@ -254,6 +255,8 @@ STAGE void answer_others(struct dns_env env, const struct svc_directory *directo
                                            &queries[i]);
                 if (by_client)
                         env.client = dns_policy_client(env.policy, env.sources[i], &queries[i]);
+                if (hashes != NULL)
+                        env.key_hashes = &hashes[i];
                 answer_other(&env, directory, &messages[i], &questions[i], &queries[i]);
         }
 }
@@ -267,6 +270,8 @@ STAGE void respond_while_stale(struct dns_env env, struct dns_message messages[]
                 if (is_by_client(&env))
                         env.client = dns_policy_client(env.policy, env.sources[i], &query);
                 dns_respond(&env, &messages[i], &query);
+                if (env.key_hashes != NULL)
+                        env.key_hashes++;
         }
 }
 

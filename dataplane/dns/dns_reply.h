@@ -42,6 +42,20 @@ static inline bool dns_tells_errors(const struct dns_env *env)
 /** Write the EDNS record, for which room was kept, with an extended error if that fits too. */
 void dns_reply_edns(struct dns_reply *reply, enum dns_rcode rcode);
 
+/**
+ * Likewise, ahead of dns_reply_close(), for a name in a zone of auth/.
+ * @by_catalog  the answer depends on registrations.
+ */
+void dns_reply_zone_edns(struct dns_reply *reply, enum dns_rcode rcode, bool by_catalog);
+
+/** Whether a question is for a name that is not, or not only, the catalog's. */
+static inline bool dns_is_outside_catalog(const struct dns_query *query)
+{
+        return query->action == DNS_SAY_FOREIGN || query->action == DNS_SAY_NO_REVERSE ||
+               query->action == DNS_SAY_REVERSE_PARENT ||
+               (query->action == DNS_LOOK_UP && query->kind == DNS_KIND_REVERSE);
+}
+
 /** A header without question or records. */
 void dns_reply_error(struct dns_message *message, enum dns_rcode rcode);
 

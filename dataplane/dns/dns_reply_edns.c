@@ -84,24 +84,17 @@ static void add_origin(struct dns_reply *reply)
         add_text(reply, DNS_OPTION_ORIGIN, at, (uint32_t)(end - at));
 }
 
-static bool is_for_recursors(const struct dns_query *query)
-{
-        return query->action == DNS_SAY_FOREIGN || query->action == DNS_SAY_NO_REVERSE ||
-               query->action == DNS_SAY_REVERSE_PARENT ||
-               (query->action == DNS_LOOK_UP && query->kind == DNS_KIND_REVERSE);
-}
-
-static struct reason why_failed(const struct dns_env *env, const struct dns_query *query)
+static struct reason why_failed(const struct dns_env *env, bool is_for_recursors)
 {
         if (env->when_stale == DNS_STALE_FAIL)
                 return REASON(NO_REACHABLE_AUTHORITY, "the catalog is stale and no leader answers");
         if (env->unreached)
                 return REASON(NO_REACHABLE_AUTHORITY, "the datacenter's servers do not answer");
-        if (is_for_recursors(query) && env->zone->recursion)
+        if (is_for_recursors && env->zone->recursion)
                 return REASON(NO_REACHABLE_AUTHORITY, "no recursor answers");
         if (env->zone->unready)
                 return REASON(NOT_READY, "the agent cannot read the catalog yet");
-        if (is_for_recursors(query))
+        if (is_for_recursors)
                 return REASON(NOT_AUTHORITATIVE, "unknown address, and no recursors");
         return (struct reason){0};
 }
@@ -131,18 +124,38 @@ static struct reason why_missing(const struct dns_env *env, const struct dns_que
         }
 }
 
+static struct reason why_stale(enum dns_rcode rcode)
+{
+        return REASON(rcode == DNS_NXDOMAIN ? STALE_NXDOMAIN : STALE_ANSWER,
+                      "no contact with a leader");
+}
+
+static struct reason explain_zone(const struct dns_env *env, enum dns_rcode rcode, bool by_catalog)
+{
+        if (rcode == DNS_SERVFAIL)
+                return why_failed(env, false);
+        if (rcode == DNS_REFUSED)
+                return REASON(NOT_SUPPORTED, "only class IN");
+        if (rcode == DNS_NOTIMP)
+                return REASON(NOT_SUPPORTED, "no zone transfers");
+        if (by_catalog && env->origin.age_s > DNS_STALE_AGE_S)
+                return why_stale(rcode);
+        if (by_catalog && rcode == DNS_NXDOMAIN)
+                return REASON(OTHER, "no healthy instance has this name");
+        return (struct reason){0};
+}
+
 static struct reason explain(const struct dns_env *env, const struct dns_query *query,
                              enum dns_rcode rcode)
 {
         if (rcode == DNS_SERVFAIL)
-                return why_failed(env, query);
+                return why_failed(env, dns_is_outside_catalog(query));
         if (rcode == DNS_REFUSED)
                 return REASON(NOT_AUTHORITATIVE, "another domain, and no recursors");
         if (rcode == DNS_NOTIMP)
                 return REASON(NOT_SUPPORTED, "no zone transfers");
         if (query->action == DNS_LOOK_UP && env->origin.age_s > DNS_STALE_AGE_S)
-                return REASON(rcode == DNS_NXDOMAIN ? STALE_NXDOMAIN : STALE_ANSWER,
-                              "no contact with a leader");
+                return why_stale(rcode);
         return rcode == DNS_NXDOMAIN ? why_missing(env, query) : (struct reason){0};
 }
 
@@ -174,7 +187,7 @@ uint32_t dns_reply_asked_length(const struct dns_env *env, const struct dns_quer
                (tells_origin(env, query) ? DNS_OPTION_HEADER + (uint32_t)ORIGIN_TEXT_MAX : 0);
 }
 
-void dns_reply_edns(struct dns_reply *reply, enum dns_rcode rcode)
+static inline void write_record(struct dns_reply *reply, enum dns_rcode rcode, struct reason reason)
 {
         const struct dns_query *query = reply->query;
         const struct dns_env *env = reply->env;
@@ -191,8 +204,22 @@ void dns_reply_edns(struct dns_reply *reply, enum dns_rcode rcode)
                 add_text(reply, DNS_OPTION_NSID, env->policy->nsid, env->policy->nsid_length);
         if (tells_origin(env, query))
                 add_origin(reply);
-        if (dns_tells_errors(env))
-                add_error(reply, explain(env, query, rcode));
+        add_error(reply, reason);
         store_be16(record + DNS_OPT_LENGTH - 2, (uint16_t)(reply->at - options_at));
         reply->counts[DNS_ADDITIONAL]++;
+}
+
+void dns_reply_edns(struct dns_reply *reply, enum dns_rcode rcode)
+{
+        write_record(reply, rcode,
+                     dns_tells_errors(reply->env) ? explain(reply->env, reply->query, rcode)
+                                                  : (struct reason){0});
+}
+
+void dns_reply_zone_edns(struct dns_reply *reply, enum dns_rcode rcode, bool by_catalog)
+{
+        if (reply->edns_length == 0 || !dns_tells_errors(reply->env))
+                return;
+        write_record(reply, rcode, explain_zone(reply->env, rcode, by_catalog));
+        reply->edns_length = 0;
 }

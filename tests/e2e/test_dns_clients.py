@@ -40,14 +40,17 @@ class Clients(TestCase):
             self.assertEqual(addresses(agent, "web.service.consul", "127.1.0.1"), {"10.0.0.2", "10.0.0.3"})
 
     def test_a_client_gets_its_subset_again_and_no_truncation(self):
-        with Agent({"dns_config": {"subset": 3, "enable_truncate": True}}) as agent:
-            for i in range(100):
-                agent.put("/v1/catalog/register", {"Node": f"n{i}", "Address": f"10.0.0.{i}", "Service": {"Service": "web"}})
+        zone = {"name": "test", "records": ["www CNAME web.service.consul."]}
+        with Agent({"dns_config": {"subset": 3, "enable_truncate": True, "zones": [zone]}}) as agent:
+            agent.put("/v1/catalog/register", {"Node": "n", "Address": "10.0.1.1"})
+            agent.put("/v1/txn", [{"Service": {"Verb": "set", "Node": "n", "Service": {
+                "ID": f"web{i}", "Service": "web", "Address": f"10.0.0.{i}"}}} for i in range(100)])
             sets = {client: addresses(agent, "web.service.consul", client) for client in ("127.0.0.2", "127.0.0.3")}
             self.assertEqual([len(found) for found in set(sets.values())], [3, 3])
             for client, found in sets.items():
                 for option in "+tcp", "+noedns":
                     self.assertEqual(addresses(agent, "web.service.consul", client, option), found)
+                    self.assertEqual(addresses(agent, "www.test", client, option), found)
             self.assertRegex(dig(agent, "web.service.consul", "SRV", "+noedns"), r"qr aa rd;.*ANSWER: 3")
 
     def test_edns_tells_who_answers_from_which_state_and_why_not(self):

@@ -3,6 +3,8 @@
 import os
 import shutil
 import signal
+import socket
+import struct
 import subprocess
 import unittest
 from pathlib import Path
@@ -18,7 +20,7 @@ ZONES = [
         "@ 1h SOA ns hostmaster 7 1h 1h 1h 1h", "fixed.apn TXT static", "agents CNAME consul.service.consul."]},
     {"name": EPC, "view": "roaming", "records": ["fixed.apn TXT roaming"]},
     {"name": IMS, "services": ["cscf"], "records": [f"big TXT {i}{'x' * 200}" for i in range(100)]},
-    {"name": IMS, "view": "roaming", "records": ["@ SOA ns hostmaster 1 1 1 1 1"]},
+    {"name": IMS, "view": "roaming", "services": ["ibcf"], "tags": ["border"], "records": ["@ SOA ns hostmaster 1 1 1 1 1"]},
     {"name": "1.e164.arpa", "file": "zones/enum", "wildcards": "longest_prefix", "services": ["sbc"]},
     {"name": "2.0.192.in-addr.arpa", "records": ["2 PTR host.test."]},
     {"name": "test", "file": str(SAMPLE)},
@@ -47,7 +49,8 @@ class Zones(TestCase):
         # Nothing listens at the recursor's port: no name of a zone may depend on it.
         cls.agent = cls.enterClassContext(Agent(
             {"recursors": [f"127.0.0.1:{free_port()}"],
-             "dns_config": {"zones": ZONES, "views": [{"name": "roaming", "subnets": ["127.0.0.2/32"]}]}},
+             "dns_config": {"zones": ZONES, "extended_errors": True, "client_subnet_from": ["127.0.0.1/32"],
+                            "views": [{"name": "roaming", "subnets": ["127.0.0.2/32"]}]}},
             files={"zones/enum": route("*.5", "range") + "$INCLUDE ported 5\n", "zones/ported": route("3.2.1", "one")}))
         assert becomes(cls.agent, "NXDOMAIN", "nothing." + EPC)
 
@@ -128,6 +131,18 @@ class Zones(TestCase):
             self.assertEqual(self.agent.dig("agents." + EPC, "A", *roaming).data, ["127.0.0.1", "consul.service.consul."])
             self.assertEqual(self.agent.dig("big." + IMS, "TXT", *roaming).status, "NXDOMAIN")
 
+    def test_a_zone_with_tags_has_only_their_instances(self):
+        for i, tag in enumerate(("inner", "border"), 1):
+            self.agent.register("ibcf", ID=tag, Address=f"10.0.1.{i}", Tags=[tag, "naptr:host=ibcf"])
+        self.assertTrue(eventually(lambda: self.agent.dig("ibcf." + IMS, "A", "-b", "127.0.0.2").data == ["10.0.1.2"]))
+
+    def test_edns_gives_scope_and_reasons(self):
+        self.assertRegex(self.agent.dig("fixed.apn." + EPC, "TXT", "+subnet=127.0.0.2/32").text,
+                         r'(?s)SUBNET: 127.0.0.2/32/32.*"roaming"')
+        self.assertIn("(no healthy instance has this name)", self.agent.dig("nothing." + EPC).text)
+        self.assertIn("(only class IN)", self.agent.dig("host.test", "TXT", "CH").text)
+        self.assertNotIn("EDE", self.agent.dig("nothing.test").text)
+
     def test_answers_are_authoritative(self):
         for name, kind, status, counts in (
                 ("HoSt.TEST", "A", "NOERROR", [2, 0, 0]), ("host.test", "SRV", "NOERROR", [0, 1, 0]),
@@ -173,11 +188,24 @@ class Zones(TestCase):
                 self.assertEqual(essence(ours), essence(theirs))
 
 
-class Rights(TestCase):
-    def test_servers_and_clients_show_what_their_token_may_see(self):
+def is_limited(agent, parent):
+    """Whether one of 100 different names below a parent is truncated, after the first was not."""
+    with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as udp:
+        udp.settimeout(30)
+        for i in range(100):
+            name = b"".join(bytes([len(label)]) + label.encode() for label in f"n{i}.{parent}".split("."))
+            udp.sendto(struct.pack("!6H", i, 0, 1, 0, 0, 0) + name + b"\0\1\0\1", ("127.0.0.1", agent.dns_port))
+            if udp.recv(512)[2] & 2:
+                return i > 0
+    return False
+
+
+class Cluster(TestCase):
+    def test_servers_and_clients_show_what_their_token_may_see_and_limit_wildcards(self):
         shared = {"acl": {"enabled": True, "default_policy": "deny",
                           "tokens": {"initial_management": "root", "agent": "root"}},
-                  "dns_config": {"zones": ZONES[:1]}, "leave_on_terminate": False}
+                  "dns_config": {"zones": ZONES[:1]}, "leave_on_terminate": False,
+                  "dataplane": {"limits": {"response_rate": 1, "slip": 1}}}
         with Agent(shared) as server, Agent({
                 **shared, "server": False, "bootstrap": False, "node_name": "client",
                 "dns_config": {"zones": ZONES[:1], "allow_stale": False},
@@ -185,7 +213,7 @@ class Rights(TestCase):
             for name in "pgw", "mme":
                 server.put("/v1/catalog/register?token=root", {
                     "Node": "gw", "Address": "10.0.0.1",
-                    "Service": {"Service": name, "Tags": [f"naptr:name=a.{name} service=x"]}})
+                    "Service": {"Service": name, "Tags": [f"naptr:name=a.{name} service=x", f"naptr:host=*.{name}"]}})
             for shown, hidden in ("pgw", "mme"), ("mme", "pgw"):
                 server.put("/v1/acl/policy?token=root", {
                     "Name": shown, "Rules": f'node "gw" {{ policy = "read" }} service "{shown}" {{ policy = "read" }}'})
@@ -194,6 +222,9 @@ class Rights(TestCase):
                     agent.put("/v1/agent/token/default?token=root", {"Token": token})
                     self.assertTrue(eventually(lambda: agent.dig(f"a.{shown}.{EPC}", "NAPTR").data))
                     self.assertTrue(becomes(agent, "NXDOMAIN", f"{hidden}.{EPC}"))
+            # The server's workers answer, but the client's control thread.
+            for agent in server, client:
+                self.assertTrue(is_limited(agent, "mme." + EPC))
 
 
 if __name__ == "__main__":

@@ -3,6 +3,8 @@
 #include "control/dns/zones/master/master.h"
 #include "tests/control/dns/zones/fixture.h"
 
+#define RECORDS_MAX 1000u
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
@@ -12,11 +14,12 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         char error[FIXTURE_ERROR_MAX], *text;
         enum master_entry entry;
         struct zone_set *set;
+        unsigned count = 0;
 
         master_open(&m, (const char *)data, size, &origin, 0);
-        while ((entry = master_next(&m)) == MASTER_RECORD)
-                continue;
-        // A text that includes files is not loaded.
+        while ((entry = master_next(&m)) == MASTER_RECORD && count < RECORDS_MAX)
+                count++;
+        // A text that includes files or generates too much is not loaded.
         if (entry != MASTER_END)
                 return 0;
         text = strndup((const char *)data, size);

@@ -1,4 +1,5 @@
-lictor_core(ct_master SOURCES master/entries.c master/naptr.c master/rdata.c master/tokens.c)
+lictor_core(ct_master
+  SOURCES master/entries.c master/generate.c master/naptr.c master/rdata.c master/tokens.c)
 
 lictor_shell(ct_zones
   SOURCES

@@ -76,6 +76,8 @@ static const char *add_zone(struct zone_set *set, const struct config *config, c
         auth->layers[1] = (uint16_t)set->count++;
         auth->static_count = 1;
         auth->has_registrations = json_array_size(json_object_get(given, "services")) > 0;
+        if (!auth->has_registrations && json_array_size(json_object_get(given, "tags")) > 0)
+                return "tags needs services";
         // An instance that recovers must not stay hidden for as long as a file's SOA says.
         auth->negative_ttl_max_s = auth->has_registrations ? zone->ttl_s : UINT32_MAX;
         return NULL;

@@ -94,6 +94,7 @@ bool auth_covers(const struct dns_env *env, const struct dns_message *message,
 
 /**
  * Answer such a question. It is punted only if it depends on a stale catalog.
+ * env->key_hashes, unless NULL, is this message's: it gets the hash of the entry that answers.
  * returns  false for any other question, with the message untouched.
  * context  registered reader.
  */

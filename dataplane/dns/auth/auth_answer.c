@@ -15,18 +15,11 @@ struct outcome {
         const struct auth_rrset *rrset; // of the type asked for
 };
 
-static bool is_outside_catalog(const struct dns_query *query)
-{
-        return query->action == DNS_SAY_FOREIGN || query->action == DNS_SAY_NO_REVERSE ||
-               query->action == DNS_SAY_REVERSE_PARENT ||
-               (query->action == DNS_LOOK_UP && query->kind == DNS_KIND_REVERSE);
-}
-
 // @text  gets the name in lower case, from DNS_QUERY_NAME on.
 static struct auth_search begin(const struct dns_env *env, const struct dns_message *message,
                                 const struct dns_query *query, uint8_t *text)
 {
-        if (env->auth == NULL || !is_outside_catalog(query))
+        if (env->auth == NULL || !dns_is_outside_catalog(query))
                 return (struct auth_search){0};
         dns_lower_copy(text + DNS_QUERY_NAME, message->data + DNS_HEADER_LENGTH,
                        query->name_length);
@@ -55,6 +48,9 @@ static void resolve(const struct dns_env *env, struct outcome *o)
                 const struct auth_rrset *alias;
 
                 o->match = auth_find(&o->search, o->name);
+                // For the response rate, all names under a wildcard are one.
+                if (env->key_hashes != NULL && o->alias_count == 0 && o->match.node != NULL)
+                        *env->key_hashes = o->match.node->hash;
                 o->rrset = auth_rrset_of(o->match.node, o->search.type);
                 alias = auth_rrset_of(o->match.node, DNS_TYPE_CNAME);
                 if (o->rrset != NULL || alias == NULL)
@@ -69,16 +65,23 @@ static void resolve(const struct dns_env *env, struct outcome *o)
         }
 }
 
-// Whether a catalog that is not known here might change the answer.
-static bool needs_catalog(const struct dns_env *env, const struct outcome *o)
+static bool is_by_catalog(const struct dns_env *env, const struct outcome *o)
 {
         const struct auth_search *search = &o->search;
 
         if (search->zone == NULL)
-                return search->static_only && auth_is_of_catalog(env->zone, o->name);
-        return o->rrset == NULL && search->zone->has_registrations &&
-               (search->static_only || env->zone->unready) &&
+                return auth_is_of_catalog(env->zone, o->name);
+        return search->zone->has_registrations &&
                !auth_is_static(search->auth, search->zone, o->name, search->type);
+}
+
+// Whether a catalog that is not known here might change the answer.
+static bool needs_catalog(const struct dns_env *env, const struct outcome *o)
+{
+        if (o->rrset != NULL || !(o->search.static_only || env->zone->unready) ||
+            !is_by_catalog(env, o))
+                return false;
+        return o->search.zone != NULL || auth_catalog_entry(env, o->name) == NULL;
 }
 
 // RFC 2308 section 3: the TTL of a negative answer is the less of the SOA's and its last field.
@@ -136,14 +139,14 @@ static bool write_records(struct auth_reply *r, const uint8_t *asked, const stru
 }
 
 static void answer_error(const struct dns_env *env, struct dns_message *message,
-                         struct dns_query query, enum dns_rcode rcode)
+                         const struct dns_query *query, enum dns_rcode rcode)
 {
         struct dns_reply reply;
 
-        // The failure is not one of recursors, as extended error and flags would have it.
-        query.action = DNS_SAY_NOTHING;
-        dns_reply_open(&reply, env, message, &query);
+        dns_reply_open(&reply, env, message, query);
+        dns_reply_zone_edns(&reply, rcode, false);
         dns_reply_close(&reply, message, rcode);
+        // The failure is not one of recursors, as the flags would have it.
         store_be16(message->data + 2, (uint16_t)(dns_echoed_flags(message->data) |
                                                  env->zone->answer_flags | (unsigned)rcode));
 }
@@ -187,12 +190,15 @@ __attribute__((noinline)) bool auth_respond(const struct dns_env *env, struct dn
                 rcode = DNS_SERVFAIL;
         }
         if (rcode != DNS_NOERROR) {
-                answer_error(env, message, *query, rcode);
+                answer_error(env, message, query, rcode);
                 return true;
         }
         dns_reply_open(&r.reply, env, message, query);
         is_whole = write_records(&r, text + DNS_QUERY_NAME, &o);
-        dns_reply_close(&r.reply, message, o.match.node == NULL ? DNS_NXDOMAIN : DNS_NOERROR);
+        rcode = o.match.node == NULL ? DNS_NXDOMAIN : DNS_NOERROR;
+        if (dns_tells_errors(env) && (rcode == DNS_NXDOMAIN || env->origin.age_s > DNS_STALE_AGE_S))
+                dns_reply_zone_edns(&r.reply, rcode, is_by_catalog(env, &o));
+        dns_reply_close(&r.reply, message, rcode);
         if (!is_whole)
                 message->data[2] |= DNS_FLAG_TC >> 8;
         if (o.match.cut != NULL && o.alias_count == 0)

@@ -133,6 +133,17 @@ bool auth_is_of_catalog(const struct dns_zone *catalog, const uint8_t *name)
         return false;
 }
 
+const struct svc_entry *auth_catalog_entry(const struct dns_env *env, const uint8_t *name)
+{
+        struct dns_query query = {0};
+
+        if (!dns_parse_target(env->zone, name, auth_name_length(name), &query) ||
+            query.action != DNS_LOOK_UP ||
+            (env->zone->stale && env->when_stale != DNS_STALE_ANSWER))
+                return NULL;
+        return dns_find(env, &query);
+}
+
 struct auth_search auth_search_target(const struct dns_env *env, const uint8_t *name, uint16_t type)
 {
         struct auth_search search = auth_search_for(env, name, type);

@@ -49,6 +49,9 @@ struct auth_search auth_search_target(const struct dns_env *env, const uint8_t *
                                       uint16_t type);
 bool auth_is_of_catalog(const struct dns_zone *catalog, const uint8_t *name);
 
+/** The entry of such a name, if the catalog may be answered from; or NULL. */
+const struct svc_entry *auth_catalog_entry(const struct dns_env *env, const uint8_t *name);
+
 struct auth_owner {
         const uint8_t *name;
         uint32_t at; /* where the message has it already; 0: nowhere */

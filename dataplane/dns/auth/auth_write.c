@@ -148,34 +148,34 @@ bool auth_write_rrset(struct auth_reply *r, enum dns_section section, struct aut
         return true;
 }
 
-static struct dns_addresses catalog_addresses(const struct dns_env *env, const uint8_t *name,
-                                              uint16_t type)
+// The question is not for a service, so its client has no subset yet.
+static struct dns_env with_subset(struct dns_env env)
 {
-        const struct svc_entry *entry = NULL;
-        struct dns_query query = {0};
+        const bool is_anybody = (env.client.address.high | env.client.address.low) == 0;
 
-        if (dns_parse_target(env->zone, name, auth_name_length(name), &query) &&
-            query.action == DNS_LOOK_UP &&
-            (!env->zone->stale || env->when_stale == DNS_STALE_ANSWER))
-                entry = dns_find(env, &query);
-        return entry != NULL ? dns_select_addresses(dns_payload_of(entry), type)
-                             : (struct dns_addresses){0};
+        if (env.policy != NULL && !is_anybody)
+                env.client.subset = env.policy->views[env.client.view].subset;
+        return env;
 }
 
 void auth_write_catalog(struct auth_reply *r, enum dns_section section, struct auth_owner owner,
                         uint16_t type)
 {
         struct dns_reply *reply = &r->reply;
-        const struct dns_addresses addresses = catalog_addresses(reply->env, owner.name, type);
-        const uint32_t limits[] = {CATALOG_ADDRESSES_MAX, reply->env->zone->a_record_limit,
+        const struct dns_env env = with_subset(*reply->env);
+        const struct svc_entry *entry = auth_catalog_entry(&env, owner.name);
+        const struct dns_addresses addresses =
+            entry != NULL ? dns_select_addresses(dns_payload_of(entry), type)
+                          : (struct dns_addresses){0};
+        const uint32_t limits[] = {CATALOG_ADDRESSES_MAX, env.zone->a_record_limit,
                                    reply->answer_max};
-        uint32_t count = dns_subset_size(reply->env, addresses.a_count + addresses.aaaa_count);
+        uint32_t count = dns_subset_size(&env, addresses.a_count + addresses.aaaa_count);
         uint32_t picks[CATALOG_ADDRESSES_MAX], length;
 
         for (size_t i = 0; i < ARRAY_LEN(limits); i++)
                 count = count < limits[i] ? count : limits[i];
         if (count > 0)
-                dns_choose_addresses(reply->env, &addresses, count, picks);
+                dns_choose_addresses(&env, &addresses, count, picks);
         for (uint32_t i = 0; i < count; i++) {
                 const uint8_t *record = dns_address_record(&addresses, picks[i], &length);
                 const uint32_t start = reply->at;

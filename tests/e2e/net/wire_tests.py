@@ -119,6 +119,21 @@ class WireTests(BasicWireTests):
             neighbours = self.client.ip(family, "neigh", "show", server)
             self.assertIn("02:00:00:00:00:02", neighbours)
 
+    def test_zones_are_answered_by_view_and_within_the_mtu(self):
+        self.agent.write("agent.json", {**self.agent.config, "dns_config": {
+            "views": [{"name": "four", "subnets": [CLIENT_IP + "/32"]}],
+            "zones": [{"name": "test", "services": ["pgw"], "records": ["who TXT all", "$GENERATE 1-200 big A 10.0.0.$"]},
+                      {"name": "test", "view": "four", "records": ["who TXT four"]}]}})
+        self.agent.put("/v1/agent/reload")
+        self.addCleanup(self.agent.put, "/v1/agent/reload")
+        self.addCleanup(self.agent.write, "agent.json", self.agent.config)
+        self.agent.register("pgw", Address="192.0.2.9", Port=2123, Tags=["naptr:apn=ims service=x-3gpp-pgw:x-gn"])
+        self.assertTrue(eventually(lambda: "192.0.2.9" in self.dig("ims.apn.test", "NAPTR").text))
+        self.assertEqual(self.dig("who.test", "TXT").data, ['"four"'])
+        self.assertEqual(self.dig("who.test", "TXT", server=AGENT_IP6).data, ['"all"'])
+        answer = self.dig("big.test", "A", "+bufsize=4096")
+        self.assertEqual((len(answer.data), "(TCP)" in answer.text), (200, True))
+
     def test_large_answers_fit_the_mtu(self):
         for i in range(60):
             self.agent.register("many", ID=f"many{i}", Address=f"192.0.2.{i + 1}", Port=80)

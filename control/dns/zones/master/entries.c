@@ -16,6 +16,8 @@ void master_open(struct master *m, const char *text, size_t length, const struct
         m->ttl_s = ttl_s;
         m->origin = *origin;
         m->owner = *origin;
+        m->generator.left = 0;
+        m->generator.owner.length = 0;
         m->error[0] = '\0';
 }
 
@@ -36,8 +38,10 @@ static enum master_entry read_directive(struct master *m, struct master_token na
                         m->origin = origin;
         } else if (master_token_is(name, "$TTL")) {
                 m->has_default_ttl = master_expect(m, &token) && master_period(m, token, &m->ttl_s);
+        } else if (master_token_is(name, "$GENERATE")) {
+                master_read_generate(m);
         } else {
-                master_fail(m, &name, "only $ORIGIN, $TTL and $INCLUDE are supported");
+                master_fail(m, &name, "only $ORIGIN, $TTL, $INCLUDE and $GENERATE are supported");
         }
         return MASTER_END;
 }
@@ -56,7 +60,7 @@ static bool read_record(struct master *m, struct master_token token, bool has_ow
         for (;;) {
                 if (!has_ttl && text_is_digit(token.text[0]))
                         has_ttl = master_period(m, token, &m->record.ttl_s);
-                else if (!master_token_is(token, "IN") && !master_token_is(token, "CLASS1"))
+                else if (!master_token_is_class(token))
                         break;
                 if (!master_expect(m, &token))
                         return false;
@@ -66,14 +70,36 @@ static bool read_record(struct master *m, struct master_token token, bool has_ow
         return master_read_data(m, token);
 }
 
+// The generated line stands in for the text while it is read.
+static enum master_entry read_generated(struct master *m)
+{
+        const char *const at = m->at, *const end = m->end;
+        const unsigned next_line = m->line;
+        struct master_token token;
+        struct master_line line;
+        bool is_read;
+
+        master_generate(m, &line);
+        m->at = line.text;
+        m->end = line.text + line.length;
+        is_read = master_expect(m, &token) && read_record(m, token, true) && master_end_entry(m);
+        m->at = at;
+        m->end = end;
+        m->line = is_read ? next_line : m->entry_line;
+        return is_read ? MASTER_RECORD : MASTER_ERROR;
+}
+
 enum master_entry master_next(struct master *m)
 {
         enum master_entry entry = MASTER_END;
 
-        while (entry == MASTER_END && m->at < m->end) {
+        while (entry == MASTER_END && m->generator.left == 0 && m->at < m->end) {
                 struct master_token token;
                 bool has_owner;
 
+                if (m->generator.owner.length > 0)
+                        m->owner = m->generator.owner;
+                m->generator.owner.length = 0;
                 // On any line, as files are joined with cat.
                 if (m->end - m->at >= 3 && memcmp(m->at, BYTE_ORDER_MARK, 3) == 0) {
                         m->at += 3;
@@ -90,5 +116,5 @@ enum master_entry master_next(struct master *m)
                 if (!master_end_entry(m))
                         return MASTER_ERROR;
         }
-        return entry;
+        return m->generator.left > 0 ? read_generated(m) : entry;
 }

@@ -17,6 +17,8 @@ bool master_expect(struct master *m, struct master_token *out);
 bool master_end_entry(struct master *m);
 
 bool master_token_is(struct master_token token, const char *upper);
+/** Whether a token names the class IN. */
+bool master_token_is_class(struct master_token token);
 /** Take the first byte off a token, resolving \X and \DDD. returns  -1 for a bad escape. */
 int master_take_byte(struct master_token *token);
 bool master_number(struct master_token token, uint32_t max, uint32_t *out);
@@ -26,5 +28,10 @@ bool master_read_name(struct master *m, struct master_token token, struct dns_na
 
 /** Read the data of a record into m->record. */
 bool master_read_data(struct master *m, struct master_token type);
+
+/** Read what follows $GENERATE into m->generator. */
+bool master_read_generate(struct master *m);
+/** Write the generator's next record, or set the error. */
+void master_generate(struct master *m, struct master_line *out);
 
 #endif

@@ -19,6 +19,19 @@ struct master_token {
 
 enum master_entry { MASTER_END, MASTER_RECORD, MASTER_INCLUDE, MASTER_ERROR };
 
+struct master_line {
+        size_t length;
+        char text[2048];
+};
+
+/* A $GENERATE directive. */
+struct master_generator {
+        uint32_t left; /* records */
+        uint32_t next, step;
+        struct dns_name owner; /* before it, and again after it; length 0: no directive is open */
+        struct master_line pattern;
+};
+
 struct master {
         const char *at, *end;
         unsigned line;       /* of `at`; after MASTER_ERROR, of the mistake */
@@ -27,6 +40,7 @@ struct master {
         bool has_default_ttl; /* by $TTL; otherwise ttl_s is the last that a record stated */
         uint32_t ttl_s;
         struct dns_name origin;
+        struct master_generator generator;
 
         struct dns_name owner; /* of MASTER_RECORD, as the next two */
         struct auth_record record;

@@ -121,6 +121,11 @@ bool master_token_is(struct master_token token, const char *upper)
         return upper[token.length] == '\0' && !token.is_quoted;
 }
 
+bool master_token_is_class(struct master_token token)
+{
+        return master_token_is(token, "IN") || master_token_is(token, "CLASS1");
+}
+
 bool master_number(struct master_token token, uint32_t max, uint32_t *out)
 {
         uint64_t value = 0;

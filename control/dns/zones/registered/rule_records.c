@@ -181,6 +181,16 @@ static bool admits(const struct zone *zone, const char *service)
         return false;
 }
 
+static bool selects(const struct zone *zone, const struct catalog_service *service)
+{
+        const json_t *tags = json_object_get(zone->settings, "tags");
+
+        for (size_t i = 0; i < json_array_size(tags); i++)
+                if (text_list_has(&service->tags, json_string_value(json_array_get(tags, i))))
+                        return true;
+        return json_array_size(tags) == 0;
+}
+
 // @wanted  NULL, or the first labels of a zone's name.
 static bool is_wanted(const struct zone *zone, const char *wanted)
 {
@@ -204,6 +214,8 @@ int rule_apply(struct rule_job *job, const char *text)
                 if (!admits(zone, job->service->name) || !is_wanted(zone, rule.values[RULE_ZONE]))
                         continue;
                 rule.zone = zone;
+                if (!selects(zone, job->service))
+                        continue;
                 if (rule.flag != 'u')
                         ret = add_host(&rule);
                 if (ret == 0)

@@ -38,6 +38,11 @@ Test(zones, the_last_record_of_a_text_is_read)
             {"$ORIGIN b\na\\.x MX(1;c\n\n@)", "\3a.x\1b\4test", 7, BYTES("\0\1\1b\4test\0")},
             {"1.2 0 SRV 0 1 65535 .", "\0011\0012\4test", 0, BYTES("\0\0\0\1\xFF\xFF\0")},
             {"a TYPE999 \\# 2 0 1fF", "\1a\4test", 7, BYTES("\1\xFF")},
+            {"$GENERATE 1-6/2 a${-1,3} 9 IN A 1.2.3.$", "\4a004\4test", 9, BYTES("\1\2\3\5")},
+            {"$GENERATE 26-26 ${0,5,n} TXT ${0,0,X}$$\\$", "\1a\0011\0010\4test", 7,
+             BYTES("\0041A$$")},
+            {"$GENERATE 8-8 a TXT \"x \\\"y ${0,0,o}\\\"\"", "\1a\4test", 7, BYTES("\1x\4y 10")},
+            {"a TXT x\n$GENERATE 1-2 b$ TXT x\n TXT y", "\1a\4test", 7, BYTES("\1y")},
         };
         static struct master m;
 
@@ -79,7 +84,15 @@ Test(zones, mistakes_are_refused_with_their_line)
             {"a DNAME b", "not supported"},
             {"a TYPE5 \\# 1 ff", "its own form"},
             {"a TYPE999 \\# 2 ff", "so many bytes"},
-            {"$GENERATE 1-2 a$ TXT x", "only $ORIGIN"},
+            {"$DATE 1", "only $ORIGIN"},
+            {"\n$GENERATE 255-256 a$ A 1.2.3.$\n\n", ":2: '1.2.3.256': not an IPv4"},
+            {"$GENERATE 1-3 a$ TXT x\nb A", ":2: a field is missing"},
+            {"$GENERATE 2-1 a$ TXT x", "not a range"},
+            {"$GENERATE 1-2/0 a$ TXT x", "not a range"},
+            {"$GENERATE 0-65536 a$ TXT x", "more than 65536"},
+            {"$GENERATE 1-2 a${0,1,q} TXT x", "not a modifier"},
+            {"$GENERATE 1-2 a${-2} TXT x", "negative"},
+            {"$GENERATE 1-2 a$ MX 1 b", "in quotes"},
             {"a CNAME b\nb TXT x\nA TXT x", ":3: a name with a CNAME"},
             {"a CNAME b\na CNAME B", NULL},
             {"a SOA a b 1 1 1 1 1", "must be at the apex"},
@@ -260,11 +273,57 @@ Test(zones, an_rrset_is_whole_or_the_answer_truncated)
 Test(zones, only_static_names_are_answered_without_the_catalog)
 {
         const struct lictor_zone unready = {.unready = true}, stale = {.stale = true};
-        struct zone_set *set = fixture_load("a A 1.2.3.4", error);
+        struct zone_set *set = fixture_load("a A 1.2.3.4\nw CNAME web.service.consul.", error);
 
+        cr_assert_eq(ask(set, unready, "w.test", DNS_TYPE_A, 500).rcode, DNS_SERVFAIL);
         cr_assert_eq(ask(set, unready, "a.test", DNS_TYPE_AAAA, 500).rcode, DNS_NOERROR);
         cr_assert_eq(ask(set, unready, "b.test", DNS_TYPE_A, 500).rcode, DNS_SERVFAIL);
         cr_assert_eq(ask(set, stale, "a.test", DNS_TYPE_A, 500).answers, 1);
         cr_assert_eq(ask(set, stale, "b.test", DNS_TYPE_A, 500).verdict, DNS_PUNT);
+        zone_set_destroy(set);
+}
+
+// Ask with EDNS while the catalog is old. returns  the extended error's code, or -1.
+static int ask_aged(const struct zone_set *set, char label)
+{
+        uint8_t data[512] = "\0\0\0\0\0\1\0\0\0\0\0\1\1?\4test\0\0\1\0\1\0\0\x29\2";
+        struct dns_message message = {.data = data, .length = 35, .capacity = sizeof(data)};
+        struct dns_policy *policy =
+            dns_policy_compile(&(struct dns_policy_settings){.extended_errors = true});
+        struct dns_zone *zone;
+        const uint8_t *text;
+
+        data[13] = (uint8_t)label;
+        cr_assert_eq(
+            dns_zone_create(&(struct lictor_zone){.domain = "consul", .datacenter = "dc1"}, &zone),
+            0);
+        dns_respond_burst(&(struct dns_env){.zone = zone,
+                                            .table = set->auth.table,
+                                            .auth = &set->auth,
+                                            .policy = policy,
+                                            .origin = {1, DNS_STALE_AGE_S + 1}},
+                          &message, 1);
+        dns_zone_destroy(zone);
+        free(policy);
+        text = memmem(data, message.length, BYTES("no contact"));
+        return text != NULL ? load_be16(text - 2) : -1;
+}
+
+Test(zones, only_answers_from_the_catalog_go_stale)
+{
+        struct zone_set *set = fixture_load("s A 1.2.3.4\nc CNAME r", error);
+        struct rule_job job = fixture_job(set);
+        struct claims claims;
+
+        claims_init(&claims, set);
+        rule_apply(&job, "host=r");
+        claims_take(&claims, &job.records.items[0]);
+        claims_publish(&claims);
+        cr_expect_eq(ask_aged(set, 's'), -1);
+        cr_expect_eq(ask_aged(set, 'r'), 3);
+        cr_expect_eq(ask_aged(set, 'c'), 3);
+        cr_expect_eq(ask_aged(set, 'x'), 19);
+        claims_fini(&claims);
+        record_list_fini(&job.records);
         zone_set_destroy(set);
 }
