@@ -17,8 +17,7 @@ static struct worker *worker_create(const struct runtime *rt, const struct runti
                 return NULL;
         memset(w, 0, sizeof(*w));
         w->dp = rt->dp;
-        if (worker_idle_init(&w->idle, config->max_idle_wake_us > 0 ? config->max_idle_wake_us
-                                                                    : IDLE_BUDGET_DEFAULT_US) < 0) {
+        if (worker_idle_init(&w->idle, config->max_idle_wake_us) < 0) {
                 free(w);
                 return NULL;
         }

@@ -21,6 +21,9 @@
 
 int worker_idle_init(struct worker_idle *idle, unsigned budget_us)
 {
+        idle->is_budget_stated = budget_us != 0;
+        if (budget_us == 0)
+                budget_us = IDLE_BUDGET_DEFAULT_US;
         idle->always_poll = budget_us < IDLE_BUDGET_SLEEP_US;
         // A sleep runs over by the time it takes to wake, which is part of the budget.
         idle->budget_ns = idle->always_poll ? 0 : (budget_us - IDLE_BUDGET_SLEEP_US / 2) * 1000u;
@@ -119,8 +122,10 @@ static void disarm(struct worker *w)
 static uint32_t longest_sleep_ns(const struct worker *w)
 {
         const struct worker_idle *idle = &w->idle;
-        const uint32_t longest =
-            idle->all_interrupt && idle->wary_sleeps == 0 ? ARMED_MAX_NS : idle->budget_ns;
+        // A stated budget holds even for a packet whose interrupt never comes.
+        const bool trusts_interrupts =
+            idle->all_interrupt && !idle->is_budget_stated && idle->wary_sleeps == 0;
+        const uint32_t longest = trusts_interrupts ? ARMED_MAX_NS : idle->budget_ns;
 
         for (const struct handler *h = atomic_load(&w->handlers); h != NULL; h = h->next)
                 if (h->turn != NULL && longest > HANDLER_MAX_NS)

@@ -22,6 +22,7 @@ struct worker;
 
 struct worker_idle {
         bool always_poll;
+        bool is_budget_stated;
         bool is_armed;
         bool all_interrupt; /* every queue agreed, when they were armed */
         uint32_t empty_turns;
@@ -35,6 +36,7 @@ struct worker_idle {
 
 /**
  * @budget_us  how long a packet may wait for the worker; at most IDLE_BUDGET_MAX_US.
+ *             0: the default, with longer sleeps while every queue interrupts.
  * returns     0 or a negative errno.
  */
 int worker_idle_init(struct worker_idle *idle, unsigned budget_us);

@@ -5,7 +5,7 @@ telemetry { prometheus_retention_time = "60s" }
 dataplane {
   driver = "dpdk"
   lcores = "auto"
-  max_idle_wake_us = 2000
+  max_idle_wake_us = 10000
   ports = [{
     device = "0000:81:00.0"
     queues = 4

@@ -7,7 +7,7 @@
 #include "dataplane/port/rx_interrupt.h"
 #include "dataplane/worker/worker.h"
 
-#define BUDGET_US 200u
+#define BUDGET_US IDLE_BUDGET_DEFAULT_US
 #define LONG_NS   1500000u // twice this is above both the budget and a handler's period
 
 static struct worker w;
@@ -25,7 +25,7 @@ static bool set(struct port_queue *q, bool on)
 static void set_up(void)
 {
         kick_fd = eventfd(0, 0);
-        cr_assert_eq(worker_idle_init(&w.idle, BUDGET_US), 0);
+        cr_assert_eq(worker_idle_init(&w.idle, 0), 0);
         cr_assert_eq(rx_interrupt_init(&interrupt, set), 0);
         rx_interrupt_connect(&interrupt, kick_fd);
         w.units[w.unit_count++].queue = &wire;
@@ -93,6 +93,13 @@ Test(idle, sleeps_exceed_the_budget_only_when_every_queue_interrupts)
         cr_expect_lt(late_sleep_ns(), BUDGET_US * 1000);
         w.units[0].exception = NULL;
         rx_interrupt_connect(&interrupt, -1);
+        cr_expect_lt(late_sleep_ns(), BUDGET_US * 1000);
+}
+
+Test(idle, a_stated_budget_does_not_rely_on_interrupts)
+{
+        worker_idle_fini(&w.idle);
+        cr_assert_eq(worker_idle_init(&w.idle, BUDGET_US), 0);
         cr_expect_lt(late_sleep_ns(), BUDGET_US * 1000);
 }
 

@@ -51,7 +51,7 @@ class Lcores(TestCase):
         self.check_questions_wake(MEMIF + "server", MEMIF + "client")
 
     def test_a_driver_of_dpdk_interrupts_once_a_budget_is_stated(self):
-        self.dataplane["max_idle_wake_us"] = 500
+        self.dataplane["max_idle_wake_us"] = 10000
         self.check_questions_wake("net_vhost0,iface={},tso=0", "net_virtio_user0,path={}")
 
     def test_auto_keeps_to_the_affinity_and_follows_the_cpuset(self):
