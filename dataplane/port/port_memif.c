@@ -4,16 +4,16 @@
 #include <fcntl.h>
 #include <stdatomic.h>
 #include <stdlib.h>
-#include <sys/mman.h>
-#include <sys/stat.h>
 
 #include "dataplane/port/memif_queue.h"
+#include "dataplane/port/peer_memory.h"
 #include "dataplane/port/peer_socket.h"
 #include "dataplane/table/svc_reader.h"
 
 struct memif_port {
         struct memif_queue queues[MEMIF_QUEUE_MAX];
         struct guest_region regions[MEMIF_REGION_MAX];
+        struct peer_mapping mappings[MEMIF_REGION_MAX];
         struct peer_socket *socket;
         unsigned queue_count;
         atomic_bool has_peer;
@@ -52,29 +52,18 @@ static void reset(void *owner)
                 peer_take_descriptor(&port->queues[i].kick_fd, NULL);
                 peer_take_descriptor(&port->queues[i].interrupt_fd, NULL);
         }
-        for (unsigned i = 0; i < MEMIF_REGION_MAX; i++)
-                if (port->regions[i].host != NULL)
-                        munmap(port->regions[i].host, port->regions[i].size);
+        peer_memory_unmap(port->mappings, MEMIF_REGION_MAX);
         memset(port->regions, 0, sizeof(port->regions));
         port->message_count = 0;
         port->session =
             (struct memif_session){.id = port->session.id, .queue_count = port->queue_count};
 }
 
-static bool map_region(struct guest_region *region, int fd, uint64_t size)
+static bool map_region(struct memif_port *port, unsigned index, int fd, uint64_t size)
 {
-        struct stat file;
-        void *memory;
-
-        // Pages behind the file's end would be SIGBUS. Files that take no seal are trusted to stay.
-        (void)fcntl(fd, F_ADD_SEALS, F_SEAL_SHRINK);
-        if (fstat(fd, &file) < 0 || size > (uint64_t)file.st_size)
-                return false;
-        memory = mmap(NULL, size, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
-        if (memory == MAP_FAILED)
-                return false;
-        *region = (struct guest_region){.size = size, .host = memory};
-        return true;
+        port->regions[index] = (struct guest_region){
+            .size = size, .host = peer_memory_map(&port->mappings[index], fd, 0, size)};
+        return port->regions[index].host != NULL;
 }
 
 // @are_in_use  a process has served them until now.
@@ -118,8 +107,7 @@ static int hear(void *owner, struct heritage_item *message, int client)
         const struct memif_step step = memif_session_step(&port->session, message->bytes,
                                                           message->descriptors.count > 0, reply);
 
-        if (step.kind == MEMIF_REGION &&
-            !map_region(&port->regions[step.index], fds[0], step.size)) {
+        if (step.kind == MEMIF_REGION && !map_region(port, step.index, fds[0], step.size)) {
                 refuse(client, "a region cannot be mapped");
                 return -1;
         }

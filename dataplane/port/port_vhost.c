@@ -6,10 +6,8 @@
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/mman.h>
-#include <sys/param.h>
-#include <sys/stat.h>
 
+#include "dataplane/port/peer_memory.h"
 #include "dataplane/port/peer_socket.h"
 #include "dataplane/port/port_memory.h"
 #include "dataplane/port/vhost_queue.h"
@@ -32,7 +30,7 @@ struct vhost_port {
         unsigned queue_count;
         atomic_bool is_running;
         struct vhost_session session;
-        struct iovec mappings[GUEST_REGION_MAX];
+        struct peer_mapping mappings[GUEST_REGION_MAX];
         int kick_fds[VHOST_QUEUE_MAX];
         struct vhost_queue queues[];
 };
@@ -47,19 +45,27 @@ static struct vhost_ring *ring_at(struct vhost_port *port, unsigned index)
 
 // Sleeping and stopped workers are offline, and no reader waits for this thread, so it cannot
 // deadlock.
-static void withdraw(void *owner)
+static void withdraw_direction(struct vhost_port *port, enum virtqueue_direction direction)
 {
-        struct vhost_port *port = owner;
         bool any = false;
 
-        for (unsigned i = 0; i < 2 * port->queue_count; i++)
+        for (unsigned i = direction == VIRTQUEUE_FROM_GUEST; i < 2 * port->queue_count; i += 2)
                 any |= vhost_ring_withdraw(ring_at(port, i));
-        for (unsigned i = 0; i < port->queue_count; i++)
-                rx_interrupt_disconnect(&port->queues[i].kicks);
         if (!any)
                 return;
         synchronize_rcu();
         TSAN_ACQUIRE(SVC_READER_SYNC);
+}
+
+// In this order, so that a burst that has been received can still be answered.
+static void withdraw(void *owner)
+{
+        struct vhost_port *port = owner;
+
+        withdraw_direction(port, VIRTQUEUE_FROM_GUEST);
+        withdraw_direction(port, VIRTQUEUE_TO_GUEST);
+        for (unsigned i = 0; i < port->queue_count; i++)
+                rx_interrupt_disconnect(&port->queues[i].kicks);
 }
 
 static bool publish(void *owner)
@@ -82,35 +88,16 @@ static bool publish(void *owner)
         return true;
 }
 
-static void unmap_memory(struct vhost_port *port)
-{
-        for (unsigned i = 0; i < GUEST_REGION_MAX; i++)
-                if (port->mappings[i].iov_base != NULL)
-                        munmap(port->mappings[i].iov_base, port->mappings[i].iov_len);
-        memset(port->mappings, 0, sizeof(port->mappings));
-}
-
 static bool map_memory(struct vhost_port *port, const int fds[])
 {
-        unmap_memory(port);
+        peer_memory_unmap(port->mappings, GUEST_REGION_MAX);
         for (unsigned i = 0; i < port->session.memory.region_count; i++) {
                 struct guest_region *region = &port->session.memory.regions[i];
-                const uint64_t offset = port->session.file_offsets[i];
-                uint64_t end = offset + region->size;
-                struct stat file;
-                uint8_t *memory;
 
-                // Pages behind a file's end would be SIGBUS.
-                if (end < offset || end > INT64_MAX || fstat(fds[i], &file) < 0 ||
-                    (S_ISREG(file.st_mode) && end > (uint64_t)file.st_size))
+                region->host = peer_memory_map(&port->mappings[i], fds[i],
+                                               port->session.file_offsets[i], region->size);
+                if (region->host == NULL)
                         return false;
-                // Huge pages are unmapped only whole.
-                end = roundup(end, (uint64_t)file.st_blksize);
-                memory = mmap(NULL, end, PROT_READ | PROT_WRITE, MAP_SHARED, fds[i], 0);
-                if (memory == MAP_FAILED)
-                        return false;
-                port->mappings[i] = (struct iovec){memory, end};
-                region->host = memory + offset;
         }
         return true;
 }
@@ -147,7 +134,7 @@ static void reset(void *owner)
                 peer_take_descriptor(&ring_at(port, i)->call_fd, NULL);
                 peer_take_descriptor(&port->kick_fds[i / 2], NULL);
         }
-        unmap_memory(port);
+        peer_memory_unmap(port->mappings, GUEST_REGION_MAX);
         port->session = (struct vhost_session){.offered = port->session.offered};
 }
 

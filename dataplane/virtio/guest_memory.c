@@ -14,15 +14,3 @@ uint8_t *guest_memory_at(const struct guest_memory *memory, uint64_t address, ui
         }
         return NULL;
 }
-
-bool guest_memory_holds(const struct guest_memory *memory, const void *host, uint64_t length)
-{
-        for (unsigned i = 0; i < memory->region_count; i++) {
-                const struct guest_region *region = &memory->regions[i];
-                const uint64_t offset = (uintptr_t)host - (uintptr_t)region->host;
-
-                if (offset < region->size && length <= region->size - offset)
-                        return true;
-        }
-        return false;
-}

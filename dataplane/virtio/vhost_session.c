@@ -23,7 +23,7 @@ enum request {
         GET_STATUS = 40,
 };
 
-enum { FLAG_VERSION = 1, FLAG_REPLY = 4, FLAG_NEED_REPLY = 8 };
+enum { FLAG_VERSION = 1, VERSION_MASK = 3, FLAG_REPLY = 4, FLAG_NEED_REPLY = 8 };
 enum { PROTOCOL_MQ = 1 << 0, PROTOCOL_REPLY_ACK = 1 << 3, PROTOCOL_STATUS = 1 << 16 };
 enum { F_MRG_RXBUF = 15, F_VERSION_1 = 32 };
 
@@ -212,6 +212,26 @@ static bool take(struct vhost_session *s, uint32_t request, union payload *p,
         }
 }
 
+static size_t least_size(uint32_t request, const union payload *p)
+{
+        switch (request) {
+        case GET_FEATURES:
+        case SET_OWNER:
+        case RESET_OWNER:
+        case GET_PROTOCOL_FEATURES:
+        case GET_QUEUE_NUM:
+        case GET_STATUS:
+                return 0;
+        case SET_MEM_TABLE:
+                return offsetof(union payload, table.regions) +
+                       p->table.count * sizeof(p->table.regions[0]);
+        case SET_VRING_ADDR:
+                return sizeof(p->ring);
+        default:
+                return sizeof(p->number);
+        }
+}
+
 struct vhost_step vhost_session_step(struct vhost_session *s, const uint8_t *message,
                                      unsigned descriptor_count)
 {
@@ -220,10 +240,11 @@ struct vhost_step vhost_session_step(struct vhost_session *s, const uint8_t *mes
         struct header header;
 
         memcpy(&header, message, sizeof(header));
-        if (header.size > sizeof(payload))
+        if (header.size > sizeof(payload) || (header.flags & VERSION_MASK) != FLAG_VERSION)
                 return (struct vhost_step){.kind = VHOST_END};
         memcpy(&payload, message + sizeof(header), header.size);
-        if (!take(s, header.request, &payload, descriptor_count, &step) ||
+        if (header.size < least_size(header.request, &payload) ||
+            !take(s, header.request, &payload, descriptor_count, &step) ||
             (step.kind == VHOST_NOTHING && descriptor_count > 0 && header.request != SET_VRING_ERR))
                 return (struct vhost_step){.kind = VHOST_END};
         if (step.reply_length == 0 && (header.flags & FLAG_NEED_REPLY) != 0)

@@ -71,6 +71,7 @@ Test(vhost_session, a_message_may_stop_the_ring_or_end_the_session)
             {"no such ring", {8, 0, {VHOST_RING_MAX}}, true},
             {"a feature not offered", {2, 0, {1}}, true},
             {"too many regions", {5, 9, {9}}, true},
+            {"a table cut short", {5, 2, {2}}, true},
             {"a region without its file", {5, 0, {1}}, true},
             {"a kick without its descriptor", {12, 0, {0}}, true},
             {"a stray descriptor", {3, 1, {0}}, true},

@@ -35,8 +35,10 @@ def forwarder(namespace, device, other, log_path, *options):
                "--no-shconf", "-m", "128", "--no-telemetry", "--lcores", f"0@{cpu},1@{cpu}",
                "--vdev", device, "--vdev", other, "--", "--auto-start",
                "--nb-cores=1", "--total-num-mbufs=16384", "--forward-mode=io",
-               *options,
-               "--no-lsc-interrupt", "--stats-period=3600"]
+               *options, "--stats-period=3600"]
+    # As a server, net_virtio_user accepts its next peer in the link's interrupt.
+    if "server=1" not in device:
+        command.append("--no-lsc-interrupt")
     with open(log_path, "wb") as log:
         process = subprocess.Popen(DIES_WITH_TEST + command, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
     try:

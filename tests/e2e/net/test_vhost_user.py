@@ -1,9 +1,11 @@
 #!/usr/bin/env python3
 """Vhost-user ports; dpdk-testpmd holds the virtio-user end and bridges it to the client's TAP."""
 import os
-from contextlib import ExitStack
+from contextlib import ExitStack, closing
 
 from bridge import Flood, bridge
+from frames import query4
+from front_end import AREA, RECEIVE, SET_FEATURES, TRANSMIT, FrontEnd
 from namespaces import CLIENT_MAC, PATIENCE_S, Namespace, PortAgent, cpus, need_root_or_skip, \
     raise_client, wait_for_wire
 from lictor_e2e import TestCase, eventually, main
@@ -66,7 +68,7 @@ class OwnDriver(WireTests, VhostUserCase):
         self.agent.register("web", Address="192.0.2.7", Port=8080)
         self.bridges.close()
         peer = f"net_virtio_user0,path={self.socket_path},queues=1,mac={CLIENT_MAC}"
-        for number in range(3):
+        for number in range(2):
             before = self.agent.counters("received")[""]
             with Flood(peer, os.path.join(self.agent.folder, f"flood{number}.log")):
                 self.assertTrue(eventually(
@@ -86,10 +88,43 @@ class DpdkDriver(BasicWireTests, VhostUserCase):
         self.assertLogged("driver=net_vhost", self.agent)
 
 
+class Messages(TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.agent = PortAgent(cls.enterClassContext(Namespace("lictor-vhost-m")), "")
+        cls.path = os.path.join(cls.agent.folder, "vhost.sock")
+        cls.agent.config["dataplane"]["ports"][0]["device"] = f"net_vhost0,iface={cls.path}"
+        cls.enterClassContext(cls.agent)
+        cls.agent.register("web", Address="192.0.2.7")
+
+    def connect(self):
+        return self.enterContext(closing(FrontEnd(self.path)))
+
+    def test_memory_tables_change_under_load_and_guests_reboot_without_loss(self):
+        guest, count = self.connect(), 8000
+        for _ in range(3):
+            guest.boot(query4(self.agent.dns_port))
+            guest.offer(TRANSMIT, count)
+            for _ in range(20):
+                self.assertTrue(guest.share_memory())
+            self.assertTrue(eventually(lambda: guest.used(TRANSMIT) == count <= guest.used(RECEIVE)),
+                            guest.used(RECEIVE))
+
+    def test_shared_memory_cannot_shrink(self):
+        guest = self.connect()
+        guest.share_memory()
+        self.assertRaises(PermissionError, os.ftruncate, guest.file, 0)
+
+    def test_a_bad_message_ends_only_its_session(self):
+        self.assertFalse(self.connect().say(SET_FEATURES, b""))
+        self.assertFalse(self.connect().share_memory(3 * AREA))
+        self.assertTrue(self.connect().share_memory())
+
+
 class TwoQueues(TestCase):
     """The agent connects to a peer that owns the socket; each of its lcores has a queue."""
 
-    def test_each_queue_is_answered_from(self):
+    def test_each_queue_is_answered_from_and_the_next_agent_connects(self):
         with ExitStack() as stack:
             there = stack.enter_context(Namespace("lictor-vhost2-a"))
             client = stack.enter_context(Namespace("lictor-vhost2-c"))
@@ -113,6 +148,9 @@ class TwoQueues(TestCase):
                 answered = agent.counters("answered", by="worker")
                 return all(answered.get(f"lcore{cpu}", 0) > 0 for cpu in set(cpus()))
             self.assertTrue(eventually(asked_from_many_ports), agent.counters("answered", "worker"))
+            agent.kill()
+            agent.start()
+            wait_for_wire(client)
 
 
 if __name__ == "__main__":
