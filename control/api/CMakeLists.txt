@@ -44,6 +44,7 @@ lictor_shell(ct_api
     rights/rights.c
     rights/why.c
     routes.c
+    service_counts.c
     session.c
     shape.c
     snapshot.c

@@ -14,6 +14,7 @@
 #include "control/api/relay.h"
 #include "control/api/rights/rights.h"
 #include "control/api/routes.h"
+#include "control/api/service_counts.h"
 #include "lictor/bytes.h"
 
 // A kept answer holds the watches that a blocking query would, and the first that fires drops it.
@@ -62,6 +63,7 @@ struct kept {
         size_t size;
         struct http_answer *answer;
         struct acl_identity *identity; // to which it was given
+        struct service_tally tally;
         bool gzip;
         char text[]; // the target, then the read's name
 };
@@ -178,8 +180,10 @@ struct http_answer *api_cache_recall(void *app, const char *target, bool gzip)
                 if (kept == NULL || kept->hash != hash || kept->gzip != gzip ||
                     strcmp(kept->text, target) != 0)
                         continue;
-                if (api_reads_at_once(api) && is_true(kept) && is_permitted(api, kept))
+                if (api_reads_at_once(api) && is_true(kept) && is_permitted(api, kept)) {
+                        service_tally_add(&kept->tally);
                         return kept->answer;
+                }
                 drop(cache, kept);
                 return NULL;
         }
@@ -318,7 +322,7 @@ static struct kept **find_place(struct api_cache *cache, uint64_t hash)
         return place;
 }
 
-void api_cache_keep(const struct api_read *read, size_t size)
+void api_cache_keep(const struct api_read *read, size_t size, const struct service_tally *tally)
 {
         struct api_cache *cache = read->api->cache;
         const char *target = http_request_target(read->request);
@@ -350,6 +354,8 @@ void api_cache_keep(const struct api_read *read, size_t size)
                                        .hub = read->hub,
                                        .touched = on_touched};
         kept->identity = acl_identity_hold(api_identity(read->request));
+        if (tally != NULL)
+                kept->tally = *tally;
         kept->hash = hash;
         kept->gzip = gzip;
         kept->size = size;

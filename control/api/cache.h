@@ -12,13 +12,14 @@ struct api_read;
 struct http_answer;
 struct http_request;
 struct metric;
+struct service_tally;
 
 // Create api->cache. returns  0 or -ENOMEM.
 int api_cache_create(struct api *api);
 void api_cache_destroy(struct api_cache *take_cache);
 // Keep the answer just given to a read if it may be kept and its like comes often. @size  its
-// body's, about.
-void api_cache_keep(const struct api_read *read, size_t size);
+// body's, about. @tally  copied, and added to with each recall; may be NULL.
+void api_cache_keep(const struct api_read *read, size_t size, const struct service_tally *tally);
 // http_server_config.recall
 struct http_answer *api_cache_recall(void *app, const char *target, bool gzip);
 

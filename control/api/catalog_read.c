@@ -5,6 +5,7 @@
 #include "control/api/cache.h"
 #include "control/api/handlers.h"
 #include "control/api/near.h"
+#include "control/api/service_counts.h"
 #include "control/api/tag_set.h"
 #include "control/gossip/member/members.h"
 #include "control/state/query/query.h"
@@ -201,20 +202,32 @@ static void write_connect_nodes(const struct api_read *read, struct json_writer 
                 json_writer_raw(w, "[]", 2);
 }
 
+static void reply_service(const struct api_read *read)
+{
+        api_reply_counted(read, ENDPOINT_CATALOG_SERVICE);
+}
+
 void api_catalog_service(struct http_request *request, void *app)
 {
         static const struct api_query query = {
-            store_service_index,        write_service_nodes,       api_service_node_selectors,
-            .watch = api_watch_service, .shows_consistency = true, .may_merge = true};
+            store_service_index,        write_service_nodes,    api_service_node_selectors,
+            .watch = api_watch_service, .reply = reply_service, .shows_consistency = true,
+            .may_merge = true};
 
         api_read_named(app, request, &query, "Missing service name");
+}
+
+static void reply_connect(const struct api_read *read)
+{
+        api_reply_counted(read, ENDPOINT_CATALOG_CONNECT);
 }
 
 void api_catalog_connect(struct http_request *request, void *app)
 {
         static const struct api_query query = {
-            api_index_catalog,          write_connect_nodes,       api_service_node_selectors,
-            .watch = api_watch_catalog, .shows_consistency = true, .may_merge = true};
+            api_index_catalog,          write_connect_nodes,    api_service_node_selectors,
+            .watch = api_watch_catalog, .reply = reply_connect, .shows_consistency = true,
+            .may_merge = true};
 
         api_read_named(app, request, &query, "Missing service name");
 }

@@ -4,6 +4,7 @@
 #include "control/api/handlers.h"
 #include "control/api/near.h"
 #include "control/api/rights/admit.h"
+#include "control/api/service_counts.h"
 #include "control/base/text/json_key.h"
 #include "control/base/text/strconv.h"
 #include "control/config/settings.h"
@@ -192,13 +193,24 @@ static void read_service(struct http_request *request, void *app, const struct a
                 api_read(app, request, query, name);
 }
 
+static void reply_service(const struct api_read *read)
+{
+        api_reply_counted(read, ENDPOINT_HEALTH_SERVICE);
+}
+
 void api_health_service(struct http_request *request, void *app)
 {
-        static const struct api_query query = {
-            store_service_index,        write_instances,           api_health_selectors,
-            .watch = api_watch_service, .shows_consistency = true, .may_merge = true};
+        static const struct api_query query = {store_service_index,    write_instances,
+                                               api_health_selectors,   .watch = api_watch_service,
+                                               .reply = reply_service, .shows_consistency = true,
+                                               .may_merge = true};
 
         read_service(request, app, &query);
+}
+
+static void reply_connect(const struct api_read *read)
+{
+        api_reply_counted(read, ENDPOINT_HEALTH_CONNECT);
 }
 
 void api_health_connect(struct http_request *request, void *app)
@@ -206,8 +218,8 @@ void api_health_connect(struct http_request *request, void *app)
         static const struct api_query query = {
             api_index_health,           write_connect,
             api_health_selectors,       .watch = api_watch_health,
-            .permits = permits_connect, .shows_consistency = true,
-            .may_merge = true};
+            .permits = permits_connect, .reply = reply_connect,
+            .shows_consistency = true,  .may_merge = true};
 
         read_service(request, app, &query);
 }

@@ -51,7 +51,7 @@ static void reply_key(const struct api_read *read)
                 json_writer_end_array(&w);
                 http_reply_json(request, 200, &w);
         }
-        api_cache_keep(read, row != NULL ? row->value_len * 4u / 3 : 0);
+        api_cache_keep(read, row != NULL ? row->value_len * 4u / 3 : 0, NULL);
 }
 
 static void reply_tree(const struct api_read *read)
@@ -104,7 +104,7 @@ static void reply_keys(const struct api_read *read)
                 json_writer_fini(&w);
                 http_reply_empty(read->request, 404);
         }
-        api_cache_keep(read, size);
+        api_cache_keep(read, size, NULL);
 }
 
 static void watch_key(struct api_read *read)

@@ -8,6 +8,7 @@
 
 #include "control/api/context.h"
 #include "control/api/routes.h"
+#include "control/api/service_counts.h"
 #include "control/base/text/duration.h"
 #include "control/base/text/uri.h"
 #include "raft/node/summary.h"
@@ -37,13 +38,17 @@ struct api_request_times *api_request_times_create(void)
         struct api_request_times *times =
             calloc(1, sizeof(*times) + api_route_count * sizeof(times->times[0]));
 
-        if (times != NULL)
-                times->route_count = api_route_count;
+        if (times == NULL)
+                return NULL;
+        times->route_count = api_route_count;
+        times->queries.services = service_counts_create();
         return times;
 }
 
 void api_request_times_destroy(struct api_request_times *take_times)
 {
+        if (take_times != NULL)
+                service_counts_destroy(take_times->queries.services);
         free(take_times);
 }
 

@@ -31,6 +31,7 @@ void api_warn_of_habits(const struct api *api, const struct http_request *reques
 struct api_query_counts {
         uint64_t begun;
         uint64_t blocking; // now
+        struct service_counts *services;
 };
 
 // Borrowed, for those who count and those who report.

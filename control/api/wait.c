@@ -9,6 +9,7 @@
 #include "control/api/request_log.h"
 #include "control/api/rights/admit.h"
 #include "control/api/routes.h"
+#include "control/api/service_counts.h"
 #include "control/base/text/duration.h"
 #include "control/base/text/filter.h"
 #include "control/base/text/strconv.h"
@@ -78,7 +79,8 @@ void api_reply_index(const struct api_read *read)
                 api_reply_cached(read->api, request);
 }
 
-void api_reply_read(const struct api_read *read)
+// returns  the size of the body.
+static size_t reply_written(const struct api_read *read)
 {
         struct http_request *request = read->request;
         struct json_writer w;
@@ -89,7 +91,21 @@ void api_reply_read(const struct api_read *read)
         api_reply_index(read);
         size = w.len;
         http_reply_json(request, 200, &w);
-        api_cache_keep(read, size);
+        return size;
+}
+
+void api_reply_read(const struct api_read *read)
+{
+        api_cache_keep(read, reply_written(read), NULL);
+}
+
+void api_reply_counted(const struct api_read *read, enum service_endpoint endpoint)
+{
+        const size_t size = reply_written(read);
+        const struct service_tally tally =
+            service_counts_add_http(read, endpoint, size <= sizeof("[]"));
+
+        api_cache_keep(read, size, &tally);
 }
 
 static bool is_permitted(const struct api_read *read)

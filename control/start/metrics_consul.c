@@ -4,12 +4,16 @@
 #include <string.h>
 
 #include "control/agent/agent.h"
+#include "control/agent/connect/authority.h"
 #include "control/agent/tokens/figures.h"
 #include "control/api/api.h"
 #include "control/api/cache.h"
 #include "control/api/consul/service.h"
 #include "control/api/request_log.h"
+#include "control/api/service_counts.h"
+#include "control/cluster/authority/ca_state.h"
 #include "control/cluster/server/raft_log.h"
+#include "control/cluster/server/reconcile.h"
 #include "control/cluster/server/server.h"
 #include "control/dns/dns_tcp.h"
 #include "control/gossip/member/members.h"
@@ -166,11 +170,45 @@ static void add_replication(struct metric_list *list, const struct raft_node *no
                                                 "Milliseconds until a follower has stored entries.",
                                                 &trips->append.times),
                              "peer_id", id);
+                metric_label(metric_add_summary(list, "consul.raft.replication.installSnapshot",
+                                                "Milliseconds until a follower has a snapshot.",
+                                                &trips->snapshot.times),
+                             "peer_id", id);
                 metric_label(metric_add(list, METRIC_COUNTER,
                                         "consul.raft.replication.appendEntries.logs",
                                         "Entries sent to a follower.", trips->entries_sent),
                              "peer_id", id);
         }
+}
+
+static void add_expiry(struct metric_list *list, const char *name, const char *help,
+                       const char *certificate)
+{
+        struct pki_facts facts;
+
+        if (pki_inspect(certificate, &facts))
+                metric_add(list, METRIC_GAUGE, name, help, 0)->value =
+                    (double)(facts.not_after_s - time(NULL));
+}
+
+static void add_leader(struct metric_list *list, const struct agent *agent)
+{
+        const struct summary *reconcile = server_reconcile_times(agent->server);
+        json_t *authority = server_leads(agent->server) ? authority_load(agent->store) : NULL;
+
+        if (reconcile != NULL)
+                metric_add_summary(list, "consul.leader.reconcile",
+                                   "Milliseconds to compare the catalog with the members.",
+                                   reconcile);
+        if (authority == NULL)
+                return;
+        add_expiry(list, "consul.mesh.active-root-ca.expiry",
+                   "Seconds left to the mesh's active root.",
+                   json_schema_string(ca_active_root(authority), "RootCert"));
+        add_expiry(list, "consul.mesh.active-signing-ca.expiry",
+                   "Seconds left to the certificate that signs leaves.",
+                   json_schema_string(authority, "SigningCert"));
+        json_decref(authority);
 }
 
 static void add_queries(struct metric_list *list, const struct api_query_counts *counts)
@@ -346,11 +384,14 @@ void metrics_add_consul(struct metric_list *list, const struct agent *agent)
         }
         if (agent->server != NULL && agent->api != NULL)
                 add_queries(list, api_query_counts(agent->api));
+        if (agent->server != NULL && agent->store != NULL)
+                add_leader(list, agent);
         if (agent->runtime != NULL)
                 add_dns(list, agent);
         if (agent->api != NULL) {
                 add_requests(list, agent);
                 api_cache_report(agent->api, add_copy, list);
+                service_counts_report(api_query_counts(agent->api)->services, add_copy, list);
         }
         if (agent->consul != NULL)
                 add_calls(list, agent->consul);

@@ -213,7 +213,7 @@ void latency_add(struct raft_latency *latency, uint64_t us);
 
 /* round_trips.c */
 
-/** Note an append request that is being sent. */
+/** Note an append or snapshot request that is being sent. */
 void round_trips_begin(struct raft_node *node, const struct raft_message *request);
 /** Note the response to one. */
 void round_trips_end(struct raft_node *node, const struct raft_message *response);

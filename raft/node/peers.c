@@ -170,7 +170,7 @@ void node_send(struct raft_node *node, const struct raft_message *message)
 {
         if (node->closing || node->failed)
                 return;
-        if (message->type == RAFT_APPEND_REQUEST)
+        if (message->type == RAFT_APPEND_REQUEST || message->type == RAFT_SNAPSHOT_REQUEST)
                 round_trips_begin(node, message);
         if (message->type == RAFT_SNAPSHOT_REQUEST)
                 snapshots_send(node, message);

@@ -26,23 +26,34 @@ static struct round_trips *find_or_add(struct raft_node *node, raft_server_id fo
         return trips;
 }
 
+static void start_timer(struct round_trip_timer *timer, raft_term term, uint64_t awaited)
+{
+        timer->sent_us = node_now_us();
+        timer->term = term;
+        timer->awaited = awaited;
+}
+
 void round_trips_begin(struct raft_node *node, const struct raft_message *request)
 {
         struct round_trips *trips = find_or_add(node, request->to);
         const bool has_entries = request->entry_count > 0;
-        const uint64_t now_us = node_now_us();
         struct round_trip_timer *timer;
 
         if (trips == NULL)
                 return;
+        // From the first chunk to the append response that follows the installation.
+        if (request->type == RAFT_SNAPSHOT_REQUEST) {
+                if (request->offset == 0)
+                        start_timer(&trips->snapshot, request->term, request->log_index);
+                return;
+        }
         trips->entries_sent += request->entry_count;
         timer = has_entries ? &trips->append : &trips->heartbeat;
         if (timer->sent_us != 0 &&
-            (now_us - timer->sent_us) / 1000 < node->options.election_timeout_ms)
+            (node_now_us() - timer->sent_us) / 1000 < node->options.election_timeout_ms)
                 return;
-        timer->sent_us = now_us;
-        timer->term = request->term;
-        timer->awaited = has_entries ? request->log_index + request->entry_count : request->round;
+        start_timer(timer, request->term,
+                    has_entries ? request->log_index + request->entry_count : request->round);
 }
 
 static void stop_timer(struct round_trip_timer *timer, raft_term term, uint64_t reached)
@@ -61,8 +72,10 @@ void round_trips_end(struct raft_node *node, const struct raft_message *response
         if (trips == NULL)
                 return;
         stop_timer(&trips->heartbeat, response->term, response->round);
-        if (response->refused)
+        if (response->refused) {
                 trips->append.sent_us = 0;
-        else
-                stop_timer(&trips->append, response->term, response->log_index);
+                return;
+        }
+        stop_timer(&trips->snapshot, response->term, response->log_index);
+        stop_timer(&trips->append, response->term, response->log_index);
 }

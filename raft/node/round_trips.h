@@ -17,7 +17,7 @@ struct round_trip_timer {
 
 struct round_trips {
         raft_server_id follower;
-        struct round_trip_timer heartbeat, append;
+        struct round_trip_timer heartbeat, append, snapshot;
         uint64_t entries_sent;
 };
 

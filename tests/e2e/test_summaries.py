@@ -103,11 +103,39 @@ class Cluster(TokenCase):
         put(self.server, f"acl/policy/{policy['ID']}", {"Name": "open", "Rules": ""})
         pages[0].until(lambda rows: not rows)
 
+    def total(self, name, **labels):
+        readings = [ask(server, "GET", "agent/metrics")[1] for server in (self.server, self.follower)]
+        return sum(m.get("Value", m.get("Count")) for reading in readings for kind in ("Gauges", "Counters", "Samples")
+                   for m in reading[kind] if m["Name"] == "consul." + name and labels.items() <= m["Labels"].items())
+
+    def test_servers_count_reads_by_service_in_a_limited_number_of_series(self):
+        put(self.server, "catalog/register", {"Node": "n6", "Address": "10.0.0.1", "Service": {"Service": "asked"}})
+        for kind in "catalog", "health":
+            for agent in self.server, self.by_rpc:
+                for path in "service/asked", "service/asked?tag=b&tag=a&pretty", "connect/asked":
+                    self.assertEqual(ask(agent, "GET", f"{kind}/{path}")[0], 200)
+            names = "service.query", "service.not-found", "connect.query"
+            self.assertEqual([self.total(f"{kind}.{name}", service="asked") for name in names], [4, 2, 2])
+            self.assertEqual(self.total(f"{kind}.service.query-tags", service="asked", tag="b"), 2)
+        put(self.server, "catalog/register", {"Node": "n6", "Address": "10.0.0.1", "Service": {"Service": "late"}})
+        connection = http.client.HTTPConnection("127.0.0.1", self.server.http_port)
+        self.addCleanup(connection.close)
+        # Without a token, so that the repeated answer is kept.
+        for name in ["kept"] * 20 + ["a%FF", "a%FE"] + [f"x{i}?stale" for i in range(150)] + [f"late?token={ROOT}"]:
+            connection.request("GET", f"/v1/health/service/{name}")
+            connection.getresponse().read()
+        self.assertEqual([self.total("health.service.query", service=name) for name in ("kept", "a_", "x149", "late")],
+                         [20, 2, 0, 1])
+        self.assertGreater(self.total("health.service.not-found", service="(other)"), 0)
+
+    def test_the_leader_reports_reconciliation_and_the_expiry_of_the_ca(self):
+        self.assertTrue(eventually(lambda: ask(self.server, "GET", "connect/ca/roots")[0] == 200))
+        for name in "root", "signing":
+            self.assertTrue(eventually(lambda: round(self.total(f"mesh.active-{name}-ca.expiry") / 86400) == 3650), name)
+        self.assertGreater(self.total("leader.reconcile"), 0)
+
     def test_servers_count_reads_instances_and_replication(self):
-        def total(name):
-            readings = [ask(server, "GET", "agent/metrics")[1] for server in (self.server, self.follower)]
-            return sum(m.get("Value", m.get("Count")) for reading in readings for kind in ("Gauges", "Counters", "Samples")
-                       for m in reading[kind] if m["Name"] == "consul." + name)
+        total = self.total
         reads, instances = total("rpc.query"), total("state.billable_service_instances")
         index = put(self.server, "txn", [{"KV": {"Verb": "set", "Key": "awaited"}}])["Results"][0]["KV"]["ModifyIndex"]
         # The agents' own blocking reads are fewer than 20.

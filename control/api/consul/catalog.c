@@ -2,6 +2,8 @@
 #include <string.h>
 
 #include "control/api/consul/consul_internal.h"
+#include "control/api/request_log.h"
+#include "control/api/service_counts.h"
 #include "control/api/tag_set.h"
 #include "control/state/query/query.h"
 #include "control/state/store/address.h"
@@ -219,6 +221,11 @@ static void write_service_nodes(const struct consul_read *read, struct byte_buff
                         consul_items_add(&items, service->service.node, service);
         }
         consul_items_end(&items);
+        if (read->query.service_name[0] != '\0')
+                service_counts_add_rpc(
+                    api_query_counts(read->service->agent->api)->services, &read->query,
+                    read->query.connect ? ENDPOINT_CATALOG_CONNECT : ENDPOINT_CATALOG_SERVICE,
+                    items.count == 0);
 }
 
 static const char *needs_service(const struct consul_query *query)

@@ -2,6 +2,8 @@
 #include <strings.h>
 
 #include "control/api/consul/consul_internal.h"
+#include "control/api/request_log.h"
+#include "control/api/service_counts.h"
 #include "control/api/ui_data.h"
 
 // --- Checks.
@@ -92,6 +94,11 @@ static void write_instances(const struct consul_read *read, struct byte_buffer *
                         consul_items_add(&items, service->service.node, service);
         }
         consul_items_end(&items);
+        if (!read->query.ingress)
+                service_counts_add_rpc(
+                    api_query_counts(read->service->agent->api)->services, &read->query,
+                    read->query.connect ? ENDPOINT_HEALTH_CONNECT : ENDPOINT_HEALTH_SERVICE,
+                    items.count == 0);
 }
 
 static const char *needs_service(const struct consul_query *query)

@@ -17,6 +17,7 @@ struct duties {
         unsigned writes_pending; /* to the catalog */
         bool reconcile_due;      /* members changed, or the last walk wrote something */
         uint64_t reconcile_next_ms, reconcile_after_ms;
+        struct summary reconcile_times;
         uint64_t coordinate_next_ms, coordinate_cycle_ms;
         size_t coordinate_at; /* the member to continue with */
         unsigned coordinate_writes;

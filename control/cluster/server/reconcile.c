@@ -1,3 +1,5 @@
+#include "control/cluster/server/reconcile.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -184,6 +186,7 @@ static size_t walk_members(struct duties *duties)
         struct server *server = duties->server;
         const struct serf *serf = members_serf(server->options.members, MEMBER_LAN);
         struct server_sighting *sightings = memory_get_zeroed(SERVER_KNOWN_MAX, sizeof(*sightings));
+        const uint64_t began_ns = uv_hrtime();
         bool writes = may_write(duties);
         size_t sighting_count = 0, alive_count = 0;
 
@@ -203,8 +206,11 @@ static size_t walk_members(struct duties *duties)
         }
         introductions_sight(server->introductions, sightings, sighting_count);
         free(sightings);
-        if (writes)
+        if (writes) {
                 finish_walk(duties);
+                summary_add(&duties->reconcile_times, (double)(uv_hrtime() - began_ns) / 1e6,
+                            time(NULL));
+        }
         return alive_count;
 }
 
@@ -214,6 +220,11 @@ void duties_reconcile(struct duties *duties)
 
         if (may_write(duties) && (duties->reconcile_due || now_ms >= duties->reconcile_next_ms))
                 walk_members(duties);
+}
+
+const struct summary *server_reconcile_times(const struct server *server)
+{
+        return server->closing ? NULL : &server->duties->reconcile_times;
 }
 
 size_t server_members_changed(struct server *server)
