@@ -3,7 +3,7 @@ lictor_shell(dp_port
           interface_monitor.c interface_watch.c kernel_interface.c moderation.c net_address.c
           packet_guard.c port_error.c port_ethdev.c port_socket.c port_vhost.c socket_batch.c
           socket_path.c vhost_device.c vhost_queue.c xdp_queues.c
-          memif_device.c memif_queue.c port_memif.c slots.c peer_memory.c
+          memif_device.c memif_queue.c port_memif.c slots.c peer_memory.c ethdev_vlan.c
           bond.c ethdev_mtu.c ethdev_probe.c kernel/kernel_network.c kernel/taps.c
           ethdev_handover.c peer_socket.c ethdev_interrupt.c ethdev_rss.c rx_interrupt.c
   DEPENDS PkgConfig::DPDK PkgConfig::URCU)

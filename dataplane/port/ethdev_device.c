@@ -90,6 +90,9 @@ static void choose_configuration(struct ethdev_setup *s)
 
         s->conf.rxmode.mtu = ethdev_mtu_of_driver(p);
         s->conf.rxmode.offloads = s->info.rx_offload_capa & RX_CHECKSUMS;
+        p->joins_vlans = p->config.has_vlans && ethdev_must_join_vlans(&s->info);
+        if (p->joins_vlans)
+                s->conf.rxmode.offloads |= RTE_ETH_RX_OFFLOAD_VLAN_FILTER;
         if (p->openings == 0)
                 p->fills_checksums = (s->info.tx_offload_capa & TX_CHECKSUMS) == TX_CHECKSUMS &&
                                      !p->config.forwards && !is_jumbo_tap(p);
@@ -289,6 +292,8 @@ static void attach_queues(struct ethdev_port *p)
                         ethdev_queue_bypass_tap(&p->queues[i], p->interface.tap);
                 if (p->openings == 0 && p->config.bond.is_lacp)
                         ethdev_queue_serve_lacp(&p->queues[i]);
+                if (p->openings == 0 && p->joins_vlans)
+                        ethdev_queue_restore_tags(&p->queues[i]);
         }
 }
 
@@ -423,6 +428,7 @@ void ethdev_device_close(struct ethdev_port *p)
                 ethdev_remove(p->id);
         if (p->bond != NULL)
                 bond_close_members(p->bond);
+        memset(p->has_joined, 0, sizeof(p->has_joined));
         p->is_started = false;
         p->is_open = false;
 }

@@ -6,6 +6,7 @@
 #include <rte_spinlock.h>
 
 #include "dataplane/handover/devices.h"
+#include "dataplane/packet/trunk.h"
 #include "dataplane/port/device_backing.h"
 #include "dataplane/port/ethdev_queue.h"
 #include "dataplane/port/interface_watch.h"
@@ -32,6 +33,8 @@ struct ethdev_port {
         bool fills_checksums;
         bool is_open;
         bool is_started;
+        bool joins_vlans;
+        bool has_joined[TRUNK_ID_COUNT];
         unsigned openings;    /* that succeeded */
         unsigned patience_ms; /* with BACKING_PEER, for the next connection */
         uint16_t pool_id;     /* in the names of its pools */
@@ -85,6 +88,9 @@ struct rte_eth_dev_info;
 int ethdev_mtu_prepare(struct ethdev_port *p, const struct port_error *error);
 int ethdev_mtu_choose(struct ethdev_port *p, const struct rte_eth_dev_info *info,
                       const struct port_error *error);
+
+/** Whether a device receives only the VLANs in its filter. */
+bool ethdev_must_join_vlans(const struct rte_eth_dev_info *info);
 
 /** The room that the driver needs in an mbuf. */
 unsigned ethdev_mtu_buffer_bytes(const struct ethdev_port *p);

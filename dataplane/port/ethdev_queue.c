@@ -181,6 +181,20 @@ static unsigned lacp_receive(struct port_queue *q, struct port_packet packets[],
         return ethdev_receive(q, packets, n);
 }
 
+// The host's igb driver has the NIC strip the tags of a VF that joins a VLAN, unasked.
+static unsigned retagging_receive(struct port_queue *q, struct port_packet packets[], unsigned n)
+{
+        const unsigned received = ethdev_receive(q, packets, n);
+
+        for (unsigned i = 0; i < received; i++) {
+                struct rte_mbuf *m = packets[i].handle;
+
+                if ((m->ol_flags & RTE_MBUF_F_RX_VLAN_STRIPPED) != 0 && rte_vlan_insert(&m) == 0)
+                        mbuf_to_packet(m, &packets[i]);
+        }
+        return received;
+}
+
 static unsigned tap_send_copies(struct port_queue *q, const struct port_packet frames[], unsigned n)
 {
         struct tun_pi header = {0};
@@ -238,15 +252,21 @@ static bool detached_send_retained(struct port_queue *q, const struct port_retai
         return false;
 }
 
-static const struct port_operations ethdev_operations = {
-    .receive = ethdev_receive,
-    .send = ethdev_send,
-    .send_copies = copying_send,
-    .drop = ethdev_drop,
-    .retain = ethdev_retain,
-    .send_retained = ethdev_send_retained,
-    .drop_retained = ethdev_drop_retained,
-};
+#define MBUF_OPERATIONS(receive_, send_, send_copies_)                                             \
+        {                                                                                          \
+                .receive = (receive_), .send = (send_), .send_copies = (send_copies_),             \
+                .drop = ethdev_drop, .retain = ethdev_retain,                                      \
+                .send_retained = ethdev_send_retained, .drop_retained = ethdev_drop_retained       \
+        }
+
+static const struct port_operations ethdev_operations =
+    MBUF_OPERATIONS(ethdev_receive, ethdev_send, copying_send);
+static const struct port_operations lacp_operations =
+    MBUF_OPERATIONS(lacp_receive, ethdev_send, copying_send);
+static const struct port_operations retagging_operations =
+    MBUF_OPERATIONS(retagging_receive, ethdev_send, copying_send);
+static const struct port_operations tap_operations =
+    MBUF_OPERATIONS(ethdev_receive, tap_send, tap_send_copies);
 
 static const struct port_operations detached_operations = {
     .receive = detached_receive,
@@ -263,25 +283,10 @@ static const struct port_operations copying_operations = {
     .send = copying_send,
 };
 
-static const struct port_operations lacp_operations = {
-    .receive = lacp_receive,
-    .send = ethdev_send,
-    .send_copies = copying_send,
-    .drop = ethdev_drop,
-    .retain = ethdev_retain,
-    .send_retained = ethdev_send_retained,
-    .drop_retained = ethdev_drop_retained,
-};
-
-static const struct port_operations tap_operations = {
-    .receive = ethdev_receive,
-    .send = tap_send,
-    .send_copies = tap_send_copies,
-    .drop = ethdev_drop,
-    .retain = ethdev_retain,
-    .send_retained = ethdev_send_retained,
-    .drop_retained = ethdev_drop_retained,
-};
+void ethdev_queue_restore_tags(struct ethdev_queue *q)
+{
+        q->base.operations = q->attached = &retagging_operations;
+}
 
 void ethdev_queue_bypass_tap(struct ethdev_queue *q, int tap_fd)
 {

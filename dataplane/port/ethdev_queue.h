@@ -40,6 +40,9 @@ void ethdev_queue_bypass_tap(struct ethdev_queue *q, int tap_fd);
 /** Have a new queue of a bond send LACP's frames even while there is nothing else to send. */
 void ethdev_queue_serve_lacp(struct ethdev_queue *q);
 
+/** Put VLAN tags that the device has stripped back into their frames. Before the first use. */
+void ethdev_queue_restore_tags(struct ethdev_queue *q);
+
 /**
  * Take a queue from its device: nothing is received any more and what is sent is dropped. The
  * worker goes on using the device until a grace period has passed.

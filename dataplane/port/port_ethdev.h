@@ -25,7 +25,8 @@ struct ethdev_config {
         unsigned queue_max;              /* at least queue_count: what can be served at most */
         unsigned spare_buffers;          /* a queue's buffers held outside the device's rings */
         const struct ethdev_port *pools; /* NULL, or the port whose buffers are used */
-        const int *nodes;   /* NULL, or the NUMA node for each of ETHDEV_QUEUE_MAX queues */
+        const int *nodes; /* NULL, or the NUMA node for each of ETHDEV_QUEUE_MAX queues */
+        bool has_vlans;
         bool interrupts;    /* on receiving, if the driver has them; net_tap's are always on */
         bool forwards;      /* packets are sent as they came, chains included */
         bool copies;        /* packets come from and go to a port without mbufs */
@@ -83,5 +84,14 @@ enum ethdev_rss ethdev_port_rss(const struct ethdev_port *port);
 
 /** A NUMA node that had no memory for its buffers then, so that they lie on another; -1: none. */
 int ethdev_port_starved_node(const struct ethdev_port *port);
+
+struct trunk;
+
+/**
+ * Make an SR-IOV VF a member of exactly these VLANs; other devices need nothing.
+ * returns  0, or a negative errno with the error line written.
+ */
+int ethdev_port_join_vlans(struct ethdev_port *port, const struct trunk *trunk,
+                           const struct port_error *error);
 
 #endif

@@ -21,6 +21,7 @@ static int open_ethdev(struct dpdk_port *p, const struct runtime_port_config *co
             .mac = mac,
             .mtu = config->mtu,
             .bond = config->bond,
+            .has_vlans = config->vlan != 0 || config->vlans != NULL,
             .queue_count = config->queue_count,
             .queue_max = queue_max,
             .spare_buffers = SLOW_ITEM_COUNT,

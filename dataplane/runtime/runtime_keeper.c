@@ -105,7 +105,6 @@ static void keep_wire(struct runtime *rt, struct dpdk_port *p)
                 break;
         }
         p->is_claimed = false;
-        announce(rt, p);
         pthread_mutex_lock(&rt->keeper.lock);
         p->status.is_up = p->presence.link == PRESENCE_UP;
         p->status.is_contested = presence_is_contested(&p->presence, now_ms);
@@ -130,7 +129,7 @@ static int complete_kernel(struct dpdk_port *p, const struct port_error *error)
         return ret < 0 ? ret : ret + is_gone;
 }
 
-static void keep_kernel(struct runtime *rt, struct dpdk_port *p)
+static void keep_networks(struct runtime *rt, struct dpdk_port *p)
 {
         char text[sizeof(p->status.problem)] = "";
         const struct port_error error = {.text = text, .size = sizeof(text)};
@@ -139,6 +138,8 @@ static void keep_kernel(struct runtime *rt, struct dpdk_port *p)
         if (monotonic_ms() < p->kernel_presence.reopen_ms)
                 return;
         ret = complete_kernel(p, &error);
+        if (p->wire != NULL && ethdev_port_join_vlans(p->wire, &p->networks.set->trunk, &error) < 0)
+                ret = -EPERM;
         if (ret == 0 && !p->is_kernel_incomplete)
                 return;
         p->is_kernel_incomplete = ret < 0;
@@ -160,7 +161,8 @@ static long look(struct runtime *rt)
         for (unsigned i = 0; i < rt->port_count; i++) {
                 keep_members(rt, rt->ports[i]);
                 keep_wire(rt, rt->ports[i]);
-                keep_kernel(rt, rt->ports[i]);
+                keep_networks(rt, rt->ports[i]);
+                announce(rt, rt->ports[i]);
                 if (rt->ports[i]->unannounced > 0)
                         pause_ms = ANNOUNCE_PAUSE_MS;
         }
