@@ -270,6 +270,15 @@ static bool may_wait(const struct local_state *local, const struct local_check_e
                entry->pushed == entry->generation;
 }
 
+// A check is registered as critical, so its first failure changes only the output. That output is
+// the only word on why a new service never came up.
+static bool is_first_failure(const struct local_check_entry *entry, const char *status,
+                             const char *output)
+{
+        return entry->changes == 0 && entry->record->check.output[0] == '\0' && output[0] != '\0' &&
+               strcmp(status, "critical") == 0;
+}
+
 void local_update_ttl(struct local_state *local, const char *check_id, const char *status,
                       const char *output, local_done_fn done, void *arg)
 {
@@ -310,8 +319,11 @@ void local_note_state(struct local_state *local, struct local_check_entry *entry
                 succeed(done, arg);
                 return;
         }
-        if (strcmp(entry->record->check.status, status) != 0)
+        if (strcmp(entry->record->check.status, status) != 0 ||
+            is_first_failure(entry, status, output)) {
                 local_report_change(local, entry, "is", status, output);
+                wait = false;
+        }
         if (local_set_check_state(local, entry, status, output) < 0) {
                 fail(done, arg, 500, "out of memory");
                 return;

@@ -64,6 +64,22 @@ Test(local_report, a_check_that_flaps_is_named_a_few_times)
         local_fixture_stop(&f);
 }
 
+Test(local_report, a_check_that_never_passed_says_why_at_once)
+{
+        struct local_fixture f = {0};
+        struct lines lines;
+
+        local_fixture_start(&f, "{\"check_update_interval\":\"5m\"}");
+        local_fixture_check(&f, "{\"ID\":\"web\",\"Name\":\"w\",\"TTL\":\"10m\"}");
+        listen_to(&f, &lines);
+        set_status(&f, "critical");
+        local_update_ttl(f.local, "web", "critical", "still none", local_fixture_done, &f);
+        cr_expect_eq(lines.count, 1, "%s", lines.text);
+        cr_expect_str_eq(store_check_get(f.store, "node1", "web")->check.output, "no answer");
+        log_remove_sink(&f.log, &lines.sink);
+        local_fixture_stop(&f);
+}
+
 Test(local_report, services_that_cannot_be_registered_share_a_line)
 {
         struct local_fixture f = {0};
