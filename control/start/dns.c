@@ -94,8 +94,9 @@ int agent_start_dns(struct agent *agent, char *error, size_t error_size)
         if (ret < 0)
                 snprintf(error, error_size, "cannot watch the slow path: %s", strerror(-ret));
         for (size_t i = 0; (driver = runtime_port_driver(agent->runtime, i)) != NULL; i++)
-                log_info(agent->log, "agent", "Serving port: device=%s driver=%s",
-                         agent->config->dataplane.ports[i].device, driver);
+                log_info(agent->log, "agent", "Serving port: device=%s driver=%s dns_port=%u",
+                         agent->config->dataplane.ports[i].device, driver,
+                         (unsigned)agent->config->dataplane.dns_port);
         port_report_choices(agent->runtime, agent->log);
         placement_report(agent->runtime, agent->log);
         agent_log_addresses(agent, &agent->config->dns_listen, "Started DNS server", "udp");

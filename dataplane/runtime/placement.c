@@ -141,6 +141,24 @@ static void add_queue(struct port_placement *out, const struct placement *p, uns
         out->has_interrupts = unit->queue->interrupt != NULL;
 }
 
+/* returns  NULL if the worker polls no queue of the port. */
+static const struct worker_unit *unit_on(const struct worker *w, const struct dpdk_port *port)
+{
+        for (unsigned u = 0; u < w->unit_count; u++)
+                for (unsigned q = 0; q < port->queue_count; q++)
+                        if (w->units[u].queue == dpdk_port_queue(port, q))
+                                return &w->units[u];
+        return NULL;
+}
+
+const char *placement_poller(const struct runtime *rt, size_t port_index, unsigned nth)
+{
+        for (unsigned i = 0; port_index < rt->port_count && i < rt->worker_count; i++)
+                if (unit_on(rt->workers[i].worker, rt->ports[port_index]) != NULL && nth-- == 0)
+                        return rt->workers[i].name;
+        return NULL;
+}
+
 bool placement_of_port(const struct runtime *rt, size_t index, struct port_placement *out)
 {
         const struct dpdk_port *port;
@@ -159,13 +177,10 @@ bool placement_of_port(const struct runtime *rt, size_t index, struct port_place
                 out->starved_node = ethdev_port_starved_node(port->wire);
         }
         for (unsigned i = 0; i < rt->worker_count; i++) {
-                const struct worker *w = rt->workers[i].worker;
+                const struct worker_unit *unit = unit_on(rt->workers[i].worker, port);
 
-                for (unsigned u = 0; u < w->unit_count; u++)
-                        for (unsigned q = 0; q < port->queue_count; q++)
-                                if (w->units[u].queue == dpdk_port_queue(port, q))
-                                        add_queue(out, &rt->placement, (unsigned)rt->workers[i].cpu,
-                                                  &w->units[u]);
+                if (unit != NULL)
+                        add_queue(out, &rt->placement, (unsigned)rt->workers[i].cpu, unit);
         }
         return true;
 }

@@ -57,4 +57,7 @@ struct port_placement {
 /** @index  of the configuration. returns  false from the number of ports on. */
 bool placement_of_port(const struct runtime *rt, size_t index, struct port_placement *out);
 
+/** The name of the nth worker that polls a port. returns  NULL from their number on. */
+const char *placement_poller(const struct runtime *rt, size_t port_index, unsigned nth);
+
 #endif

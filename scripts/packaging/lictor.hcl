@@ -63,7 +63,17 @@ ui_config {
 #}
 
 # DNS from AF_XDP in front of the sockets; the unit then needs /usr/share/lictor/af_xdp.conf.
-# DPDK ports are described in README.md.
 #dataplane {
 #  driver = "auto"
+#}
+
+# Or from a DPDK port; `lictor doctor` tells what the host lacks for one. The device is a card's PCI
+# address. This one needs no card, and is for trying it out:
+#
+#   ip address add 198.51.100.1/24 dev lictor0     # once the agent runs
+#   dig @198.51.100.2 -p 8600 consul.service.consul
+#dataplane {
+#  driver = "dpdk"
+#  lcores = "auto"
+#  ports  = [{ device = "net_tap0,iface=lictor0", addresses = ["198.51.100.2/24"] }]
 #}

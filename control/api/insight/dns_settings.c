@@ -18,6 +18,18 @@ static void write_listener(struct json_writer *w, const char *address, int port)
         json_writer_end_object(w);
 }
 
+void insight_write_port_listeners(const struct runtime_config *dataplane, size_t port,
+                                  struct json_writer *w)
+{
+        const char *address;
+
+        if (dataplane->driver != RUNTIME_DPDK || port >= dataplane->port_count)
+                return;
+        for (size_t i = 0; (address = network_config_address(&dataplane->ports[port], i)) != NULL;
+             i++)
+                write_listener(w, address, dataplane->dns_port);
+}
+
 static void put_listeners(const struct config *config, struct json_writer *w)
 {
         const struct runtime_config *dataplane = &config->dataplane;
@@ -32,11 +44,8 @@ static void put_listeners(const struct config *config, struct json_writer *w)
                                 NI_NUMERICHOST) == 0)
                         write_listener(w, host, config->ports.dns);
         }
-        for (size_t i = 0; dataplane->driver == RUNTIME_DPDK && i < dataplane->port_count; i++) {
-                for (size_t n = 0; network_config_address(&dataplane->ports[i], n) != NULL; n++)
-                        write_listener(w, network_config_address(&dataplane->ports[i], n),
-                                       dataplane->dns_port);
-        }
+        for (size_t i = 0; i < dataplane->port_count; i++)
+                insight_write_port_listeners(dataplane, i, w);
         json_writer_end_array(w);
 }
 

@@ -23,4 +23,8 @@ const struct summary_changes *insight_changes(struct insight *insight);
 /** Let an examination that is under way end by itself. */
 void insight_abandon_examination(struct insight *insight);
 
+/** Write where a DPDK port answers DNS, as elements of an open array. */
+void insight_write_port_listeners(const struct runtime_config *dataplane, size_t port,
+                                  struct json_writer *w);
+
 #endif

@@ -4,9 +4,22 @@
 #include "control/base/text/strconv.h"
 #include "control/dns/dns_tcp.h"
 #include "control/dns/publisher/publisher.h"
+#include "dataplane/runtime/placement.h"
 
-static void put_ports(struct runtime *runtime, struct json_writer *w)
+static void put_pollers(const struct runtime *runtime, size_t port, struct json_writer *w)
 {
+        const char *name;
+
+        json_writer_key(w, "Workers");
+        json_writer_begin_array(w);
+        for (unsigned i = 0; (name = placement_poller(runtime, port, i)) != NULL; i++)
+                json_writer_string(w, name);
+        json_writer_end_array(w);
+}
+
+static void put_ports(const struct agent *agent, struct json_writer *w)
+{
+        struct runtime *runtime = agent->runtime;
         struct runtime_port_status port;
 
         json_writer_key(w, "Ports");
@@ -15,6 +28,11 @@ static void put_ports(struct runtime *runtime, struct json_writer *w)
                 json_writer_begin_object(w);
                 json_writer_put_string(w, "Name", port.name);
                 json_writer_put_string(w, "Driver", runtime_port_driver(runtime, i));
+                json_writer_key(w, "Listen");
+                json_writer_begin_array(w);
+                insight_write_port_listeners(&agent->config->dataplane, i, w);
+                json_writer_end_array(w);
+                put_pollers(runtime, i, w);
                 json_writer_put_bool(w, "Up", port.is_up);
                 json_writer_put_uint(w, "Losses", port.losses);
                 json_writer_put_uint(w, "Reopened", port.reopened);
@@ -98,7 +116,7 @@ void api_insight_workers(struct http_request *request, void *app)
         json_writer_put_uint(&w, "Second", api->insight->history.sample_count);
         json_writer_key(&w, "Workers");
         history_write(&api->insight->history, (unsigned)seconds, &w);
-        put_ports(agent->runtime, &w);
+        put_ports(agent, &w);
         put_interfaces(agent->runtime, &w);
         put_tcp(agent->dns_tcp, &w);
         put_table(agent, &w);
