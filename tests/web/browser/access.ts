@@ -153,6 +153,9 @@ describe("with ACLs, at a client agent", () => {
     await tab.heading(/service/);
     await tab.go("dc1/login", "Your token");
     await tab.shows("role on-call");
+    // The logout does not depend on having read the token.
+    await tab.page.route(/token\/self/, (route) => route.abort());
+    await tab.page.reload();
     await tab.click("Log out");
     await becomes(async () => (await server.ask("GET", "acl/tokens")).length, 2);
     await tab.go("dc1/nodes", "Log in to see nodes");

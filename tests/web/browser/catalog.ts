@@ -94,6 +94,20 @@ describe("services and nodes", () => {
     await tab.shows("301 found", "[role=status]");
   });
 
+  it("finds a service by the last of its many nodes", async () => {
+    const nodes = range(0, 12).map((i) => `west-${10 + 3 * i}`);
+    const Service = { ID: "wide", Service: "wide" };
+    const onAll = (Verb: string) =>
+      agent.put(
+        "txn",
+        nodes.map((Node) => ({ Service: { Verb, Node, Service } })),
+      );
+    await onAll("set");
+    await tab.page.fill("[type=search]", "wid WEST-43");
+    await becomes(names, ["wide"]);
+    await onAll("delete");
+  });
+
   it("shows a service's checks, and a dig line that works", async () => {
     await tab.go("dc1/services/checkout-api/instances", "checkout-api");
     await tab.shows(/2 of 7 instances are failing, the first for \d/);
@@ -132,7 +146,19 @@ describe("services and nodes", () => {
       );
       assert.match(String(await tab.texts("main")), /\d+ dropped: .*NOERROR/);
     });
+  });
+
+  it("says which worker polls which port, and where that answers", async () => {
+    const json = await agent.ask("GET", "lictor/workers");
+    const Listen = [{ Address: "fd00::2", Port: 53 }];
+    json.Ports = [{ Name: "net_tap0", Driver: "net_tap", Up: true, Listen, Workers: ["lcore1"] }];
+    const Drops = { frame_not_for_us: [5], frame_unhandled: [7] };
+    json.Workers = [{ ...json.Workers[0], Name: "lcore1", Drops }];
+    await tab.page.route(/lictor\/workers/, (route) => route.fulfill({ json }));
+    await tab.heading("a second, 7 dropped");
+    await tab.shows(/lcore1 on net_tap0.*7 dropped: other port.*\[fd00::2\]:53/);
     await tab.inspect("dns");
+    await tab.page.unrouteAll({ behavior: "ignoreErrors" });
   });
 
   it("falls back on Consul's endpoints where servers lack Lictor's", async () => {
@@ -144,7 +170,7 @@ describe("services and nodes", () => {
     await tab.shows("87 % full");
     await tab.go("dc1/services/checkout-api", "checkout-api");
     await tab.shows("1 of 7 instances is failing");
-    await tab.page.unrouteAll();
+    await tab.page.unrouteAll({ behavior: "ignoreErrors" });
   });
 
   it("with 10,000, draws only the rows near the screen", async () => {

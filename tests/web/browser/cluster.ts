@@ -26,6 +26,7 @@ describe("three servers and a second datacenter", () => {
     await becomes(() => first.ask("GET", "catalog/datacenters"), ["dc1", "dc2"]);
     await tab.go("dc1/overview/server-status", "All 3 servers are healthy");
     await tab.shows(/lictor-\d leads. 1 server may fail.*3 members.*2 datacenters/);
+    await tab.shows(/lictor-1, runs Lictor \d/);
     await tab.inspect("cluster");
   });
 

@@ -116,6 +116,24 @@ describe("keys, below another content path", () => {
     await becomes(() => tab.texts("[data-row]"), ["100% ü?#", "checkout-2"]);
   });
 
+  it("opens, saves and deletes keys that no path can name", async () => {
+    const txn = (Verb: string, Key: string) => agent.put("txn", [{ KV: { Verb, Key, Flags: 7 } }]);
+    for (const key of ["odd//..", "odd//sub/a", "odd//sub/b", "odd/sub/a"]) await txn("set", key);
+    await tab.go("dc1/kv/odd/", "2 folders");
+    for (const key of ["odd//", "odd//.."]) await tab.page.click(`[title="${key}"]`);
+    await tab.page.reload();
+    await type("mine");
+    await tab.click("Save");
+    await tab.shows("Saved", "[role=status]");
+    const { Value, Flags } = (await txn("get", "odd//..")).Results[0].KV;
+    assert.deepEqual([atob(Value), Flags], ["mine", 7]);
+    for (const button of ["Delete", "Yes, delete", "Delete folder", "Yes, delete folder"])
+      await tab.click(button);
+    await tab.heading("1 folder in odd/");
+    assert.deepEqual(await agent.ask("GET", "kv/odd?keys"), ["odd/sub/a"]);
+    await txn("delete", "odd/sub/a");
+  });
+
   it("stays where the reader has gone while a key was being created", async () => {
     await tab.go("dc1/kv/create", "New key");
     await tab.page.route(/cas=/, (route) =>

@@ -43,8 +43,19 @@ describe("routes", () => {
   });
 
   it("carry any name through a URL", () => {
-    for (const name of ["edit", "create", "a/edit", "a b?#%2F", "ü/<b>", "a/../b"]) {
+    for (const name of [
+      "edit",
+      "create",
+      "a/edit",
+      "a b?#%2F",
+      "ü/<b>",
+      "a/../b",
+      "/~a//b",
+      "..",
+      ".",
+    ]) {
       for (const page of ["service", "node", "key", "folder", "config"] as const) {
+        if (name.startsWith(".") && page !== "key" && page !== "folder") continue;
         const route = { datacenter: "dc1", page, name: page === "folder" ? `${name}/` : name };
         assert.deepEqual(
           parseRoute(new URL(formatRoute(route), "http://localhost").pathname.slice(1), "home"),

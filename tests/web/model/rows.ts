@@ -30,10 +30,11 @@ describe("rows", () => {
       healthy("a"),
       troubled("warns", "warning", 9),
       troubled("node", "critical", 8, 0),
+      { ...troubled("partly", "critical", 3), counts: { Critical: 1, Passing: 1 } },
       troubled("old", "critical", 1),
       troubled("new", "critical", 2),
     ];
-    assert.equal(labels(rows.sort(worstFirst)), "new,old,node,warns,a,b");
+    assert.equal(labels(rows.sort(worstFirst)), "new,old,partly,node,warns,a,b");
   });
 
   it("fold from four services of one node on", () => {

@@ -25,6 +25,7 @@ describe("words", () => {
   it("put an output's cause first", () => {
     assert.equal(gist("HTTP GET http://a:1/b: 503 Busy Output: later"), "503 Busy: later");
     assert.equal(gist('Get "http://a:1/b": timeout'), "timeout");
+    assert.equal(gist("dial tcp a:1: connect: connection refused"), "connection refused (a:1)");
   });
 
   it("reach a command as they are", () => {

@@ -59,6 +59,24 @@ const update = <T extends Summary>(changes: Changes<T>, rows: T[] = []) =>
 export const services = () =>
   followed("lictor/services", update<ServiceSummary>, dump.serviceSummaries);
 
+const SEARCHED_NODES_MAX = 4;
+
+/** For each word of a search that could name a node, the services on that node. */
+export const servicesOnNodes = (search: string): Source<[node: string, Set<string>][]> => ({
+  key: apiUrl("catalog/node-services", { search }),
+  async read({ signal }) {
+    const value: [string, Set<string>][] = [];
+    for (const word of search.match(/\w[\w.-]*/g)?.slice(0, SEARCHED_NODES_MAX) ?? []) {
+      const answer = await call<{ Services: { Service: string }[] | null } | null>(
+        `catalog/node-services/${word}`,
+        { query: { stale: "" }, signal },
+      );
+      value.push([word, new Set(answer?.Services?.map(({ Service }) => keyOf(Service)))]);
+    }
+    return { value, pauseMs: 10_000 };
+  },
+});
+
 export const nodes = () => followed("lictor/nodes", update<NodeSummary>, dump.nodeSummaries);
 
 export const service = (name: string) =>

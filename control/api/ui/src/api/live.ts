@@ -13,7 +13,7 @@ export interface Live<T> {
 }
 
 const RETRY_FIRST_MS = 1000;
-const RETRY_MAX_MS = 15_000;
+const RETRY_MAX_MS = 4000;
 const RECENT_MAX = 12;
 
 const running = new Set<{ read(mustBeFresh?: boolean): Promise<void> }>();

@@ -41,7 +41,7 @@ export function blocking<T>(
   { parse = JSON.parse, ...options }: SourceOptions<T> = {},
 ): Source<T> {
   return {
-    key: apiUrl(path, options.query),
+    key: apiUrl(path, options.query) + (options.body ?? ""),
     async read({ last, mustBeFresh, signal }) {
       const query = {
         stale: mustBeFresh ? undefined : "",

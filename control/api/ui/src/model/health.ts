@@ -46,5 +46,6 @@ export function verdict(counts: Counts, noun: string): string {
 export const gist = (output: string) =>
   output
     .replace(/^(HTTP [A-Z]+ \S+|[A-Z][a-z]+ "http\S+"): /, "")
+    .replace(/^dial \w+ (\S+): (?:connect: )?(.*)/, "$2 ($1)")
     .replace(/ Output: ?$/, "")
     .replace(" Output: ", ": ");

@@ -46,6 +46,12 @@ const ALIASES = new Map<string, Page>([
   ["routing-config", "config"],
 ]);
 
+/** In place of "kv", with a "~" before each part of the key. */
+const ESCAPED_KEYS = "kv~";
+
+/** Browsers and the agent take an empty, "." or ".." part out of a path, which names another key. */
+export const fitsPath = (key: string) => !/(^|\/)(\.{0,2}\/|\.\.?$)/.test(key);
+
 function decode(segment: string): string {
   try {
     return decodeURIComponent(segment);
@@ -64,6 +70,10 @@ function parseKeys(segments: string[]): Omit<Route, "datacenter"> {
 
 function parsePage([section = "", ...rest]: string[]): Omit<Route, "datacenter"> {
   if (section === "kv") return parseKeys(rest);
+  if (section === ESCAPED_KEYS) {
+    const { page, name } = parseKeys(rest);
+    return { page, name: name.replace(/(^|\/)~/g, "$1") };
+  }
   if (section === "acls" && rest[0]) section += `/${rest.shift()}`;
   const [name = "", tab, node, id] = rest;
   if (section === "nodes" && name) return { page: "node", name };
@@ -92,16 +102,19 @@ export function parseFragment(fragment: string, datacenter: string): Route | und
   return section ? parseRoute(`/${section}s${rest}`, datacenter) : undefined;
 }
 
-/** Slashes stay readable, unless the browser would resolve "." or ".." between them. */
-export function encodeKey(key: string): string {
-  const encoded = encodeURIComponent(key);
-  return /(^|\/)\.\.?(\/|$)/.test(key) ? encoded : encoded.replaceAll("%2F", "/");
+export const encodeKey = (key: string) => encodeURIComponent(key).replaceAll("%2F", "/");
+
+const keyPath = (key: string) =>
+  fitsPath(key)
+    ? `kv/${encodeKey(key)}`
+    : `${ESCAPED_KEYS}/${encodeKey(key).replace(/[^/]*\/|[^/]+/g, "~$&")}`;
+
+function formatPage(page: Page, name: string): string {
+  if (page === "key") return `${keyPath(name)}/edit`;
+  if (page === "newKey") return `${keyPath(name)}create`;
+  if (name === "") return PATHS[page];
+  return page === "folder" ? keyPath(name) : `${PATHS[page]}/${encodeURIComponent(name)}`;
 }
 
-export function formatRoute({ datacenter, page, name }: Route): string {
-  const path = `${encodeURIComponent(datacenter)}/${PATHS[page]}`;
-  if (page === "key") return `${path}/${encodeKey(name)}/edit`;
-  if (page === "newKey") return `${path}/${encodeKey(name)}create`;
-  if (name === "") return path;
-  return `${path}/${page === "folder" ? encodeKey(name) : encodeURIComponent(name)}`;
-}
+export const formatRoute = ({ datacenter, page, name }: Route) =>
+  `${encodeURIComponent(datacenter)}/${formatPage(page, name)}`;

@@ -1,5 +1,5 @@
 // The lists of services and of nodes: what each row says, and in which order.
-import type { Counts, NodeSummary, ServiceSummary, Status } from "./catalog";
+import type { Counts, NodeSummary, ServiceSummary, Status, Worst } from "./catalog";
 import { compareText, figure, plural } from "./format";
 import { byStatus, gist, worstOf } from "./health";
 
@@ -18,6 +18,8 @@ export interface Row {
   blamedNode?: string;
   /** What a search looks through. */
   terms: () => string;
+  /** The service is on more nodes than `terms` names. */
+  hasMoreNodes?: boolean;
 }
 
 /** From this many services that suffer only from the same node, one row stands for all. */
@@ -25,6 +27,8 @@ const FOLD_MIN = 4;
 
 const andMore = (first = "", count = 1) =>
   count > 1 ? `${first} and ${figure(count - 1)} more` : first;
+
+const causeOf = ({ Output, Name }: Worst) => gist(Output) || `${Name} (no output)`;
 
 export function serviceRow(service: ServiceSummary): Row {
   const { Name, Worst, Nodes, Kind, Tags = [] } = service;
@@ -39,11 +43,12 @@ export function serviceRow(service: ServiceSummary): Row {
     why: (Kind ? [Kind] : []).concat([...Tags].sort()).join(", "),
     where: nodeCount > 1 ? plural(nodeCount, "node") : (Nodes[0] ?? ""),
     terms: () => [Name, Kind, Worst?.Node, ...Tags, ...Nodes].join(" "),
+    hasMoreNodes: nodeCount > Nodes.length,
   };
   if (!Worst) return row;
   return {
     ...row,
-    why: (Worst.Service ? "" : "Node: ") + (gist(Worst.Output) || Worst.Name),
+    why: (Worst.Service ? "" : "Node: ") + causeOf(Worst),
     where: andMore(Worst.Node, service.BadNodes),
     since: Worst.Since,
     blamedNode: service.Own ? undefined : Worst.Node,
@@ -59,8 +64,7 @@ function countsOn(node: NodeSummary): Counts {
 
 export function nodeRow(node: NodeSummary): Row {
   const { Name, Worst, Address, Version, Status } = node;
-  const trouble =
-    Worst && (Worst.Service ? `${Worst.Service}: ` : "") + (gist(Worst.Output) || Worst.Name);
+  const trouble = Worst && (Worst.Service ? `${Worst.Service}: ` : "") + causeOf(Worst);
   return {
     key: `node/${Name}`,
     label: Name,
@@ -75,10 +79,13 @@ export function nodeRow(node: NodeSummary): Row {
   };
 }
 
-/** Failing, warning, healthy; own trouble before a node's; what broke last first; by name. */
+const isDown = ({ counts }: Row) => !!counts.Critical && !counts.Passing && !counts.Warning;
+
+/** By status; own trouble before a node's; no instance left; what broke last; by name. */
 export const worstFirst = (a: Row, b: Row) =>
   byStatus(a, b) ||
   Number(!!a.blamedNode) - Number(!!b.blamedNode) ||
+  Number(isDown(b)) - Number(isDown(a)) ||
   Number(!a.counts.Critical) - Number(!b.counts.Critical) ||
   (b.since ?? 0) - (a.since ?? 0) ||
   compareText(a.label, b.label);

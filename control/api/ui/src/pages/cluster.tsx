@@ -1,5 +1,5 @@
 import { datacenters } from "../api/agent";
-import { otherDatacenter } from "../api/client";
+import { otherDatacenter, THIS_AGENT } from "../api/client";
 import { useLive, useValue } from "../api/live";
 import { polled } from "../api/sources";
 import type { Status } from "../model/catalog";
@@ -93,7 +93,7 @@ function WithLeader({ address }: { address: string }) {
       </Heading>
       <Table
         label="Servers"
-        head={["Server", "Role", "Address", "Version", "Last contact", "Log index"]}
+        head={["Server", "Role", "Address", "API version", "Last contact", "Log index"]}
         rows={servers.map(serverCells)}
       />
     </div>
@@ -130,7 +130,7 @@ function Members() {
     <Section title={plural(members.length, "member")}>
       <Table
         label="Members"
-        head={["Member", "Role", "Gossip address", "Version", "State"]}
+        head={["Member", "Role", "Gossip address", "API version", "State"]}
         rows={portion.map(({ Name, Status, Tags, Addr, Port, state }) => [
           <NodeLink name={Name} status={Status} />,
           Tags.role === "consul" ? "Server" : "Client",
@@ -144,6 +144,21 @@ function Members() {
   );
 }
 
+interface Self {
+  Config: { NodeName: string };
+  Stats: { build: { lictor: string } };
+}
+
+function Release() {
+  const self = useValue(polled<Self>("agent/self", 5000, THIS_AGENT));
+  if (!self) return null;
+  return (
+    <p class="dim">
+      This agent, {self.Config.NodeName}, runs Lictor {self.Stats.build.lictor}.
+    </p>
+  );
+}
+
 export function Cluster({ datacenter }: Route) {
   const known = useValue(datacenters()) ?? [datacenter];
   return (
@@ -152,6 +167,7 @@ export function Cluster({ datacenter }: Route) {
         <div class="stack">
           {leader ? <WithLeader address={leader} /> : <WithoutLeader />}
           {!otherDatacenter() && <Members />}
+          <Release />
           <Section title={plural(known.length, "datacenter")}>
             <div class="actions">
               {known.map((name) => (

@@ -9,7 +9,7 @@ import { trailToMore } from "../more/collection";
 import type { Token } from "./grants";
 import { TokenFacts } from "./tokens";
 
-/** The accessor of a token that this tab got from an auth method, and so has to destroy. */
+/** Says that this tab got its token from an auth method, and so has to destroy it. */
 const ISSUED = "issued";
 
 function OwnToken() {
@@ -17,7 +17,7 @@ function OwnToken() {
   const own = reading?.value;
 
   function logOut() {
-    if (own?.AccessorID === sessionStorage.getItem(ISSUED)) {
+    if (sessionStorage.getItem(ISSUED) === "true") {
       // The tab forgets the token whether or not the agent can be reached.
       call("acl/logout", { ...THIS_AGENT, method: "POST" }).catch(console.warn);
     }
@@ -51,14 +51,14 @@ async function issuedSecret(field: Fields): Promise<string> {
     body,
     secret: "",
   });
-  sessionStorage.setItem(ISSUED, issued.AccessorID);
   return issued.SecretID;
 }
 
 export function Login() {
   const [back] = useParameter("back");
 
-  function enter(secret: string) {
+  function enter(secret: string, isIssued = false) {
+    sessionStorage.setItem(ISSUED, String(isIssued));
     token.set(secret);
     const address = location.origin + back;
     navigate(address.startsWith(document.baseURI) ? address : href("services"));
@@ -78,7 +78,10 @@ export function Login() {
           </Form>
         </Card>
         <Card title="With an auth method">
-          <Form button="Get a token" onSubmit={(field) => issuedSecret(field).then(enter)}>
+          <Form
+            button="Get a token"
+            onSubmit={(field) => issuedSecret(field).then((secret) => enter(secret, true))}
+          >
             <div class="pair">
               <Field label="Auth method" name="method" required />
               <Field label="Bearer token" name="bearer" isSecret required />

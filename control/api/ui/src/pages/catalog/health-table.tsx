@@ -1,6 +1,8 @@
 // The list that services and nodes share: what is broken, why, where, since when.
 import { useMemo } from "preact/hooks";
-import type { Counts } from "../../model/catalog";
+import { servicesOnNodes } from "../../api/catalog";
+import { useValue } from "../../api/live";
+import { keyOf, type Counts } from "../../model/catalog";
 import { figure } from "../../model/format";
 import { STATUS_WORDS, STATUSES, tally, total } from "../../model/health";
 import { search } from "../../model/lists";
@@ -62,6 +64,15 @@ function StatusFilter({ counts, chosen, onChange }: FilterProps) {
   );
 }
 
+/** A row names only its first nodes, so the catalog is asked about the others. */
+function useMatching(rows: Row[], query: string): Row[] {
+  const hosts = useValue(servicesOnNodes(rows.some((row) => row.hasMoreNodes) ? query : ""));
+  const nodesOf = (row: Row) =>
+    hosts?.flatMap(([node, services]) => (services.has(keyOf(row.name)) ? node : [])) ?? [];
+  const termsOf = (row: Row) => [row.terms(), ...(row.hasMoreNodes ? nodesOf(row) : [])].join(" ");
+  return useMemo(() => search(rows, query, termsOf), [rows, query, hosts]);
+}
+
 interface HealthTableProps {
   rows: Row[];
   searchLabel: string;
@@ -71,7 +82,7 @@ interface HealthTableProps {
 export function HealthTable({ rows, searchLabel, head }: HealthTableProps) {
   const [query, setQuery] = useParameter("filter");
   const [status, setStatus] = useParameter("status");
-  const matching = useMemo(() => search(rows, query, (row) => row.terms()), [rows, query]);
+  const matching = useMatching(rows, query);
   const found = useMemo(
     () => (status ? matching.filter((row) => status.includes(row.Status)) : matching),
     [matching, status],

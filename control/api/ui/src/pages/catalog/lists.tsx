@@ -60,7 +60,7 @@ export function Services() {
                 head={{
                   name: "Service",
                   healthy: "Healthy",
-                  why: isHealthy ? "Tags" : "Why",
+                  why: isHealthy ? "Tags" : "Why, or tags",
                   where: "Where",
                 }}
               />

@@ -1,22 +1,24 @@
 import { THIS_AGENT } from "../../api/client";
 import { useLive } from "../../api/live";
 import { polled } from "../../api/sources";
-import { figure, percent, plural, size } from "../../model/format";
+import { figure, hostPort, percent, plural, size } from "../../model/format";
 import { Shares } from "../../parts/figures";
 import { Mark } from "../../parts/icons";
 import { Card, Facts, Heading } from "../../parts/layout";
 import { Loaded } from "../../parts/loaded";
-import { latest, sum, sumByName, type Report } from "./report";
+import { dropWords, isBackground, latest, lossesOf, sum, sumByName, type Report } from "./report";
 import { Workers } from "./workers";
 
 function DnsHeading({ Workers: workers, Ports, Node }: Report) {
   if (workers.length === 0) return <Heading title={`${Node} has no DNS workers`} />;
   const rate = `${plural(Math.round(sum(workers.map((worker) => latest(worker.Answered)))), "answer")} a second`;
   const busiest = percent(Math.max(...workers.map((worker) => latest(worker.Busy))));
+  const lost = Math.round(sum(workers.flatMap(lossesOf).map(([, series]) => latest(series))));
+  const rates = lost ? `${rate}, ${figure(lost)} dropped` : rate;
   const down = Ports.filter((port) => !port.Up).length;
   return (
     <Heading
-      title={down ? `${plural(down, "port is", "ports are")} down, ${rate}` : rate}
+      title={down ? `${plural(down, "port is", "ports are")} down, ${rates}` : rates}
       status={down ? "critical" : undefined}
     >
       The {workers.length > 1 ? `busiest of ${workers.length} workers` : "only worker"} on {Node} is{" "}
@@ -25,9 +27,17 @@ function DnsHeading({ Workers: workers, Ports, Node }: Report) {
   );
 }
 
-function PortLine({ Name, Driver, Up, Losses, Problem, Conflict }: Report["Ports"][number]) {
+function PortLine({
+  Name,
+  Driver,
+  Listen,
+  Up,
+  Losses,
+  Problem,
+  Conflict,
+}: Report["Ports"][number]) {
   const notes = [
-    Driver,
+    !Name.startsWith(Driver) && Driver,
     Up ? "up" : "down",
     Losses > 0 && `lost ${plural(Losses, "time")}`,
     Problem,
@@ -39,6 +49,9 @@ function PortLine({ Name, Driver, Up, Losses, Problem, Conflict }: Report["Ports
       <Mark status={Up ? whileUp : "critical"} />
       <span>
         <strong>{Name}</strong> <span class="dim">{notes.filter(Boolean).join(" · ")}</span>
+        {Listen.map(({ Address, Port }) => (
+          <div>{hostPort(Address, Port)}</div>
+        ))}
       </span>
     </div>
   );
@@ -92,6 +105,7 @@ const Counted = ({ title, recent, ever, tint }: CountedProps) => (
 function Figures(report: Report) {
   const { Workers: workers, Table } = report;
   const rcodes = sumByName(workers.map((worker) => worker.Rcodes));
+  const drops = sumByName(workers.map((worker) => worker.Drops));
   return (
     <div class="cards">
       <Counted
@@ -101,8 +115,8 @@ function Figures(report: Report) {
       />
       <Counted
         title="Dropped"
-        tint="warning"
-        recent={sumByName(workers.map((worker) => worker.Drops))}
+        tint={drops.every(([reason]) => isBackground(reason)) ? undefined : "warning"}
+        recent={drops.map(([reason, count]) => [dropWords(reason), count])}
         ever={workers.flatMap(({ Totals }) => Object.values(Totals.Drops))}
       />
       <PortsCard {...report} />
@@ -131,8 +145,12 @@ export const Dns = () => (
         <DnsHeading {...report} />
         {report.Workers.length > 0 && (
           <div class="stack">
-            <Workers workers={report.Workers} />
+            <Workers {...report} />
             <Figures {...report} />
+            <p class="dim">
+              <code>lictor top</code> lists the most frequent names and clients;{" "}
+              <code>lictor capture</code> shows each question with the worker that took it.
+            </p>
           </div>
         )}
       </>

@@ -19,6 +19,9 @@ export interface Report {
   Ports: {
     Name: string;
     Driver: string;
+    Listen: { Address: string; Port: number }[];
+    /** The names of those that poll it. */
+    Workers: string[];
     Up: boolean;
     Losses: number;
     Problem?: string;
@@ -28,6 +31,24 @@ export interface Report {
   TCP: { Connections: number; Answered: number };
   Table: { Entries: number; MemoryBytes: number; HugePages: boolean; Commits: number };
 }
+
+const DROP_WORDS: Record<string, string> = {
+  short: "too short",
+  client_rate: "client's rate limit",
+  response_rate: "response rate limit",
+  frame_not_for_us: "for other hosts",
+  frame_unknown_ethertype: "neither IP nor ARP",
+  frame_unhandled: "other port or protocol",
+};
+
+export const dropWords = (reason: string) => DROP_WORDS[reason] ?? reason.replaceAll("_", " ");
+
+/** Every Ethernet carries such frames; they are nobody's lost questions. */
+export const isBackground = (reason: string) =>
+  reason === "frame_not_for_us" || reason === "frame_unknown_ethertype";
+
+export const lossesOf = (worker: Worker) =>
+  Object.entries(worker.Drops).filter(([reason]) => !isBackground(reason));
 
 export const SECONDS = 120;
 
@@ -39,8 +60,7 @@ export const latest = (series: Series) => series.at(-1) ?? 0;
 export function sumByName(workers: Record<string, Series>[]): [string, number][] {
   const sums = new Map<string, number>();
   for (const [name, series] of workers.flatMap((worker) => Object.entries(worker))) {
-    const words = name.replaceAll("_", " ");
-    sums.set(words, (sums.get(words) ?? 0) + sum(series));
+    sums.set(name, (sums.get(name) ?? 0) + sum(series));
   }
   return [...sums].sort((a, b) => b[1] - a[1]);
 }

@@ -1,5 +1,15 @@
 import { figure, percent } from "../../model/format";
-import { latest, SECONDS, sum, type Series, type Worker } from "./report";
+import {
+  dropWords,
+  latest,
+  lossesOf,
+  SECONDS,
+  sum,
+  sumByName,
+  type Report,
+  type Series,
+  type Worker,
+} from "./report";
 
 const HEIGHT = 40;
 
@@ -32,12 +42,24 @@ function Plot({ series, top, kind, label }: PlotProps) {
 
 const peak = (series: Series) => Math.max(0, ...series);
 
-const WorkerRow = ({ worker, top }: { worker: Worker; top: number }) => (
+/** "75 % NOERROR · 25 % NXDOMAIN" */
+function mixOf(worker: Worker): string {
+  const rcodes = sumByName([worker.Rcodes]);
+  const all = sum(rcodes.map(([, count]) => count));
+  return rcodes
+    .map(([name, count]) =>
+      `${percent(count / all)} ${name.toUpperCase()}`.replaceAll(" ", "\u00a0"),
+    )
+    .join(" · ");
+}
+
+const WorkerRow = ({ worker, ports, top }: { worker: Worker; ports: string[]; top: number }) => (
   <li>
     <div class="worker">
       <div class="label">
         <strong>{worker.Name}</strong>
-        <div class="dim">peak {figure(peak(worker.Answered))}</div>
+        {ports.length > 0 && ` on ${ports.join(", ")}`}
+        <div class="dim mix">{mixOf(worker) || "no answers"}</div>
       </div>
       <Plot
         kind="rate"
@@ -48,6 +70,7 @@ const WorkerRow = ({ worker, top }: { worker: Worker; top: number }) => (
       <span class="now">
         {figure(latest(worker.Answered))}
         <small>/s</small>
+        <small class="peak">peak {figure(peak(worker.Answered))}</small>
       </span>
       <Plot
         kind="busy"
@@ -57,10 +80,10 @@ const WorkerRow = ({ worker, top }: { worker: Worker; top: number }) => (
       />
       <span class="now">{percent(latest(worker.Busy))}</span>
     </div>
-    {Object.entries(worker.Drops).map(([reason, series]) => (
+    {lossesOf(worker).map(([reason, series]) => (
       <div key={reason} class="worker tinted warning">
         <div class="label">
-          {figure(sum(series))} dropped: {reason.replaceAll("_", " ")}
+          {figure(sum(series))} dropped: {dropWords(reason)}
         </div>
         <Plot
           kind="drops"
@@ -78,7 +101,9 @@ const WorkerRow = ({ worker, top }: { worker: Worker; top: number }) => (
 );
 
 /** All rates share one scale, so that an uneven spread over the workers shows. */
-export function Workers({ workers }: { workers: Worker[] }) {
+export function Workers({ Workers: workers, Ports }: Report) {
+  const portsOf = ({ Name }: Worker) =>
+    Ports.filter((port) => port.Workers.includes(Name)).map((port) => port.Name);
   const top = Math.max(1, ...workers.map((worker) => peak(worker.Answered)));
   return (
     <div class="panel workers">
@@ -90,7 +115,7 @@ export function Workers({ workers }: { workers: Worker[] }) {
       </div>
       <ul aria-label="Workers">
         {workers.map((worker) => (
-          <WorkerRow key={worker.Name} worker={worker} top={top} />
+          <WorkerRow key={worker.Name} worker={worker} ports={portsOf(worker)} top={top} />
         ))}
       </ul>
     </div>

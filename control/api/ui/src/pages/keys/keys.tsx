@@ -4,7 +4,7 @@ import * as keys from "../../api/keys";
 import { shown, useLive, type Live } from "../../api/live";
 import { plural } from "../../model/format";
 import { search } from "../../model/lists";
-import type { Route } from "../../model/routes";
+import { fitsPath, type Route } from "../../model/routes";
 import { folderOf, read } from "../../model/value";
 import { usePortion } from "../../parts/disclosures";
 import { Destroy, Field, Form, type Fields } from "../../parts/forms";
@@ -101,8 +101,7 @@ function KeyPage({ name }: { name: string }) {
 function NewKeyPage({ folder }: { folder: string }) {
   async function create(field: Fields) {
     const key = folder + field("name");
-    if (/(^|\/)\.{0,2}\/|(^|\/)\.\.?$/.test(key))
-      throw new Error('No part of a name may be empty, "." or "..".');
+    if (!fitsPath(field("name"))) throw new Error('No part of a name may be empty, "." or "..".');
     if (isFolder(key) && field("value")) throw new Error("A folder has no value.");
     const bytes = read({ notation: "text", text: field("value") }) ?? "";
     const open = planNavigation(linkTo(key));

@@ -3,6 +3,7 @@ import { useMemo, useRef } from "preact/hooks";
 import { otherDatacenter } from "../../api/client";
 import type { Entry } from "../../api/keys";
 import { shellWord, size } from "../../model/format";
+import { fitsPath } from "../../model/routes";
 import {
   asHex,
   fromArray,
@@ -114,7 +115,7 @@ export function ValueTools({ name, written, bytes, onChange }: ToolsProps) {
       <button class="link" onClick={() => download(name, bytes)}>
         Download
       </button>
-      <Copy label="Copy command" text={getCommand(name)} />
+      {fitsPath(name) && <Copy label="Copy command" text={getCommand(name)} />}
       <Problem error={error} />
     </div>
   );
