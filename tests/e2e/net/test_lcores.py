@@ -27,6 +27,9 @@ class Lcores(TestCase):
         client = self.stack.enter_context(Namespace("lictor-lcores-c"))
         self.stack.enter_context(agent)
         self.assertLogged("wake=interrupt", agent)
+        report = agent.get("/v1/lictor/workers")[1]
+        self.assertIn({"Address": AGENT_IP, "Port": agent.dns_port}, report["Ports"][0]["Listen"])
+        self.assertIn(report["Ports"][0]["Workers"][0], [worker["Name"] for worker in report["Workers"]])
         self.stack.enter_context(bridge(client, peer.format(path), path + ".log"))
         raise_client(client, "client0")
         wait_for_wire(client)
