@@ -36,7 +36,7 @@ def running(*command, **options):
 @functools.cache
 def packages():
     """Their folder."""
-    run(SOURCE / "scripts/package", BUILD)
+    run("env", "DPKG_DEB_COMPRESSOR_LEVEL=0", SOURCE / "scripts/package", BUILD)
     return BUILD / "packages"
 
 

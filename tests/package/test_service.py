@@ -36,6 +36,12 @@ class Service(TestCase):
             cls.machine.download(package)
         cls.machine.boot()
 
+    def run(self, result):
+        """Ends at a failed step: each later one would only wait out its patience."""
+        result.failfast = True
+        super().run(result)
+        result.failfast = False
+
     def sh(self, script):
         return self.machine.sh(f"trap 'journalctl -u lictor -o cat -n 30' ERR\n{script}")
 
