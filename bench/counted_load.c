@@ -13,8 +13,8 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "dataplane/port/eal.h"
-#include "dataplane/port/port_ethdev.h"
+#include "dataplane/port/ethdev/eal.h"
+#include "dataplane/port/ethdev/port_ethdev.h"
 
 #define HEADERS  42u
 #define ID_COUNT 65536u

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "dataplane/packet/trunk.h"
-#include "dataplane/port/device_backing.h"
+#include "dataplane/port/ethdev/device_backing.h"
 #include "dataplane/runtime/networks/network_config.h"
 
 // net/if.h's IFNAMSIZ without the NUL.

@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "control/config/settings.h"
-#include "dataplane/port/device_backing.h"
+#include "dataplane/port/ethdev/device_backing.h"
 #include "dataplane/runtime/networks/network_config.h"
 
 #define CAP(name) (UINT64_C(1) << CAP_##name)

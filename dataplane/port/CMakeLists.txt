@@ -1,11 +1,15 @@
 lictor_shell(dp_port
-  SOURCES datagram.c device_backing.c eal.c ethdev_device.c ethdev_queue.c exception.c hugepages.c
-          interface_monitor.c interface_watch.c kernel_interface.c moderation.c net_address.c
-          packet_guard.c port_error.c port_ethdev.c port_socket.c port_vhost.c socket_batch.c
-          socket_path.c vhost_device.c vhost_queue.c xdp_queues.c
-          memif_device.c memif_queue.c port_memif.c slots.c peer_memory.c ethdev_vlan.c
-          bond.c ethdev_mtu.c ethdev_probe.c kernel/kernel_network.c kernel/taps.c
-          ethdev_handover.c peer_socket.c ethdev_interrupt.c ethdev_rss.c rx_interrupt.c
+  SOURCES bond.c net_address.c port_error.c rx_interrupt.c
+          ethdev/device_backing.c ethdev/eal.c ethdev/ethdev_device.c ethdev/ethdev_handover.c
+          ethdev/ethdev_interrupt.c ethdev/ethdev_mtu.c ethdev/ethdev_probe.c ethdev/ethdev_queue.c
+          ethdev/ethdev_rss.c ethdev/ethdev_vlan.c ethdev/exception.c ethdev/hugepages.c
+          ethdev/port_ethdev.c ethdev/xdp_queues.c
+          kernel/interface_monitor.c kernel/interface_watch.c kernel/kernel_interface.c
+          kernel/kernel_network.c kernel/packet_guard.c kernel/taps.c
+          memif/memif_device.c memif/memif_queue.c memif/port_memif.c
+          peer/peer_memory.c peer/peer_socket.c peer/slots.c peer/socket_path.c
+          socket/datagram.c socket/moderation.c socket/port_socket.c socket/socket_batch.c
+          vhost/port_vhost.c vhost/vhost_device.c vhost/vhost_queue.c
   DEPENDS PkgConfig::DPDK PkgConfig::URCU)
 
 lictor_shell(dp_xdp

@@ -9,9 +9,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "dataplane/port/eal.h"
-#include "dataplane/port/ethdev_internal.h"
-#include "dataplane/port/socket_path.h"
+#include "dataplane/port/ethdev/eal.h"
+#include "dataplane/port/ethdev/ethdev_internal.h"
+#include "dataplane/port/peer/socket_path.h"
 #include "dataplane/table/svc_reader.h"
 
 // Calls of bond_keep after an attempt to add a member, in which it is left alone.

@@ -2,7 +2,7 @@
 #define LICTOR_NETWORK_H
 
 #include "dataplane/packet/frame.h"
-#include "dataplane/port/interface_watch.h"
+#include "dataplane/port/kernel/interface_watch.h"
 #include "dataplane/port/net_address.h"
 
 /* A port's part in one VLAN, or in the untagged network. Unused bytes are zero; no padding. */

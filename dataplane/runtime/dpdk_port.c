@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "dataplane/port/device_backing.h"
+#include "dataplane/port/ethdev/device_backing.h"
 #include "dataplane/worker/idle.h"
 #include "dataplane/worker/slow_path.h"
 #include "lictor/bytes.h"

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "dataplane/cpus/cpu_host.h"
-#include "dataplane/port/device_backing.h"
+#include "dataplane/port/ethdev/device_backing.h"
 #include "dataplane/runtime/dpdk_port.h"
 #include "dataplane/runtime/runtime_internal.h"
 

@@ -6,7 +6,7 @@
 #include <sched.h>
 
 #include "dataplane/cpus/queue_spread.h"
-#include "dataplane/port/ethdev_rss.h"
+#include "dataplane/port/ethdev/ethdev_rss.h"
 #include "dataplane/runtime/runtime.h"
 
 struct placement {

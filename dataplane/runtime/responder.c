@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "dataplane/plane/plane.h"
-#include "dataplane/port/mbuf_packet.h"
+#include "dataplane/port/ethdev/mbuf_packet.h"
 #include "dataplane/worker/burst.h"
 #include "lictor/bytes.h"
 

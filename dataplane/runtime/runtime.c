@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "dataplane/handover/devices.h"
-#include "dataplane/port/port_socket.h"
+#include "dataplane/port/socket/port_socket.h"
 #include "dataplane/runtime/runtime_internal.h"
 #include "dataplane/runtime/runtime_slow.h"
 #include "lictor/address.h"

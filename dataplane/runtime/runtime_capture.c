@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <time.h>
 
-#include "dataplane/port/port_socket.h"
+#include "dataplane/port/socket/port_socket.h"
 #include "dataplane/runtime/runtime_internal.h"
 #include "dataplane/table/svc_reader.h"
 

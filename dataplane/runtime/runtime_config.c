@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "dataplane/port/device_backing.h"
+#include "dataplane/port/ethdev/device_backing.h"
 #include "dataplane/runtime/networks/network_config.h"
 #include "dataplane/runtime/runtime_internal.h"
 

@@ -1,8 +1,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "dataplane/port/eal.h"
-#include "dataplane/port/slots.h"
+#include "dataplane/port/ethdev/eal.h"
+#include "dataplane/port/peer/slots.h"
 #include "dataplane/runtime/dpdk_port.h"
 #include "dataplane/runtime/runtime_internal.h"
 

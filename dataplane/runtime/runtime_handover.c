@@ -7,8 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "dataplane/port/eal.h"
-#include "dataplane/port/port_socket.h"
+#include "dataplane/port/ethdev/eal.h"
+#include "dataplane/port/socket/port_socket.h"
 #include "dataplane/runtime/runtime_internal.h"
 #include "dataplane/table/svc_reader.h"
 

@@ -5,7 +5,7 @@
 #include <string.h>
 #include <sys/random.h>
 
-#include "dataplane/port/port_socket.h"
+#include "dataplane/port/socket/port_socket.h"
 #include "dataplane/port/thread.h"
 #include "dataplane/runtime/runtime_internal.h"
 

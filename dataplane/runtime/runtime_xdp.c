@@ -3,7 +3,7 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "dataplane/port/interface_monitor.h"
+#include "dataplane/port/kernel/interface_monitor.h"
 #include "dataplane/port/xdp/port_xdp.h"
 #include "dataplane/runtime/runtime_internal.h"
 

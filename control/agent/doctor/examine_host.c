@@ -16,8 +16,8 @@
 #include "control/agent/doctor/doctor_internal.h"
 #include "control/base/process/descriptors.h"
 #include "dataplane/cpus/cpu_host.h"
-#include "dataplane/port/device_backing.h"
-#include "dataplane/port/hugepages.h"
+#include "dataplane/port/ethdev/device_backing.h"
+#include "dataplane/port/ethdev/hugepages.h"
 
 #define SYNC_COUNT     15u
 #define SYNC_BUDGET_US 1000000u

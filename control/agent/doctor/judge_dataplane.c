@@ -4,7 +4,7 @@
 #include <sys/param.h>
 
 #include "control/agent/doctor/doctor_internal.h"
-#include "dataplane/port/device_backing.h"
+#include "dataplane/port/ethdev/device_backing.h"
 
 // Answers a second of one core, rounded down from bench/README.md.
 #define SOCKET_RATE 200000u

@@ -8,7 +8,7 @@
 #include "control/agent/doctor/doctor_internal.h"
 #include "control/agent/remote.h"
 #include "control/cluster/follow/follower.h"
-#include "dataplane/port/hugepages.h"
+#include "dataplane/port/ethdev/hugepages.h"
 
 unsigned doctor_split_address(const struct sockaddr_storage *address, char host[INET6_ADDRSTRLEN])
 {

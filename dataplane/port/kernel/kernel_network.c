@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "dataplane/packet/trunk.h"
-#include "dataplane/port/kernel_interface.h"
+#include "dataplane/port/kernel/kernel_interface.h"
 
 static uint32_t number_of(const struct network *n, size_t port_index)
 {

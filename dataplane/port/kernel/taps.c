@@ -16,7 +16,7 @@
 #include <unistd.h>
 
 #include "dataplane/packet/trunk.h"
-#include "dataplane/port/ethdev_queue.h"
+#include "dataplane/port/ethdev/ethdev_queue.h"
 #include "dataplane/port/thread.h"
 
 static_assert(TRUNK_HOST_MAX <= 64, "a word has a bit for each interface");

@@ -10,10 +10,10 @@
 #include <unistd.h>
 
 #include "dataplane/handover/devices.h"
-#include "dataplane/port/kernel_interface.h"
+#include "dataplane/port/ethdev/xdp_queues.h"
+#include "dataplane/port/kernel/kernel_interface.h"
 #include "dataplane/port/xdp/xdp_filter.h"
 #include "dataplane/port/xdp/xdp_queue.h"
-#include "dataplane/port/xdp_queues.h"
 #include <stdio.h>
 
 // Frames that wait while a worker is not scheduled. Up to four queues then fit the usual 8 MiB of

@@ -8,8 +8,8 @@
 #include <sys/param.h>
 #include <unistd.h>
 
-#include "dataplane/port/datagram.h"
-#include "dataplane/port/port_socket.h"
+#include "dataplane/port/socket/datagram.h"
+#include "dataplane/port/socket/port_socket.h"
 #include "dataplane/port/xdp/xdp_datagram.h"
 #include "lictor/bytes.h"
 

@@ -6,8 +6,8 @@
  * kernel itself drops the frames of VLANs that it has no interface for.
  */
 
-#include "dataplane/port/device_backing.h"
-#include "dataplane/port/packet_guard.h"
+#include "dataplane/port/ethdev/device_backing.h"
+#include "dataplane/port/kernel/packet_guard.h"
 #include "dataplane/runtime/networks/networks.h"
 
 struct port_guards {

@@ -1,6 +1,6 @@
 #include <criterion/criterion.h>
 
-#include "dataplane/port/device_backing.h"
+#include "dataplane/port/ethdev/device_backing.h"
 #include "lictor/bytes.h"
 
 static const struct {

@@ -3,7 +3,7 @@
 #include <rte_errno.h>
 #include <rte_mbuf.h>
 
-#include "dataplane/port/port_ethdev.h"
+#include "dataplane/port/ethdev/port_ethdev.h"
 #include "lictor/bytes.h"
 
 #define QUEUES 2u

@@ -1,7 +1,7 @@
 #include <criterion/criterion.h>
 #include <rte_ethdev.h>
 
-#include "dataplane/port/ethdev_rss.h"
+#include "dataplane/port/ethdev/ethdev_rss.h"
 #include "lictor/bytes.h"
 
 Test(ethdev_rss, a_device_passes_with_udp_ports_of_both_families_on_all_queues)

@@ -1,7 +1,7 @@
 #include <criterion/criterion.h>
 #include <sys/resource.h>
 
-#include "dataplane/port/interface_watch.h"
+#include "dataplane/port/kernel/interface_watch.h"
 
 Test(interface_watch, an_interface_is_up_or_gone)
 {

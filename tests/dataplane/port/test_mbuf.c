@@ -4,8 +4,8 @@
 #include <rte_mbuf.h>
 #include <string.h>
 
-#include "dataplane/port/ethdev_queue.h"
-#include "dataplane/port/mbuf_packet.h"
+#include "dataplane/port/ethdev/ethdev_queue.h"
+#include "dataplane/port/ethdev/mbuf_packet.h"
 #include "lictor/bytes.h"
 #include "tests/dataplane/packet/frame_builder.h"
 

@@ -1,6 +1,6 @@
 #include <criterion/criterion.h>
 
-#include "dataplane/port/moderation.h"
+#include "dataplane/port/socket/moderation.h"
 #include "lictor/bytes.h"
 
 struct traffic {

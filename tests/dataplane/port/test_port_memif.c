@@ -8,7 +8,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "dataplane/port/port_memif.h"
+#include "dataplane/port/memif/port_memif.h"
 #include "dataplane/table/svc_reader.h"
 #include "lictor/bytes.h"
 

@@ -9,8 +9,8 @@
 #include <sys/time.h>
 #include <unistd.h>
 
-#include "dataplane/port/port_socket.h"
-#include "dataplane/port/socket_batch.h"
+#include "dataplane/port/socket/port_socket.h"
+#include "dataplane/port/socket/socket_batch.h"
 #include "lictor/bytes.h"
 
 static struct sockaddr_storage address(const char *text)

@@ -1,6 +1,6 @@
 #include <criterion/criterion.h>
 
-#include "dataplane/port/vhost_device.h"
+#include "dataplane/port/vhost/vhost_device.h"
 #include "lictor/bytes.h"
 
 static const struct {

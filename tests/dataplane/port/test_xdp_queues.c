@@ -2,7 +2,7 @@
 #include <errno.h>
 #include <string.h>
 
-#include "dataplane/port/xdp_queues.h"
+#include "dataplane/port/ethdev/xdp_queues.h"
 #include "lictor/bytes.h"
 
 static const struct {

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "dataplane/port/ethdev_queue.h"
+#include "dataplane/port/ethdev/ethdev_queue.h"
 #include "dataplane/runtime/runtime_internal.h"
 #include "dataplane/worker/spsc_ring.h"
 

@@ -8,7 +8,7 @@
 #include <stdio.h>
 
 #include "dataplane/plane/plane.h"
-#include "dataplane/port/eal.h"
+#include "dataplane/port/ethdev/eal.h"
 #include "dataplane/runtime/runtime.h"
 #include "dataplane/table/sanitizer.h"
 #include "lictor/bytes.h"

@@ -1,0 +1,41 @@
+#include "dataplane/port/ethdev/exception.h"
+
+#include <signal.h>
+#include <stdio.h>
+#include <unistd.h>
+
+#include "dataplane/handover/devices.h"
+#include "dataplane/port/kernel/taps.h"
+
+int exception_open(const struct exception_config *config, struct ethdev_port **out,
+                   const struct port_error *error)
+{
+        const uint8_t *mac = config->mac;
+        char device[128];
+        struct ethdev_config tap = {
+            .device = device,
+            .queue_count = config->queue_count,
+            .queue_max = config->queue_count,
+            .pools = config->pools,
+            .forwards = true,
+            .copies = config->pools == NULL,
+        };
+        struct sigaction action;
+
+        // Make the interface and drop it again: net_tap would not report a missing permission.
+        if (!handover_is_expected()) {
+                const int fd = tap_open(config->interface_name, error);
+
+                if (fd < 0)
+                        return fd;
+                close(fd);
+        }
+        // net_tap is told of packets by queued signals; when the queue overflows the kernel sends
+        // a plain SIGIO, whose default would end the process.
+        if (sigaction(SIGIO, NULL, &action) == 0 && action.sa_handler == SIG_DFL)
+                (void)signal(SIGIO, SIG_IGN);
+        snprintf(device, sizeof(device), "net_tap_%s,iface=%s,mac=%02x:%02x:%02x:%02x:%02x:%02x",
+                 config->interface_name, config->interface_name, mac[0], mac[1], mac[2], mac[3],
+                 mac[4], mac[5]);
+        return ethdev_port_open(&tap, out, error);
+}

@@ -1,0 +1,27 @@
+#ifndef LICTOR_EXCEPTION_H
+#define LICTOR_EXCEPTION_H
+
+/**
+ * The exception path: a kernel interface with a port's own MAC and IP addresses, so that whatever
+ * the fast path does not own reaches the host through the same NIC.
+ *
+ * A TAP interface driven by DPDK's net_tap, one queue for each of the port's, fed from the port's
+ * own buffers where those are mbufs.
+ */
+
+#include <stddef.h>
+
+#include "dataplane/port/ethdev/port_ethdev.h"
+
+struct exception_config {
+        const char *interface_name;
+        const uint8_t *mac;              /* of the port whose traffic it takes */
+        const struct ethdev_port *pools; /* whose mbufs that traffic comes in; NULL: not in mbufs */
+        unsigned queue_count;
+};
+
+/** Make the interface, without addresses; it ends with ethdev_port_close. */
+int exception_open(const struct exception_config *config, struct ethdev_port **out,
+                   const struct port_error *error);
+
+#endif
