@@ -75,7 +75,7 @@ static void set_policy(struct lictor_dataplane *dp, const struct scenario *scena
 
         for (size_t i = 0; i < count; i++) {
                 views[i] = (struct dns_view){.tags = {"\4site"}, .tag_count = 1};
-                subnets[i] = (struct prefix){guard_address_of((uint8_t[4]){(uint8_t)i}, true),
+                subnets[i] = (struct prefix){flat_address_of((uint8_t[4]){(uint8_t)i}, true),
                                              PREFIX_MAPPED_BITS + 8, (uint16_t)(i + 1)};
         }
         if (plane_set_policy(dp, &settings) < 0)
@@ -87,18 +87,18 @@ static uint64_t time_burst(const struct lictor_dataplane *dp, const struct scena
         static uint8_t buffers[SVC_BURST_MAX][BUFFER_STRIDE];
         static struct dns_random random;
         struct dns_message messages[SVC_BURST_MAX];
-        struct guard_address sources[SVC_BURST_MAX];
+        struct flat_address sources[SVC_BURST_MAX];
         struct dns_env env = {plane_zone(dp), plane_table(dp), &random, .sources = sources};
         uint64_t cycles;
 
-        plane_env_peers(dp, &env);
+        plane_fill_env(dp, &env);
         for (size_t i = 0; i < SVC_BURST_MAX; i++) {
                 const uint64_t drawn = random_next(&random.state);
                 const uint64_t service = scenario->large != 0 ? scenario->large : drawn % SERVICES;
 
                 messages[i] = (struct dns_message){
                     buffers[i], put_question(buffers[i], service, TYPE_A, 0), .capacity = 1500};
-                sources[i] = guard_address_of(&drawn, true);
+                sources[i] = flat_address_of(&drawn, true);
         }
         cycles = cycles_now();
         dns_respond_burst(&env, messages, SVC_BURST_MAX);

@@ -201,7 +201,7 @@ static uint64_t time_round(struct bench *b, struct guard *guard)
 static struct cycles measure_guarded(struct bench *b)
 {
         static struct guard guard;
-        struct prefix allowed = {guard_address_of(host.ipv4[0], true), 96 + 8, true};
+        struct prefix allowed = {flat_address_of(host.ipv4[0], true), 96 + 8, true};
         const struct guard_settings settings = {.prefixes = &allowed,
                                                 .prefix_count = 1,
                                                 .client_rate = GUARD_RATE_MAX,

@@ -34,7 +34,7 @@ int prefixes_add(struct build *build, const char *key, const json_t *list, uint1
                             "%s[%zu]: invalid prefix: \"%s\"; write it as \"10.0.0.0/8\"", key, i,
                             text);
                 grown[(*prefix_count)++] = (struct prefix){
-                    .address = guard_address_of(read.bytes, read.family == 4),
+                    .address = flat_address_of(read.bytes, read.family == 4),
                     .length =
                         (uint8_t)(read.prefix_length + (read.family == 4 ? PREFIX_MAPPED_BITS : 0)),
                     .value = value,

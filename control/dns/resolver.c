@@ -32,7 +32,7 @@ static struct dns_env make_env(const struct dns_job *job, bool answer_all)
             .unreached = job->unreached,
         };
 
-        plane_env_peers(dataplane, &env);
+        plane_fill_env(dataplane, &env);
         if (job->has_source)
                 env.client = dns_policy_client(env.policy, job->source, &job->query);
         return env;

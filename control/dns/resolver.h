@@ -68,7 +68,7 @@ struct dns_job {
         struct dns_message message; /* the query, then its answer; its buffer is borrowed */
         enum dns_transport transport;
         bool has_source; /* else the question is from no client, and gets no view or subset */
-        struct guard_address source;
+        struct flat_address source;
         bool for_wan; /* answer names of this datacenter with addresses tagged for the WAN */
         struct acl_identity *identity; /* of an asker whose rights are not the table's; borrowed */
         void (*done)(struct dns_job *job); /* once; the verdict says whether to send */

@@ -4,7 +4,6 @@
 #include <stdlib.h>
 
 #include "dataplane/port/port.h"
-#include "dataplane/runtime/runtime_slow.h"
 
 // Bursts answered before other events get their turn.
 #define BURSTS_PER_TURN 16u
@@ -26,7 +25,8 @@ static void on_resolved(struct dns_job *done)
         struct slow_job *job = (struct slow_job *)done;
 
         job->query->message = done->message;
-        runtime_slow_reply_keyed(job->slow->runtime, job->query, done->key_hash);
+        job->query->key_hash = done->key_hash;
+        runtime_slow_reply(job->slow->runtime, job->query);
         free(job);
 }
 

@@ -22,7 +22,7 @@ struct tcp_connection {
         struct dns_tcp *tcp;
         struct tcp_connection *older, *newer;
         uint64_t deadline_ms;
-        struct guard_address client;
+        struct flat_address client;
         struct capture_flow flow;
         uint8_t *input; /* points to small, or is allocated */
         uint32_t input_capacity;

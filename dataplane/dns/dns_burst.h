@@ -76,10 +76,10 @@ struct dns_env {
         bool mesh_names;      /* the slow path knows connect and virtual names */
         uint64_t *key_hashes; /* NULL, or gets the hash by which each message is looked up */
         enum dns_when_stale when_stale;
-        const struct dns_policy *policy;     /* or NULL; borrowed as the zone */
-        const struct auth *auth;             /* further zones; likewise */
-        const struct guard_address *sources; /* of a burst's messages; NULL: all are anybody's */
-        struct dns_client client;            /* of a message that is answered alone */
+        const struct dns_policy *policy;    /* or NULL; borrowed as the zone */
+        const struct auth *auth;            /* further zones; likewise */
+        const struct flat_address *sources; /* of a burst's messages; NULL: all are anybody's */
+        struct dns_client client;           /* of a message that is answered alone */
         struct dns_origin origin;
         /*
          * Tables of other datacenters, or NULL. peer_of finds one by its datacenter's label,

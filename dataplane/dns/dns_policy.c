@@ -35,15 +35,15 @@ struct dns_policy *dns_policy_compile(const struct dns_policy_settings *settings
         return policy;
 }
 
-static struct guard_address address_of_ecs(const struct dns_ecs *ecs)
+static struct flat_address address_of_ecs(const struct dns_ecs *ecs)
 {
         uint8_t bytes[sizeof(ecs->address)] = {0};
 
         memcpy(bytes, ecs->address, ecs->length);
-        return guard_address_of(bytes, ecs->family == DNS_ECS_FAMILY_IP4);
+        return flat_address_of(bytes, ecs->family == DNS_ECS_FAMILY_IP4);
 }
 
-struct dns_client dns_policy_client(const struct dns_policy *policy, struct guard_address source,
+struct dns_client dns_policy_client(const struct dns_policy *policy, struct flat_address source,
                                     const struct dns_query *query)
 {
         struct dns_client client = {.address = source};

@@ -45,7 +45,7 @@ struct dns_policy {
 
 /* Who asks one question. All zero: anybody. */
 struct dns_client {
-        struct guard_address address;
+        struct flat_address address;
         uint16_t view;
         uint8_t subset;
         bool by_ecs; /* the address is that of the client subnet option */
@@ -57,7 +57,7 @@ struct dns_query;
 struct dns_policy *dns_policy_compile(const struct dns_policy_settings *settings);
 
 /** The client of a question that came from @source. @policy  may be NULL. */
-struct dns_client dns_policy_client(const struct dns_policy *policy, struct guard_address source,
+struct dns_client dns_policy_client(const struct dns_policy *policy, struct flat_address source,
                                     const struct dns_query *query);
 
 /** The view whose tags select the instances for a question, or NULL. */

@@ -13,12 +13,12 @@ enum { AT_VERSION = 8, AT_TIME = 12, AT_HASH = 16 };
 #define AGE_RENEW_S 1800
 #define AHEAD_MAX_S 300
 
-static uint64_t hash_of(const uint8_t *secret, const uint8_t *cookie, struct guard_address client)
+static uint64_t hash_of(const uint8_t *secret, const uint8_t *cookie, struct flat_address client)
 {
         uint8_t input[AT_HASH + 16];
 
         memcpy(input, cookie, AT_HASH);
-        if (guard_address_is_ipv4(client)) {
+        if (flat_address_is_ipv4(client)) {
                 store_be32(input + AT_HASH, (uint32_t)client.low);
                 return lictor_siphash64(secret, input, AT_HASH + 4);
         }
@@ -33,7 +33,7 @@ static int32_t age_s(const uint8_t *cookie, uint32_t now_s)
 }
 
 // returns  the index of the secret that signed a cookie which is still good, or -1.
-static int find_secret(const struct guard_settings *settings, struct guard_address client,
+static int find_secret(const struct guard_settings *settings, struct flat_address client,
                        uint32_t now_s, const uint8_t *cookie)
 {
         if (cookie[AT_VERSION] != VERSION || age_s(cookie, now_s) > AGE_MAX_S ||
@@ -46,7 +46,7 @@ static int find_secret(const struct guard_settings *settings, struct guard_addre
         return -1;
 }
 
-enum cookie_verdict cookie_check(const struct guard_settings *settings, struct guard_address client,
+enum cookie_verdict cookie_check(const struct guard_settings *settings, struct flat_address client,
                                  uint32_t now_s, const uint8_t *given, size_t length,
                                  uint8_t reply[COOKIE_SIZE])
 {

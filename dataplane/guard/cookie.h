@@ -15,7 +15,7 @@ enum cookie_verdict { COOKIE_MALFORMED, COOKIE_CLIENT_ONLY, COOKIE_INVALID, COOK
  * Check the data of a COOKIE option.
  * @reply  the option's data for the answer, unless it is malformed.
  */
-enum cookie_verdict cookie_check(const struct guard_settings *settings, struct guard_address client,
+enum cookie_verdict cookie_check(const struct guard_settings *settings, struct flat_address client,
                                  uint32_t now_s, const uint8_t *given, size_t length,
                                  uint8_t reply[COOKIE_SIZE]);
 

@@ -19,14 +19,14 @@ static uint64_t mix(uint64_t word, uint64_t factor)
         return (word ^ word >> 32) * factor;
 }
 
-static uint64_t hash_ipv4_network(const struct guard_rules *rules, struct guard_address client)
+static uint64_t hash_ipv4_network(const struct guard_rules *rules, struct flat_address client)
 {
         return (client.low & rules->ipv4_mask.low) * rules->hash[1];
 }
 
-static uint64_t hash_network(const struct guard_rules *rules, struct guard_address client)
+static uint64_t hash_network(const struct guard_rules *rules, struct flat_address client)
 {
-        if (guard_address_is_ipv4(client))
+        if (flat_address_is_ipv4(client))
                 return hash_ipv4_network(rules, client);
         return mix(client.high & rules->ipv6_mask.high, rules->hash[0]) +
                mix(client.low & rules->ipv6_mask.low, rules->hash[1]);
@@ -79,7 +79,7 @@ static void reserve_cookie(struct dns_message *message, unsigned opt, enum dns_t
 
 // returns  false when the query is answered by that.
 __attribute__((noinline)) static bool
-take_cookie(const struct guard *g, struct dns_message *message, struct guard_address client,
+take_cookie(const struct guard *g, struct dns_message *message, struct flat_address client,
             enum dns_transport transport, struct guard_ticket *ticket)
 {
         const struct envelope found = envelope_read(message);
@@ -126,7 +126,7 @@ static bool lacks_options(const struct dns_message *message)
 // Nearly all queries have no cookie and come from one allowed range of IPv4 addresses, which is
 // looked up once a burst. returns  the set of the others, and of those above their rate.
 STAGE uint32_t admit_usual(struct guard *restrict g, const struct dns_message messages[],
-                           const struct guard_address clients[],
+                           const struct flat_address clients[],
                            struct guard_ticket *restrict tickets, size_t n)
 {
         const struct guard_rules *rules = g->rules;
@@ -153,7 +153,7 @@ STAGE uint32_t admit_usual(struct guard *restrict g, const struct dns_message me
         return others;
 }
 
-static bool admit_any(struct guard *g, struct dns_message *message, struct guard_address client,
+static bool admit_any(struct guard *g, struct dns_message *message, struct flat_address client,
                       enum dns_transport transport, struct guard_ticket *ticket)
 {
         const struct guard_rules *rules = g->rules;
@@ -184,7 +184,7 @@ static bool admit_any(struct guard *g, struct dns_message *message, struct guard
 }
 
 uint32_t guard_admit_burst(struct guard *g, struct dns_message messages[],
-                           const struct guard_address clients[], enum dns_transport transport,
+                           const struct flat_address clients[], enum dns_transport transport,
                            struct guard_ticket tickets[], unsigned n)
 {
         uint32_t others = transport == DNS_UDP ? admit_usual(g, messages, clients, tickets, n)

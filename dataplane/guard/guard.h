@@ -33,7 +33,7 @@ struct guard_ticket {
  * returns  a bit for each that the responder is not to see: its verdict is set.
  */
 uint32_t guard_admit_burst(struct guard *g, struct dns_message messages[],
-                           const struct guard_address clients[], enum dns_transport transport,
+                           const struct flat_address clients[], enum dns_transport transport,
                            struct guard_ticket tickets[], unsigned n);
 
 struct guard_released {
@@ -51,7 +51,7 @@ struct guard_released guard_release_burst(struct guard *g, struct dns_message me
 
 /** returns  whether one query is admitted. */
 static inline bool guard_admit(struct guard *g, struct dns_message *message,
-                               struct guard_address client, enum dns_transport transport,
+                               struct flat_address client, enum dns_transport transport,
                                struct guard_ticket *ticket)
 {
         return guard_admit_burst(g, message, &client, transport, ticket, 1) == 0;

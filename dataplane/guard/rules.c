@@ -47,23 +47,23 @@ struct guard_rules *guard_rules_compile(const struct guard_settings *settings,
         return rules;
 }
 
-bool guard_rules_allow(const struct guard_rules *rules, struct guard_address address)
+bool guard_rules_allow(const struct guard_rules *rules, struct flat_address address)
 {
         return prefix_map_find(&rules->sources, address)->value != 0;
 }
 
 struct guard_span guard_rules_allowed_span(const struct guard_rules *rules,
-                                           struct guard_address address)
+                                           struct flat_address address)
 {
         const struct prefix_range *range = prefix_map_find(&rules->sources, address);
         uint64_t first = address.low >> 32 << 32, end = first + (UINT64_C(1) << 32);
 
-        if (!guard_address_is_ipv4(address) || range->value == 0)
+        if (!flat_address_is_ipv4(address) || range->value == 0)
                 return (struct guard_span){0};
-        if (guard_address_is_ipv4(range->first))
+        if (flat_address_is_ipv4(range->first))
                 first = range->first.low;
         if (range + 1 < rules->ranges + rules->sources.count &&
-            guard_address_is_ipv4(range[1].first))
+            flat_address_is_ipv4(range[1].first))
                 end = range[1].first.low;
         return (struct guard_span){first, end - first};
 }

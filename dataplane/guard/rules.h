@@ -34,7 +34,7 @@ struct guard_rules {
         struct guard_settings settings; /* without prefixes, with a secret */
         uint64_t hash[4];
         uint64_t client_interval_ns, response_interval_ns; /* 0: no limit */
-        struct guard_address ipv6_mask, ipv4_mask;         /* of networks */
+        struct flat_address ipv6_mask, ipv4_mask;          /* of networks */
         struct prefix_map sources;
         struct prefix_range ranges[]; /* of sources */
 };
@@ -47,7 +47,7 @@ struct guard_rules *guard_rules_compile(const struct guard_settings *settings,
                                         const struct guard_seed *seed);
 
 /** Whether an address may ask. */
-bool guard_rules_allow(const struct guard_rules *rules, struct guard_address address);
+bool guard_rules_allow(const struct guard_rules *rules, struct flat_address address);
 
 /* The IPv4 addresses whose low half is in [first, first + count). */
 struct guard_span {
@@ -56,6 +56,6 @@ struct guard_span {
 
 /** The allowed IPv4 addresses around one; none if it is denied, or IPv6. */
 struct guard_span guard_rules_allowed_span(const struct guard_rules *rules,
-                                           struct guard_address address);
+                                           struct flat_address address);
 
 #endif

@@ -9,30 +9,30 @@ static uint64_t top_bits(unsigned count)
         return count >= 64 ? UINT64_MAX : ~(UINT64_MAX >> count);
 }
 
-struct guard_address prefix_mask(unsigned length)
+struct flat_address prefix_mask(unsigned length)
 {
-        return (struct guard_address){top_bits(length), top_bits(length > 64 ? length - 64 : 0)};
+        return (struct flat_address){top_bits(length), top_bits(length > 64 ? length - 64 : 0)};
 }
 
-static bool is_below(struct guard_address a, struct guard_address b)
+static bool is_below(struct flat_address a, struct flat_address b)
 {
         return a.high != b.high ? a.high < b.high : a.low < b.low;
 }
 
-static struct guard_address first_of(const struct prefix *prefix)
+static struct flat_address first_of(const struct prefix *prefix)
 {
-        const struct guard_address mask = prefix_mask(prefix->length);
+        const struct flat_address mask = prefix_mask(prefix->length);
 
-        return (struct guard_address){prefix->address.high & mask.high,
-                                      prefix->address.low & mask.low};
+        return (struct flat_address){prefix->address.high & mask.high,
+                                     prefix->address.low & mask.low};
 }
 
-static struct guard_address last_of(const struct prefix *prefix)
+static struct flat_address last_of(const struct prefix *prefix)
 {
-        const struct guard_address mask = prefix_mask(prefix->length);
+        const struct flat_address mask = prefix_mask(prefix->length);
 
-        return (struct guard_address){prefix->address.high | ~mask.high,
-                                      prefix->address.low | ~mask.low};
+        return (struct flat_address){prefix->address.high | ~mask.high,
+                                     prefix->address.low | ~mask.low};
 }
 
 // Each prefix comes before those inside it; of equal ones the lowest value comes first.
@@ -46,7 +46,7 @@ static int compare_prefixes(const void *left, const void *right)
         return a->length != b->length ? a->length - b->length : a->value - b->value;
 }
 
-static void begin_range(struct prefix_map *map, struct guard_address first, uint16_t value)
+static void begin_range(struct prefix_map *map, struct flat_address first, uint16_t value)
 {
         if (map->count > 0 && !is_below(map->ranges[map->count - 1].first, first))
                 map->count--;
@@ -57,7 +57,7 @@ static void begin_range(struct prefix_map *map, struct guard_address first, uint
 static void end_prefix(struct prefix_map *map, const struct prefix *prefix,
                        const struct prefix *outer)
 {
-        struct guard_address next = last_of(prefix);
+        struct flat_address next = last_of(prefix);
 
         if (++next.low != 0 || ++next.high != 0)
                 begin_range(map, next, outer->value);
@@ -101,7 +101,7 @@ bool prefix_map_fill(struct prefix_map *map, const struct prefix prefixes[], siz
 }
 
 const struct prefix_range *prefix_map_find(const struct prefix_map *map,
-                                           struct guard_address address)
+                                           struct flat_address address)
 {
         const struct prefix_range *at = map->ranges;
 

@@ -13,19 +13,19 @@
 #define PREFIX_MAPPED_BITS 96u    /* in front of an IPv4 address */
 
 /* An address as a number of 128 bits; IPv4 is mapped into ::ffff:0:0/96. */
-struct guard_address {
+struct flat_address {
         uint64_t high, low;
 };
 
 struct prefix {
-        struct guard_address address;
+        struct flat_address address;
         uint8_t length; /* of the 128 bits */
         uint16_t value;
 };
 
 /* The addresses from `first` up to the next range. */
 struct prefix_range {
-        struct guard_address first;
+        struct flat_address first;
         uint16_t value;
 };
 
@@ -50,22 +50,22 @@ bool prefix_map_fill(struct prefix_map *map, const struct prefix prefixes[], siz
 
 /** The range that holds an address. */
 const struct prefix_range *prefix_map_find(const struct prefix_map *map,
-                                           struct guard_address address);
+                                           struct flat_address address);
 
 /** The address whose first @length bits are set. */
-struct guard_address prefix_mask(unsigned length);
+struct flat_address prefix_mask(unsigned length);
 
-static inline struct guard_address guard_address_of(const void *bytes, bool is_ipv4)
+static inline struct flat_address flat_address_of(const void *bytes, bool is_ipv4)
 {
         const uint8_t *at = bytes;
 
         if (is_ipv4)
-                return (struct guard_address){0, UINT64_C(0xffff00000000) | load_be32(at)};
-        return (struct guard_address){(uint64_t)load_be32(at) << 32 | load_be32(at + 4),
-                                      (uint64_t)load_be32(at + 8) << 32 | load_be32(at + 12)};
+                return (struct flat_address){0, UINT64_C(0xffff00000000) | load_be32(at)};
+        return (struct flat_address){(uint64_t)load_be32(at) << 32 | load_be32(at + 4),
+                                     (uint64_t)load_be32(at + 8) << 32 | load_be32(at + 12)};
 }
 
-static inline bool guard_address_is_ipv4(struct guard_address address)
+static inline bool flat_address_is_ipv4(struct flat_address address)
 {
         return (address.high | (address.low >> 32 ^ 0xffff)) == 0;
 }

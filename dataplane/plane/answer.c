@@ -56,7 +56,7 @@ size_t lictor_answer(const struct lictor_dataplane *dp, enum lictor_transport tr
         };
         size_t answered = 0;
 
-        plane_env_peers(dp, &env);
+        plane_fill_env(dp, &env);
         for (size_t at = 0; at < count; at += SVC_BURST_MAX)
                 answered += answer_burst(&env, messages + at,
                                          count - at < SVC_BURST_MAX ? count - at : SVC_BURST_MAX);

@@ -225,7 +225,7 @@ static struct dns_origin origin_of(const struct lictor_dataplane *dp, uint32_t n
         return (struct dns_origin){index, index != 0 && now_s > current_s ? now_s - current_s : 0};
 }
 
-void plane_env_peers(const struct lictor_dataplane *dp, struct dns_env *env)
+void plane_fill_env(const struct lictor_dataplane *dp, struct dns_env *env)
 {
         env->peers = atomic_load_explicit(&dp->peers, memory_order_acquire);
         env->peer_of = peer_of;

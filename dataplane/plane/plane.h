@@ -70,7 +70,7 @@ int plane_set_policy(struct lictor_dataplane *dp, const struct dns_policy_settin
 void plane_set_origin(struct lictor_dataplane *dp, uint64_t index, uint32_t current_s);
 
 /** Set peers, policy and origin of an environment that has the time. context  as plane_zone. */
-void plane_env_peers(const struct lictor_dataplane *dp, struct dns_env *env);
+void plane_fill_env(const struct lictor_dataplane *dp, struct dns_env *env);
 
 /** Whether a plane was asked as a peer since the last call. context  writer. */
 bool plane_take_used(struct lictor_dataplane *dp);

@@ -83,7 +83,7 @@ struct port_operations {
         void (*drop_retained)(struct port_queue *q, const struct port_retained *slot);
 
         /** Who sent a packet. NULL on ports that carry frames. */
-        struct guard_address (*source)(const struct port_packet *packet);
+        struct flat_address (*source)(const struct port_packet *packet);
 
         /** Make a receive that blocks return now and from here on. context  any thread. */
         void (*wake)(struct port_queue *q);
@@ -101,20 +101,20 @@ struct port_queue {
         bool replies_from_anyone;        /* send_retained may be called by any thread */
 };
 
-static inline struct guard_address port_frame_source(const uint8_t *frame,
-                                                     const struct frame_info *info)
+static inline struct flat_address port_frame_source(const uint8_t *frame,
+                                                    const struct frame_info *info)
 {
         const uint8_t *ip = frame + info->l2_length;
 
-        return info->ip_version == 4 ? guard_address_of(ip + 12, true)
-                                     : guard_address_of(ip + 8, false);
+        return info->ip_version == 4 ? flat_address_of(ip + 12, true)
+                                     : flat_address_of(ip + 8, false);
 }
 
-static inline struct guard_address port_socket_source(const struct sockaddr *peer)
+static inline struct flat_address port_socket_source(const struct sockaddr *peer)
 {
         if (peer->sa_family == AF_INET)
-                return guard_address_of(&((const struct sockaddr_in *)peer)->sin_addr, true);
-        return guard_address_of(&((const struct sockaddr_in6 *)peer)->sin6_addr, false);
+                return flat_address_of(&((const struct sockaddr_in *)peer)->sin_addr, true);
+        return flat_address_of(&((const struct sockaddr_in6 *)peer)->sin6_addr, false);
 }
 
 /* A port whose device goes away exchanges them while its workers run. */

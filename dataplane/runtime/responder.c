@@ -87,7 +87,7 @@ static void answer(struct lictor_responder *r, struct burst *b, uint32_t now_s)
             .transport = DNS_UDP,
         };
 
-        plane_env_peers(r->dp, &env);
+        plane_fill_env(r->dp, &env);
 
         burst_answer_frames(b, &r->host, &env, r->fills_checksums, &r->counters);
         counter_add(&r->counters.received, b->count);

@@ -12,7 +12,6 @@
 #include "dataplane/handover/devices.h"
 #include "dataplane/port/socket/port_socket.h"
 #include "dataplane/runtime/runtime_internal.h"
-#include "dataplane/runtime/runtime_slow.h"
 #include "lictor/address.h"
 
 static int listen_failed(const struct sockaddr_storage *address, int code,
@@ -258,18 +257,12 @@ unsigned runtime_slow_take(struct runtime *rt, struct runtime_slow_query *out[],
 
 void runtime_slow_reply(struct runtime *rt, struct runtime_slow_query *take_query)
 {
-        runtime_slow_reply_keyed(rt, take_query, 0);
-}
-
-void runtime_slow_reply_keyed(struct runtime *rt, struct runtime_slow_query *take_query,
-                              uint64_t key_hash)
-{
         struct slow_item *item = (struct slow_item *)take_query; // its first member
         struct guard *guard = runtime_guard(rt);
-        const bool truncated =
-            guard != NULL && take_query->message.verdict == DNS_ANSWERED &&
-            guard_release_burst(guard, &take_query->message, &item->ticket, &key_hash, 1)
-                    .truncated != 0;
+        const bool truncated = guard != NULL && take_query->message.verdict == DNS_ANSWERED &&
+                               guard_release_burst(guard, &take_query->message, &item->ticket,
+                                                   &take_query->key_hash, 1)
+                                       .truncated != 0;
 
         for (unsigned i = 0; i < rt->worker_count; i++) {
                 if (rt->workers[i].worker->slow != item->path)

@@ -153,8 +153,8 @@ STAGE bool classify_other(struct burst *b, unsigned i, const struct frame_host *
 // The DNS messages of a burst.
 struct queries {
         struct dns_message messages[PORT_BURST_MAX];
-        struct guard_address sources[PORT_BURST_MAX]; // only for a guard or a policy
-        uint8_t owners[PORT_BURST_MAX];               // their packets
+        struct flat_address sources[PORT_BURST_MAX]; // only for a guard or a policy
+        uint8_t owners[PORT_BURST_MAX];              // their packets
         unsigned count;
 };
 

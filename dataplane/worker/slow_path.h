@@ -30,6 +30,7 @@ struct runtime_slow_query {
         struct dns_message message;
         uint64_t received_ns; /* CLOCK_MONOTONIC */
         struct sockaddr_storage client;
+        uint64_t key_hash; /* of the entry that answered, for the response rate; 0: by name */
 };
 
 struct slow_path;

@@ -107,6 +107,7 @@ static bool punt(struct worker *w, const struct worker_unit *u, const struct bur
         item->query.message.data = item->retained.packet.data + offset;
         item->query.message.capacity = room;
         item->query.message.verdict = DNS_PUNT;
+        item->query.key_hash = 0;
         item->query.received_ns = monotonic_ns();
         item->queue = u->queue;
         item->host = u->host;
@@ -290,7 +291,7 @@ static unsigned serve_queue(struct worker *w, const struct worker_unit *u)
             .transport = DNS_UDP,
             .mesh_names = true,
         };
-        plane_env_peers(w->dp, &env);
+        plane_fill_env(w->dp, &env);
         taps = atomic_load_explicit(&w->taps, memory_order_acquire);
         if (__builtin_expect(taps != NULL, 0)) {
                 serve_tapped(w, u, &env, &b, taps);

@@ -209,7 +209,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
         struct dns_random random = {size};
-        const struct guard_address source = {0, size};
+        const struct flat_address source = {0, size};
         struct dns_message message;
         struct dns_env env;
         size_t length;

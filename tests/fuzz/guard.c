@@ -27,7 +27,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         message.length = data[0];
         message.capacity = (uint16_t)(size - 1);
         message.data = memcpy(malloc(size - 1), data + 1, size - 1);
-        if (guard_admit(&g, &message, (struct guard_address){1, g.now_ns}, DNS_UDP, &ticket) &&
+        if (guard_admit(&g, &message, (struct flat_address){1, g.now_ns}, DNS_UDP, &ticket) &&
             answer_length >= DNS_HEADER_LENGTH && answer_length <= message.capacity) {
                 memcpy(message.data, data + 1 + data[0], answer_length);
                 message.length = (uint16_t)answer_length;

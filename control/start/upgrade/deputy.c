@@ -12,7 +12,7 @@
 
 // A question's body begins with the room for its answer.
 enum { HAS_SOURCE_AT = 2, SOURCE_AT = 3, QUERY_AT = 19 };
-static_assert(sizeof(struct guard_address) == QUERY_AT - SOURCE_AT, "other releases read it");
+static_assert(sizeof(struct flat_address) == QUERY_AT - SOURCE_AT, "other releases read it");
 
 struct held_question {
         TAILQ_ENTRY(held_question) link;

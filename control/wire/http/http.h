@@ -117,7 +117,7 @@ void http_server_destroy(struct http_server *take_server);
 
 /**
  * Accept no more, and close each connection after its next answer.
- * returns  whether only idle connections, waiting reads and streams are left.
+ * returns  whether only idle connections and waiting streams are left.
  */
 bool http_server_drain(struct http_server *server);
 

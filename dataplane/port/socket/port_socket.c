@@ -148,7 +148,7 @@ static unsigned socket_send(struct port_queue *q, const struct port_packet take_
         return n - refused;
 }
 
-static struct guard_address socket_source(const struct port_packet *packet)
+static struct flat_address socket_source(const struct port_packet *packet)
 {
         const struct msghdr *header = packet->handle;
 

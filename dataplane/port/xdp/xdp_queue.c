@@ -143,7 +143,7 @@ static bool address_for_kernel(const struct xdp_queue *x, const struct xdp_datag
         return true;
 }
 
-static struct guard_address queue_source(const struct port_packet *packet)
+static struct flat_address queue_source(const struct port_packet *packet)
 {
         const struct xdp_datagram *d = packet->handle;
 

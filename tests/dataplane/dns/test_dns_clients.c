@@ -11,7 +11,7 @@
 enum { INSTANCES = 5000, SET = 4 };
 
 static struct world w;
-static struct guard_address source;
+static struct flat_address source;
 static struct dns_roster *roster;
 static struct lictor_instance records[INSTANCES];
 static struct dns_instance instances[INSTANCES];
@@ -34,11 +34,11 @@ static void close_world(void)
 
 TestSuite(dns_clients, .init = open_world, .fini = close_world);
 
-static struct guard_address address_of(const char *text)
+static struct flat_address address_of(const char *text)
 {
         const struct lictor_address address = world_address(text);
 
-        return guard_address_of(address.bytes, address.family == 4);
+        return flat_address_of(address.bytes, address.family == 4);
 }
 
 static const char *ask(const char *name, const char *type, const char *options, uint16_t length)

@@ -24,13 +24,13 @@ static void stop(void)
 
 TestSuite(guard, .fini = stop);
 
-static struct guard_address address(const char *text)
+static struct flat_address address(const char *text)
 {
         const bool is_ipv4 = strchr(text, ':') == NULL;
         uint8_t bytes[16];
 
         cr_assert_eq(inet_pton(is_ipv4 ? AF_INET : AF_INET6, text, bytes), 1);
-        return guard_address_of(bytes, is_ipv4);
+        return flat_address_of(bytes, is_ipv4);
 }
 
 static size_t unhex(const char *text, uint8_t *out)
@@ -43,7 +43,7 @@ static size_t unhex(const char *text, uint8_t *out)
 }
 
 // Ask for a name that has so many addresses. returns  'A'nswered, 'T'runcated or '-'.
-static char ask(struct guard_address client, const char *label, uint8_t records,
+static char ask(struct flat_address client, const char *label, uint8_t records,
                 enum dns_transport transport)
 {
         uint8_t data[512] = {[5] = 1, [12] = (uint8_t)strlen(label)};
@@ -131,7 +131,7 @@ Test(guard, an_answer_above_the_factor_is_truncated)
 
 Test(guard, forged_sources_neither_starve_others_nor_free_the_limited)
 {
-        struct guard_address forged = address("20.0.0.0");
+        struct flat_address forged = address("20.0.0.0");
         unsigned dropped = 0;
 
         start((struct guard_settings){.client_rate = 10});
@@ -146,7 +146,7 @@ Test(guard, forged_sources_neither_starve_others_nor_free_the_limited)
 Test(guard, a_burst_of_one_client_gets_what_its_queries_would_singly)
 {
         static const uint32_t refused[] = {0, 0, 0xc, 0xf};
-        const struct guard_address one = address("10.0.0.1"), clients[] = {one, one, one, one};
+        const struct flat_address one = address("10.0.0.1"), clients[] = {one, one, one, one};
         struct dns_message messages[4] = {0};
         struct guard_ticket tickets[4];
 

@@ -5,15 +5,15 @@
 
 // Four bits that matter: at both ends of an address, and on both sides of its middle. The fifth
 // makes it IPv4.
-static struct guard_address spread(unsigned bits)
+static struct flat_address spread(unsigned bits)
 {
         if (bits & 16)
-                return guard_address_of((uint8_t[4]){bits & 2 ? 255 : 0, 0, 0, bits & 1}, true);
-        return (struct guard_address){(bits & 8 ? UINT64_MAX << 1 : 0) | (bits >> 2 & 1),
-                                      (bits & 2 ? UINT64_MAX << 1 : 0) | (bits & 1)};
+                return flat_address_of((uint8_t[4]){bits & 2 ? 255 : 0, 0, 0, bits & 1}, true);
+        return (struct flat_address){(bits & 8 ? UINT64_MAX << 1 : 0) | (bits >> 2 & 1),
+                                     (bits & 2 ? UINT64_MAX << 1 : 0) | (bits & 1)};
 }
 
-static bool covers(const struct prefix *prefix, struct guard_address address)
+static bool covers(const struct prefix *prefix, struct flat_address address)
 {
         const uint64_t differing[] = {prefix->address.high ^ address.high,
                                       prefix->address.low ^ address.low};
@@ -24,7 +24,7 @@ static bool covers(const struct prefix *prefix, struct guard_address address)
         return true;
 }
 
-static bool model_allows(const struct guard_settings *settings, struct guard_address address)
+static bool model_allows(const struct guard_settings *settings, struct flat_address address)
 {
         bool has_allow = false;
         int best = -1;
@@ -60,7 +60,7 @@ Test(prefixes, the_longest_decides_as_in_a_naive_model)
                 rules = guard_rules_compile(&settings, &(struct guard_seed){0});
                 span = guard_rules_allowed_span(rules, spread(seed % 20));
                 for (unsigned bits = 0; bits < 20; bits++) {
-                        const struct guard_address address = spread(bits);
+                        const struct flat_address address = spread(bits);
                         const bool allows = model_allows(&settings, address);
 
                         if (guard_rules_allow(rules, address) != allows ||

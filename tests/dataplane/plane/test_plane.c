@@ -37,7 +37,7 @@ static enum dns_rcode ask(struct dns_random *random, const char *name, const cha
         struct dns_message message = {.data = data, .capacity = sizeof(data)};
         struct dns_env env = {.zone = plane_zone(dp), .table = plane_table(dp), .random = random};
 
-        plane_env_peers(dp, &env);
+        plane_fill_env(dp, &env);
         message.length = (uint16_t)dns_text_encode(&query, data, sizeof(data));
         dns_respond_burst(&env, &message, 1);
         cr_assert_eq(message.verdict, DNS_ANSWERED);

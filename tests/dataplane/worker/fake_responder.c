@@ -83,7 +83,7 @@ void lictor_reader_online(void)
         fake_online++;
 }
 
-void plane_env_peers(const struct lictor_dataplane *dp, struct dns_env *env)
+void plane_fill_env(const struct lictor_dataplane *dp, struct dns_env *env)
 {
         (void)dp;
         env->peers = NULL;

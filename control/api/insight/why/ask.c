@@ -23,7 +23,7 @@ struct dns_env why_worker_env(const struct why *why, struct dns_random *random)
                               .transport = DNS_UDP,
                               .mesh_names = true};
 
-        plane_env_peers(dataplane, &env);
+        plane_fill_env(dataplane, &env);
         if (why->has_client)
                 env.client = dns_policy_client(env.policy, why->client, &why->job.query);
         return env;
@@ -151,7 +151,7 @@ static const char *parse_request(struct why *why, const struct http_request *req
                 return NULL;
         if (!address_parse(client, &address))
                 return "Invalid client: expected an IP address";
-        why->client = guard_address_of(address.bytes, address.family == 4);
+        why->client = flat_address_of(address.bytes, address.family == 4);
         return NULL;
 }
 

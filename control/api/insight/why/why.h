@@ -22,7 +22,7 @@ struct why {
         struct dns_name wire_name;
         uint16_t type;
         bool has_client;
-        struct guard_address client;
+        struct flat_address client;
         bool has_subject; // the name is of a node, service or query of this datacenter
         struct publisher_name subject;
         bool is_in_zone; // of dns_config.zones
