@@ -266,6 +266,8 @@ STAGE void respond_while_stale(struct dns_env env, struct dns_message messages[]
         for (unsigned i = 0; i < n; i++) {
                 struct dns_query query;
 
+                if (env.key_hashes != NULL)
+                        *env.key_hashes = 0;
                 dns_parse(env.zone, &messages[i], &query);
                 if (is_by_client(&env))
                         env.client = dns_policy_client(env.policy, env.sources[i], &query);
@@ -279,6 +281,7 @@ void dns_respond_burst(const struct dns_env *env, struct dns_message messages[],
 {
         struct question questions[SVC_BURST_MAX];
         struct dns_query queries[SVC_BURST_MAX];
+        uint64_t *const hashes = env->key_hashes;
         const struct svc_directory *directory;
         uint32_t others;
 
@@ -291,9 +294,9 @@ void dns_respond_burst(const struct dns_env *env, struct dns_message messages[],
         parse_others(env->zone, messages, questions, queries, others);
         directory = svc_lookup_begin(env->table);
         fetch_buckets(directory, questions, queries, n);
-        if (env->key_hashes != NULL)
+        if (hashes != NULL)
                 for (size_t i = 0; i < n; i++)
-                        env->key_hashes[i] = questions[i].hash;
+                        hashes[i] = questions[i].hash;
         fetch_entries(directory, questions, n);
         if (has_ready_answers(env) && !(is_by_client(env) && env->policy->has_tags))
                 others = answer_ready(env->zone, messages, questions, n);

@@ -123,6 +123,19 @@ static bool lacks_options(const struct dns_message *message)
                (load_be32(end - DNS_OPT_LENGTH) >> 8 == DNS_TYPE_OPT && load_be16(end - 2) == 0);
 }
 
+// Take a token for each key but 0. Apart from the loops that prefetch the buckets, which are rarely
+// in the cache. returns  the set of those that get none.
+STAGE uint32_t take_tokens(struct buckets *restrict table, const uint64_t keys[],
+                           struct bucket_clock clock, size_t n)
+{
+        uint32_t refused = 0;
+
+        for (size_t i = 0; clock.cost != 0 && i < n; i++)
+                if (!UNLIKELY(keys[i] == 0) && UNLIKELY(!buckets_take(table, keys[i], clock)))
+                        refused |= 1u << i;
+        return refused;
+}
+
 // Nearly all queries have no cookie and come from one allowed range of IPv4 addresses, which is
 // looked up once a burst. returns  the set of the others, and of those above their rate.
 STAGE uint32_t admit_usual(struct guard *restrict g, const struct dns_message messages[],
@@ -130,27 +143,28 @@ STAGE uint32_t admit_usual(struct guard *restrict g, const struct dns_message me
                            struct guard_ticket *restrict tickets, size_t n)
 {
         const struct guard_rules *rules = g->rules;
-        const struct guard_span usual = guard_rules_allowed_span(g->rules, clients[0]);
-        const struct bucket_clock clock = bucket_clock(g->rules->client_interval_ns, g->now_ns);
+        const struct guard_span usual = guard_rules_allowed_span(rules, clients[0]);
+        uint64_t keys[SVC_BURST_MAX];
         uint32_t others = 0;
 
         for (size_t i = 0; i < n; i++) {
-                const uint64_t network = hash_ipv4_network(rules, clients[i]);
+                uint64_t key = hash_ipv4_network(rules, clients[i]);
 
-                __builtin_prefetch(buckets_pair(&g->clients, network));
-                tickets[i].network = network;
-                tickets[i].cookie_limit = 0;
-        }
-        for (size_t i = 0; i < n; i++) {
-                tickets[i].forgeable_length = messages[i].length;
+                __builtin_prefetch(buckets_pair(&g->clients, key));
                 if (UNLIKELY(clients[i].high != 0) ||
                     UNLIKELY(clients[i].low - usual.first >= usual.count) ||
-                    UNLIKELY(!lacks_options(&messages[i])) ||
-                    (clock.cost != 0 &&
-                     UNLIKELY(!buckets_take(&g->clients, tickets[i].network, clock))))
+                    UNLIKELY(!lacks_options(&messages[i]))) {
                         others |= 1u << i;
+                        key = 0;
+                } else {
+                        tickets[i].network = key;
+                        tickets[i].forgeable_length = messages[i].length;
+                        tickets[i].cookie_limit = 0;
+                }
+                keys[i] = key;
         }
-        return others;
+        return others | take_tokens(&g->clients, keys,
+                                    bucket_clock(rules->client_interval_ns, g->now_ns), n);
 }
 
 static bool admit_any(struct guard *g, struct dns_message *message, struct flat_address client,
@@ -234,10 +248,10 @@ static bool amplifies(const struct guard_rules *rules, const struct dns_message 
                message->length + (ticket->cookie_limit != 0 ? COOKIE_ROOM : 0) > limit;
 }
 
-static bool take_response(struct guard *g, const struct guard_ticket *ticket, uint64_t subject,
-                          struct bucket_clock clock)
+static uint64_t response_key(const struct guard_rules *rules, const struct guard_ticket *ticket,
+                             uint64_t subject)
 {
-        return buckets_take(&g->responses, (ticket->network ^ subject) * g->rules->hash[2], clock);
+        return (ticket->network ^ subject) * rules->hash[2];
 }
 
 // Nearly all answers have records, a known name, no cookie and a harmless size.
@@ -245,23 +259,27 @@ static bool take_response(struct guard *g, const struct guard_ticket *ticket, ui
 STAGE uint32_t release_usual(struct guard *restrict g, const struct dns_message messages[],
                              const struct guard_ticket tickets[], const uint64_t hashes[], size_t n)
 {
-        const struct bucket_clock clock = bucket_clock(g->rules->response_interval_ns, g->now_ns);
+        const struct guard_rules *rules = g->rules;
         const uint32_t factor =
-            g->rules->settings.amplification != 0 ? g->rules->settings.amplification : DNS_UDP_MAX;
+            rules->settings.amplification != 0 ? rules->settings.amplification : DNS_UDP_MAX;
+        uint64_t keys[SVC_BURST_MAX];
         uint32_t others = 0;
 
-        for (size_t i = 0; clock.cost != 0 && i < n; i++)
-                __builtin_prefetch(buckets_pair(&g->responses, (tickets[i].network ^ hashes[i]) *
-                                                                   g->rules->hash[2]));
-        for (size_t i = 0; i < n; i++)
+        for (size_t i = 0; i < n; i++) {
+                uint64_t key = response_key(rules, &tickets[i], hashes[i]);
+
+                __builtin_prefetch(buckets_pair(&g->responses, key));
                 if (UNLIKELY(messages[i].verdict != DNS_ANSWERED) ||
                     UNLIKELY(tickets[i].cookie_limit != 0) ||
                     UNLIKELY(messages[i].length > tickets[i].forgeable_length * factor) ||
-                    (clock.cost != 0 &&
-                     (UNLIKELY(load_be16(messages[i].data + 6) == 0) || UNLIKELY(hashes[i] == 0) ||
-                      UNLIKELY(!take_response(g, &tickets[i], hashes[i], clock)))))
+                    UNLIKELY(hashes[i] == 0) || UNLIKELY(load_be16(messages[i].data + 6) == 0)) {
                         others |= 1u << i;
-        return others;
+                        key = 0;
+                }
+                keys[i] = key;
+        }
+        return others | take_tokens(&g->responses, keys,
+                                    bucket_clock(rules->response_interval_ns, g->now_ns), n);
 }
 
 // Answers are alike when they have records for one name; or none and one code, or else random
@@ -275,8 +293,8 @@ static bool exceeds_rate(struct guard *g, const struct dns_message *message,
                 subject = message->rcode;
         else if (subject == 0)
                 subject = hash_name(g->rules, message);
-        return !take_response(g, ticket, subject,
-                              bucket_clock(g->rules->response_interval_ns, g->now_ns));
+        return !buckets_take(&g->responses, response_key(g->rules, ticket, subject),
+                             bucket_clock(g->rules->response_interval_ns, g->now_ns));
 }
 
 // returns  whether the answer was truncated.

@@ -153,6 +153,7 @@ STAGE bool classify_other(struct burst *b, unsigned i, const struct frame_host *
 // The DNS messages of a burst.
 struct queries {
         struct dns_message messages[PORT_BURST_MAX];
+        uint64_t hashes[PORT_BURST_MAX];             // of their names; only for a guard
         struct flat_address sources[PORT_BURST_MAX]; // only for a guard or a policy
         uint8_t owners[PORT_BURST_MAX];              // their packets
         unsigned count;
@@ -215,13 +216,12 @@ STAGE void classify(struct burst *b, const struct frame_host *host, struct queri
         } while (0)
 
 // Those that the guard turns away are moved to the end, out of the responder's sight.
-__attribute__((noinline)) static void respond_guarded(struct burst *b, struct dns_env env,
+__attribute__((noinline)) static void respond_guarded(struct burst *b, struct dns_env *env,
                                                       struct guard *guard, struct queries *q,
                                                       struct runtime_counters *counters)
 {
         struct dns_message *messages = q->messages;
         struct guard_ticket tickets[PORT_BURST_MAX];
-        uint64_t hashes[PORT_BURST_MAX] = {0};
         const unsigned n = q->count;
         unsigned admitted = n;
         struct guard_released released;
@@ -236,10 +236,11 @@ __attribute__((noinline)) static void respond_guarded(struct burst *b, struct dn
                 SWAP(q->owners[last], q->owners[admitted]);
                 SWAP(q->sources[last], q->sources[admitted]);
                 SWAP(tickets[last], tickets[admitted]);
+                q->hashes[admitted] = 0;
         }
-        env.key_hashes = hashes;
-        dns_respond_burst(&env, messages, admitted);
-        released = guard_release_burst(guard, messages, tickets, hashes, n);
+        env->key_hashes = q->hashes;
+        dns_respond_burst(env, messages, admitted);
+        released = guard_release_burst(guard, messages, tickets, q->hashes, n);
         counter_add(&counters->guard_truncated, released.truncated);
         for (; released.punted != 0; released.punted &= released.punted - 1) {
                 const int m = __builtin_ctz(released.punted);
@@ -268,7 +269,7 @@ static void respond(struct burst *b, const struct dns_env *env, struct guard *gu
         sourced = *env;
         sourced.sources = q->sources;
         if (guard != NULL)
-                respond_guarded(b, sourced, guard, q, counters);
+                respond_guarded(b, &sourced, guard, q, counters);
         else
                 dns_respond_burst(&sourced, q->messages, q->count);
 }
