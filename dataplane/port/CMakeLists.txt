@@ -1,6 +1,6 @@
 lictor_shell(dp_port
-  SOURCES bond.c net_address.c port_error.c rx_interrupt.c
-          ethdev/device_backing.c ethdev/eal.c ethdev/ethdev_device.c ethdev/ethdev_handover.c
+  SOURCES net_address.c port_error.c rx_interrupt.c
+          ethdev/bond.c ethdev/device_backing.c ethdev/eal.c ethdev/ethdev_device.c ethdev/ethdev_handover.c
           ethdev/ethdev_interrupt.c ethdev/ethdev_mtu.c ethdev/ethdev_probe.c ethdev/ethdev_queue.c
           ethdev/ethdev_rss.c ethdev/ethdev_vlan.c ethdev/exception.c ethdev/hugepages.c
           ethdev/port_ethdev.c ethdev/xdp_queues.c

@@ -16,7 +16,7 @@
 
 #include "dataplane/dns/dns_burst.h"
 #include "dataplane/packet/frame.h"
-#include "dataplane/port/bond.h"
+#include "dataplane/port/ethdev/bond.h"
 #include "dataplane/worker/slow_path.h"
 #include "dataplane/worker/worker_counters.h"
 #include "lictor/dataplane.h"

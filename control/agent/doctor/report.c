@@ -56,15 +56,3 @@ void doctor_fix_capabilities(struct doctor_report *report)
                     "cap_bpf,cap_net_admin,cap_net_raw,cap_ipc_lock,cap_net_bind_service=ep '%s'",
                     report->facts->program);
 }
-
-json_t *doctor_judge(const struct doctor_facts *facts)
-{
-        struct doctor_report report = {.facts = facts, .findings = json_array()};
-
-        doctor_judge_dataplane(&report);
-        doctor_judge_host(&report);
-        doctor_judge_network(&report);
-        return json_pack("{s:s, s:b, s:s, s:I, s:o}", "Node", facts->node, "Running",
-                         facts->is_running, "Rung", report.rung, "ExpectedRate",
-                         (json_int_t)report.rate, "Findings", report.findings);
-}

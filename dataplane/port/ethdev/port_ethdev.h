@@ -7,7 +7,7 @@
 #include <stdint.h>
 
 #include "dataplane/packet/presence.h"
-#include "dataplane/port/bond.h"
+#include "dataplane/port/ethdev/bond.h"
 #include "dataplane/port/ethdev/ethdev_rss.h"
 #include "dataplane/port/port.h"
 #include "dataplane/port/port_error.h"

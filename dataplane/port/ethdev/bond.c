@@ -1,4 +1,4 @@
-#include "dataplane/port/bond.h"
+#include "dataplane/port/ethdev/bond.h"
 
 #include <dlfcn.h>
 #include <errno.h>
