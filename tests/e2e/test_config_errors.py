@@ -105,7 +105,10 @@ class ConfigErrors(TestCase):
                 if kind == socket.SOCK_STREAM:
                     holder.listen()
                 port = holder.getsockname()[1]
-                self.check(self.run_agent({"ports": {key: port}}), [str(port)])
+                result = self.run_agent({"ports": {key: port}})
+                result.stderr, _, advice = result.stderr.partition("==> Is Consul or another Lictor running here?")
+                self.check(result, [str(port)])
+                self.assertIn(f"-{key}-port=", advice)
 
     def test_too_few_huge_pages_are_explained(self):
         config = dpdk(eal=["--no-pci", "-m", "100000000"])
