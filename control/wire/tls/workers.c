@@ -6,10 +6,13 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/eventfd.h>
+#include <sys/resource.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #define THREAD_COUNT 2
 #define NICENESS     5
+#define SLICE_NS     10000000
 
 STAILQ_HEAD(jobs, tls_job);
 
@@ -46,15 +49,32 @@ static struct tls_job *await_job(struct tls_workers *workers)
         return job;
 }
 
+// A batch thread does not preempt the loop that wakes it. With a longer slice than the loop's, it
+// is preempted as soon as the loop wakes (Linux 6.12); older kernels ignore the slice.
+static void give_way(void)
+{
+        // As in sched_setattr(2), for which the C library has no declarations.
+        const struct {
+                uint32_t size, policy;
+                uint64_t flags;
+                int32_t nice;
+                uint32_t priority;
+                uint64_t runtime_ns, deadline_ns, period_ns;
+        } attributes = {.size = sizeof(attributes),
+                        .policy = SCHED_BATCH,
+                        .nice = getpriority(PRIO_PROCESS, 0) + NICENESS,
+                        .runtime_ns = SLICE_NS};
+
+        (void)syscall(SYS_sched_setattr, 0, &attributes, 0);
+}
+
 static void *run(void *arg)
 {
         struct tls_workers *workers = arg;
         struct tls_job *job;
 
         pthread_setname_np(pthread_self(), "lictor-tls");
-        // A batch thread does not preempt the loop that wakes it. Niceness is per thread on Linux.
-        pthread_setschedparam(pthread_self(), SCHED_BATCH, &(struct sched_param){0});
-        (void)!nice(NICENESS);
+        give_way();
         while ((job = await_job(workers)) != NULL) {
                 job->work(job);
                 pthread_mutex_lock(&workers->lock);
