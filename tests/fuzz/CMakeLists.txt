@@ -47,6 +47,8 @@ lictor_fuzz(guard SOURCES guard.c LIBS dp_guard dp_packet)
 lictor_fuzz(beat SOURCES beat.c LIBS dp_beat dp_table ct_beat_record ct_pack ct_bytes)
 lictor_fuzz(upstream SOURCES upstream.c LIBS lictor-control)
 lictor_fuzz(tls SOURCES tls.c ../control/wire/tls/self_signed.c LIBS lictor-control)
+lictor_fuzz(tls_records
+  SOURCES tls_records.c ../control/wire/tls/connected.c ../control/wire/tls/self_signed.c LIBS lictor-control)
 lictor_fuzz(grpc SOURCES grpc.c LIBS lictor-control)
 lictor_fuzz(acl_rules SOURCES acl_rules.c LIBS lictor-control)
 lictor_fuzz(config_entry SOURCES config_entry.c LIBS lictor-control)

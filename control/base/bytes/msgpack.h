@@ -24,6 +24,8 @@ struct byte_buffer {
                 NULL, 0, 0                                                                         \
         }
 
+/** Make room for @len more bytes. */
+void byte_buffer_reserve(struct byte_buffer *b, size_t len);
 /** Append a copy of bytes. */
 void byte_buffer_append(struct byte_buffer *b, const void *bytes, size_t len);
 /** Free its memory; the buffer is empty and may be used again. */

@@ -1,13 +1,16 @@
+#include <assert.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "control/wire/tls/tls_internal.h"
+#include "lictor/bytes.h"
 
-#define EXTENSION_SUPPORTED_VERSIONS 43
-#define HANDSHAKE_BYTES_MAX          65536
-#define KEPT_BUFFER_MAX              2048
+#define EXTENSION_MAX_FRAGMENT_LENGTH 1
+#define EXTENSION_RECORD_SIZE_LIMIT   28
+#define EXTENSION_SUPPORTED_VERSIONS  43
+#define HANDSHAKE_BYTES_MAX           65536
 
 struct tls_session *tls_session_create(const struct tls_terms *terms)
 {
@@ -27,62 +30,48 @@ void tls_session_destroy(struct tls_session *take_session)
 {
         if (take_session == NULL)
                 return;
+        tls_offload_end(take_session->offload);
         if (take_session->gnutls != NULL)
                 gnutls_deinit(take_session->gnutls);
         tls_credentials_release(take_session->terms.credentials);
-        free(take_session->input.bytes);
-        free(take_session->output.bytes);
+        byte_buffer_fini(&take_session->input.buffer);
+        byte_buffer_fini(&take_session->output.buffer);
+        byte_buffer_fini(&take_session->unread.buffer);
         free(take_session);
-}
-
-// An idle connection holds only small buffers, which spare each request its allocations.
-static void consume(struct byte_buffer *buffer, size_t *at, size_t len)
-{
-        *at += len;
-        if (*at < buffer->len)
-                return;
-        if (buffer->capacity > KEPT_BUFFER_MAX)
-                byte_buffer_fini(buffer);
-        buffer->len = *at = 0;
 }
 
 void tls_session_feed(struct tls_session *session, const void *bytes, size_t len)
 {
-        byte_buffer_append(&session->input, bytes, len);
+        tls_queue_add(&session->input, bytes, len);
 }
 
 const uint8_t *tls_session_output(const struct tls_session *session, size_t *len)
 {
-        *len = session->output.len - session->output_at;
-        return *len > 0 ? session->output.bytes + session->output_at : (const uint8_t *)"";
+        *len = tls_queue_len(&session->output);
+        return tls_queue_front(&session->output);
 }
 
 void tls_session_sent(struct tls_session *session, size_t len)
 {
-        consume(&session->output, &session->output_at, len);
+        tls_queue_drop(&session->output, len);
 }
 
 static ssize_t pull(gnutls_transport_ptr_t arg, void *out, size_t size)
 {
         struct tls_session *session = arg;
-        size_t len = session->input.len - session->input_at;
 
-        if (len == 0) {
+        if (tls_queue_len(&session->input) == 0) {
                 gnutls_transport_set_errno(session->gnutls, EAGAIN);
                 return -1;
         }
-        if (len > size)
-                len = size;
-        memcpy(out, session->input.bytes + session->input_at, len);
-        consume(&session->input, &session->input_at, len);
-        return (ssize_t)len;
+        return (ssize_t)tls_queue_take(&session->input, out, size);
 }
 
 static ssize_t push(gnutls_transport_ptr_t arg, const void *bytes, size_t len)
 {
         struct tls_session *session = arg;
 
-        byte_buffer_append(&session->output, bytes, len);
+        tls_queue_add(&session->output, bytes, len);
         return (ssize_t)len;
 }
 
@@ -91,27 +80,37 @@ static int on_certificate(gnutls_session_t gnutls)
         return tls_verify_peer(gnutls_transport_get_ptr(gnutls)) ? 0 : GNUTLS_E_CERTIFICATE_ERROR;
 }
 
+// What a ClientHello says, and GnuTLS does not tell or tells too late.
+struct wishes {
+        bool offers_1_3, limits_records;
+};
+
 static int on_extension(void *arg, unsigned type, const unsigned char *data, unsigned len)
 {
-        bool *offers_1_3 = arg;
+        struct wishes *wishes = arg;
 
         for (unsigned at = 1; type == EXTENSION_SUPPORTED_VERSIONS && at + 1 < len; at += 2)
-                *offers_1_3 = *offers_1_3 || (data[at] == 3 && data[at + 1] == 4);
+                wishes->offers_1_3 |= data[at] == 3 && data[at + 1] == 4;
+        // The limit counts the content type too (RFC 8449, 4).
+        if (type == EXTENSION_MAX_FRAGMENT_LENGTH ||
+            (type == EXTENSION_RECORD_SIZE_LIMIT &&
+             (len != 2 || load_be16(data) <= TLS_RECORD_MAX)))
+                wishes->limits_records = true;
         return 0;
 }
 
 static int on_client_hello(gnutls_session_t gnutls, unsigned type, unsigned when, unsigned incoming,
                            const gnutls_datum_t *hello)
 {
-        const struct tls_session *session = gnutls_transport_get_ptr(gnutls);
-        bool offers_1_3 = false;
+        struct tls_session *session = gnutls_transport_get_ptr(gnutls);
+        gnutls_priority_t below_1_3 = session->terms.credentials->priority_below_1_3;
+        struct wishes wishes = {0};
+        const int ret = gnutls_ext_raw_parse(&wishes, on_extension, hello,
+                                             GNUTLS_EXT_RAW_FLAG_TLS_CLIENT_HELLO);
 
         (void)type, (void)when, (void)incoming;
-        (void)gnutls_ext_raw_parse(&offers_1_3, on_extension, hello,
-                                   GNUTLS_EXT_RAW_FLAG_TLS_CLIENT_HELLO);
-        if (offers_1_3)
-                return 0;
-        return gnutls_priority_set(gnutls, session->terms.credentials->priority_below_1_3);
+        session->client_takes_full_records = ret == 0 && !wishes.limits_records;
+        return wishes.offers_1_3 || below_1_3 == NULL ? 0 : gnutls_priority_set(gnutls, below_1_3);
 }
 
 static int begin_server(struct tls_session *session)
@@ -120,9 +119,8 @@ static int begin_server(struct tls_session *session)
 
         if (session->terms.verifies)
                 gnutls_certificate_server_set_request(session->gnutls, GNUTLS_CERT_REQUIRE);
-        if (credentials->priority_below_1_3 != NULL)
-                gnutls_handshake_set_hook_function(session->gnutls, GNUTLS_HANDSHAKE_CLIENT_HELLO,
-                                                   GNUTLS_HOOK_PRE, on_client_hello);
+        gnutls_handshake_set_hook_function(session->gnutls, GNUTLS_HANDSHAKE_CLIENT_HELLO,
+                                           GNUTLS_HOOK_PRE, on_client_hello);
         return gnutls_session_ticket_enable_server(session->gnutls, &credentials->ticket_key);
 }
 
@@ -187,27 +185,21 @@ static int fail(struct tls_session *session, int error)
 static bool answer_text(struct tls_session *session)
 {
         const char *answer = session->terms.plain_answer;
+        const uint8_t first = *tls_queue_front(&session->input);
 
-        if (answer == NULL || session->input.len == 0 || session->input.bytes[0] < 'A' ||
-            session->input.bytes[0] > 'Z')
+        if (answer == NULL || first < 'A' || first > 'Z')
                 return false;
-        byte_buffer_append(&session->output, answer, strlen(answer));
+        tls_queue_add(&session->output, answer, strlen(answer));
         snprintf(session->error, sizeof(session->error),
                  "tls: first record does not look like a TLS handshake");
         return true;
-}
-
-// GnuTLS returns after each warning and each message of its own, with input left.
-static bool should_repeat(const struct tls_session *session, long ret)
-{
-        return ret == GNUTLS_E_WARNING_ALERT_RECEIVED ||
-               (ret == GNUTLS_E_AGAIN && session->input.len > 0);
 }
 
 int tls_session_step(struct tls_session *session)
 {
         int ret;
 
+        assert(session->offload == NULL);
         if (session->gnutls == NULL) {
                 if (answer_text(session))
                         return -EPROTO;
@@ -217,7 +209,7 @@ int tls_session_step(struct tls_session *session)
         }
         do {
                 ret = gnutls_handshake(session->gnutls);
-        } while (should_repeat(session, ret));
+        } while (tls_should_repeat(session, ret));
         if (ret == GNUTLS_E_AGAIN)
                 return -EAGAIN;
         if (ret < 0)
@@ -225,45 +217,15 @@ int tls_session_step(struct tls_session *session)
         // A resumed session has shown no certificate. Its ticket's may have expired, or be missing.
         if (!session->is_verified && !tls_verify_peer(session))
                 return fail(session, GNUTLS_E_CERTIFICATE_ERROR);
-        return tls_verify_suite(session) ? 0 : fail(session, GNUTLS_E_NO_CIPHER_SUITES);
+        if (!tls_verify_suite(session))
+                return fail(session, GNUTLS_E_NO_CIPHER_SUITES);
+        // Only on a server: a client's offload would end with the first ticket.
+        if (session->client_takes_full_records)
+                session->offload = tls_offload_begin(session->gnutls);
+        return 0;
 }
 
 const char *tls_session_error(const struct tls_session *session)
 {
         return session->error;
-}
-
-long tls_session_read(struct tls_session *session, void *out, size_t size)
-{
-        long ret;
-
-        do {
-                ret = gnutls_record_recv(session->gnutls, out, size);
-        } while (should_repeat(session, ret));
-        if (ret >= 0)
-                return ret;
-        // Renegotiation ends the connection too.
-        return ret == GNUTLS_E_AGAIN ? -EAGAIN : -EPROTO;
-}
-
-bool tls_session_has_input(const struct tls_session *session)
-{
-        return session->input.len > 0 || gnutls_record_check_pending(session->gnutls) > 0;
-}
-
-int tls_session_write(struct tls_session *session, const void *bytes, size_t len)
-{
-        for (size_t at = 0; at < len;) {
-                long ret = gnutls_record_send(session->gnutls, (const char *)bytes + at, len - at);
-
-                if (ret <= 0)
-                        return -EPROTO;
-                at += (size_t)ret;
-        }
-        return 0;
-}
-
-void tls_session_end(struct tls_session *session)
-{
-        (void)gnutls_bye(session->gnutls, GNUTLS_SHUT_WR);
 }

@@ -9,6 +9,7 @@
 
 #include <stdbool.h>
 #include <stdint.h>
+#include <sys/uio.h>
 
 #include "control/wire/tls/credentials.h"
 
@@ -60,6 +61,13 @@ bool tls_session_has_input(const struct tls_session *session);
 
 /** Encrypt into the output. returns  0 or -EPROTO. */
 int tls_session_write(struct tls_session *session, const void *bytes, size_t len);
+
+/**
+ * Encrypt the parts' bytes from offset @skip on, at most @most of them; small parts share a record.
+ * returns  how many, or -EPROTO.
+ */
+long tls_session_write_parts(struct tls_session *session, const struct iovec *parts, unsigned count,
+                             size_t skip, size_t most);
 
 /** Put close_notify into the output. */
 void tls_session_end(struct tls_session *session);

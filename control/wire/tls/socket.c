@@ -1,7 +1,6 @@
 #include "control/wire/tls/socket.h"
 
 #include <errno.h>
-#include <string.h>
 #include <sys/socket.h>
 
 #include "control/wire/tls/tls_internal.h"
@@ -50,42 +49,12 @@ ssize_t tls_socket_receive(struct tls_session *session, int fd, void *out, size_
         return with_errno(ret);
 }
 
-static size_t least(size_t a, size_t b)
-{
-        return a < b ? a : b;
-}
-
-long tls_socket_encrypt(struct tls_session *session, const struct iovec *parts, unsigned count,
-                        size_t skip, size_t most)
-{
-        uint8_t record[TLS_RECORD_MAX];
-        size_t held = 0, total = 0;
-
-        for (unsigned i = 0; i < count; i++) {
-                size_t at = least(skip, parts[i].iov_len);
-
-                skip -= at;
-                while (at < parts[i].iov_len && total < most) {
-                        size_t len = least(least(parts[i].iov_len - at, most - total),
-                                           sizeof(record) - held);
-
-                        memcpy(record + held, (const uint8_t *)parts[i].iov_base + at, len);
-                        at += len;
-                        total += len;
-                        held = (held + len) % sizeof(record);
-                        if (held == 0 && tls_session_write(session, record, sizeof(record)) < 0)
-                                return -EPROTO;
-                }
-        }
-        return held > 0 && tls_session_write(session, record, held) < 0 ? -EPROTO : (long)total;
-}
-
 ssize_t tls_socket_send(struct tls_session *session, int fd, const struct iovec *parts,
                         unsigned count)
 {
         long len = session->unreported > 0
                        ? (long)session->unreported
-                       : tls_socket_encrypt(session, parts, count, 0, TLS_SEND_MAX);
+                       : tls_session_write_parts(session, parts, count, 0, TLS_SEND_MAX);
         int ret = len < 0 ? (int)len : tls_socket_flush(session, fd);
 
         session->unreported = ret == -EAGAIN ? (size_t)len : 0;

@@ -21,13 +21,6 @@ ssize_t tls_socket_receive(struct tls_session *session, int fd, void *out, size_
 ssize_t tls_socket_send(struct tls_session *session, int fd, const struct iovec *parts,
                         unsigned count);
 
-/**
- * Encrypt the parts' bytes from offset @skip on, at most @most of them; small parts share a record.
- * returns  how many, or -EPROTO.
- */
-long tls_socket_encrypt(struct tls_session *session, const struct iovec *parts, unsigned count,
-                        size_t skip, size_t most);
-
 /** Send close_notify if the socket has room. */
 void tls_socket_end(struct tls_session *session, int fd);
 

@@ -276,8 +276,8 @@ static int queue_output(struct tls_layer *layer, uv_write_t *of_caller, uv_write
 static long seal(struct tls_layer *layer, const uv_buf_t parts[], unsigned count, size_t most)
 {
         const size_t ahead = layer->ahead;
-        long len =
-            tls_socket_encrypt(layer->session, (const struct iovec *)parts, count, ahead, most);
+        long len = tls_session_write_parts(layer->session, (const struct iovec *)parts, count,
+                                           ahead, most);
 
         layer->ahead = 0;
         return len < 0 ? len : len + (long)ahead;

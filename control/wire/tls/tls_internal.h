@@ -5,7 +5,8 @@
 #include <gnutls/x509.h>
 #include <stdatomic.h>
 
-#include "control/base/bytes/msgpack.h"
+#include "control/wire/tls/offload.h"
+#include "control/wire/tls/queue.h"
 #include "control/wire/tls/session.h"
 
 struct tls_credentials {
@@ -21,10 +22,11 @@ struct tls_credentials {
 struct tls_session {
         gnutls_session_t gnutls; /* NULL until the handshake's first step */
         struct tls_terms terms;
-        struct byte_buffer input, output;
-        size_t input_at, output_at;
+        struct tls_offload *offload;    /* NULL: GnuTLS has the records */
+        struct tls_queue input, output; /* records */
+        struct tls_queue unread;        /* data that the offload has decrypted */
         size_t unreported; /* plain bytes whose records tls_socket_send() is still sending */
-        bool is_verified, peer_is_server;
+        bool is_verified, peer_is_server, client_takes_full_records;
         char error[TLS_ERROR_MAX];
         char server_name[];
 };
@@ -34,6 +36,13 @@ bool tls_verify_peer(struct tls_session *session);
 
 /** Likewise for the negotiated suite. */
 bool tls_verify_suite(struct tls_session *session);
+
+/** GnuTLS returns after each warning and each message of its own, with input left. */
+static inline bool tls_should_repeat(const struct tls_session *session, long ret)
+{
+        return ret == GNUTLS_E_WARNING_ALERT_RECEIVED ||
+               (ret == GNUTLS_E_AGAIN && tls_queue_len(&session->input) > 0);
+}
 
 static inline bool tls_is_set(const char *text)
 {
