@@ -176,19 +176,18 @@ void raft_forget_stored_from(struct raft *r, raft_index index)
                         r->marks[i].last = index - 1;
 }
 
-static int compare_descending(const void *a, const void *b)
-{
-        uint64_t x = *(const uint64_t *)a, y = *(const uint64_t *)b;
-
-        return x < y ? 1 : x > y ? -1 : 0;
-}
-
+// Sorts by insertion: there are few voters, and every read under the lease asks.
 static uint64_t majority_value(uint64_t values[], unsigned count)
 {
-        if (count == 0)
-                return 0;
-        qsort(values, count, sizeof(values[0]), compare_descending);
-        return values[count / 2];
+        for (unsigned i = 1; i < count; i++) {
+                const uint64_t value = values[i];
+                unsigned at = i;
+
+                for (; at > 0 && values[at - 1] < value; at--)
+                        values[at] = values[at - 1];
+                values[at] = value;
+        }
+        return count > 0 ? values[count / 2] : 0;
 }
 
 raft_index raft_quorum_match(const struct raft *r)

@@ -248,6 +248,12 @@ int raft_read_index(struct raft *r, uint64_t ticket, bool lease, uint64_t now_ms
 /** Whether a read could be answered from the lease at this moment. */
 bool raft_has_lease(const struct raft *r, uint64_t now_ms);
 
+/** Whether it leads as the only voter, who needs no lease. */
+bool raft_is_sole_leader(const struct raft *r);
+
+/** The last entry known to be committed. */
+raft_index raft_commit_index(const struct raft *r);
+
 /** Hand leadership to a voter. returns 0; -EPERM not the leader; -EINVAL no such voter. */
 int raft_transfer(struct raft *r, raft_server_id to, uint64_t now_ms);
 

@@ -2,6 +2,19 @@
 
 #include "raft/core/raft_internal.h"
 
+raft_index raft_commit_index(const struct raft *r)
+{
+        return r->commit;
+}
+
+bool raft_is_sole_leader(const struct raft *r)
+{
+        const struct raft_configuration *configuration = raft_configuration(r);
+
+        return r->role == RAFT_LEADER && configuration_voter_count(configuration) == 1 &&
+               configuration_is_voter(configuration, r->options.id);
+}
+
 // A majority has answered the newest round, so they still followed when it began. By stickiness
 // they elect nobody else before the shortest election timeout is over, on any of their clocks.
 bool raft_has_lease(const struct raft *r, uint64_t now_ms)

@@ -246,6 +246,9 @@ struct raft_node_status {
         uint64_t last_contact_ms; /* since the leader was last heard; 0 on it; UINT64_MAX never */
 };
 
+/** Whether it leads, holds the lease and has applied all that is committed. */
+bool raft_node_reads_at_once(const struct raft_node *node);
+
 /** This server's own state, and its leader. */
 void raft_node_status(const struct raft_node *node, struct raft_node_status *out);
 

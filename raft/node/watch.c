@@ -79,6 +79,12 @@ void watch_update(struct raft_node *node)
         membership_update(node, &status);
 }
 
+bool raft_node_reads_at_once(const struct raft_node *node)
+{
+        return node->leading && node->applied >= raft_commit_index(node->raft) &&
+               (raft_is_sole_leader(node->raft) || raft_has_lease(node->raft, node_now_ms()));
+}
+
 void raft_node_status(const struct raft_node *node, struct raft_node_status *out)
 {
         const struct raft_configuration *configuration = raft_configuration(node->raft);
@@ -94,10 +100,7 @@ void raft_node_status(const struct raft_node *node, struct raft_node_status *out
         out->failed = node->failed;
         out->has_leader = status.leader != RAFT_NO_SERVER;
         out->is_voter = configuration_is_voter(configuration, node->id);
-        // A majority of one needs no messages either.
-        out->has_lease =
-            raft_has_lease(node->raft, now_ms) || (status.role == RAFT_LEADER && out->is_voter &&
-                                                   configuration_voter_count(configuration) == 1);
+        out->has_lease = raft_is_sole_leader(node->raft) || raft_has_lease(node->raft, now_ms);
         if (out->has_leader)
                 find_leader(node, status.leader, &out->leader);
         out->cluster_id = configuration->cluster_id;

@@ -57,8 +57,5 @@ bool server_has_caught_up(const struct server *server)
 
 bool server_reads_at_once(const struct server *server)
 {
-        struct raft_node_status status;
-
-        raft_node_status(raft_log_node(server->log), &status);
-        return status.leading && status.has_lease && status.applied_index >= status.commit_index;
+        return raft_node_reads_at_once(raft_log_node(server->log));
 }
