@@ -16,7 +16,7 @@ target_include_directories(lictor_flags INTERFACE
   $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}> $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}/include>)
 target_compile_options(lictor_flags INTERFACE
   -Wall -Wextra -Wshadow -Wconversion -Wstrict-prototypes -Wmissing-prototypes -Wvla
-  -fno-omit-frame-pointer -fno-strict-aliasing)
+  -fno-omit-frame-pointer -fno-strict-aliasing -fno-plt)
 if(LICTOR_WERROR)
   target_compile_options(lictor_flags INTERFACE -Werror)
 endif()

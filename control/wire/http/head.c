@@ -36,8 +36,8 @@ size_t http_head_end(const char *text, size_t len, size_t *from)
 
 static bool is_token_byte(char c)
 {
-        return text_is_letter(c) || text_is_digit(c) ||
-               (c != '\0' && strchr("!#$%&'*+-.^_`|~", c) != NULL);
+        return text_is_letter(c) || c == '-' || text_is_digit(c) ||
+               (c != '\0' && strchr("!#$%&'*+.^_`|~", c) != NULL);
 }
 
 bool http_head_may_begin(const char *text, size_t len)
@@ -83,9 +83,9 @@ static char *take_line(char **at, const char *end)
 // Makes the path and query of a whole URL, "http://host/path?query", the target.
 static const char *origin_form(char *target)
 {
-        char *authority = strstr(target, "://"), *path;
+        char *authority = target[0] != '/' ? strstr(target, "://") : NULL, *path;
 
-        if (target[0] == '/' || authority == NULL || authority[3] == '\0')
+        if (authority == NULL || authority[3] == '\0')
                 return target;
         path = authority + 3 + strcspn(authority + 3, "/?");
         if (*path == '/')
@@ -108,7 +108,7 @@ static struct http_refusal parse_line(char *line, struct http_head *out)
                 return BAD("invalid method");
         if (*target == '\0' || !is_value(target))
                 return BAD("invalid URI for request");
-        if (strlen(version) != 8 || strncmp(version, "HTTP/", 5) != 0 || version[6] != '.' ||
+        if (strlen(version) != 8 || memcmp(version, "HTTP/", 5) != 0 || version[6] != '.' ||
             !text_is_digit(version[5]) || !text_is_digit(version[7]))
                 return BAD("malformed HTTP version");
         if (version[5] != '1')

@@ -137,8 +137,8 @@ bool http_receive_head(struct http_connection *connection)
 
         // Empty lines before a request are passed over (RFC 9112, 2.2).
         while (connection->scanned == 0 && connection->in_at < connection->in_len &&
-               strchr("\r\n", connection->in[connection->in_at]) != NULL &&
-               connection->in[connection->in_at] != '\0')
+               (connection->in[connection->in_at] == '\r' ||
+                connection->in[connection->in_at] == '\n'))
                 connection->in_at++;
         release(connection);
         if (connection->in_at == connection->in_len)

@@ -15,6 +15,8 @@
 #define CHUNK_ROOM       (CHUNK_HEAD_ROOM + STREAM_BLOCK_LEN + 2)
 // The status line and the headers that are made here.
 #define HEAD_ROOM 256u
+// Room for a usual head stays with the connection.
+#define OUT_KEPT_MAX 1024u
 // Up to this size, copying an answer's parts together costs less than sendmsg() gathering them.
 #define JOINED_MAX 8192u
 
@@ -24,7 +26,6 @@ static const char *reason(unsigned status)
                 unsigned status;
                 const char *text;
         } reasons[] = {
-            {200, "OK"},
             {204, "No Content"},
             {301, "Moved Permanently"},
             {304, "Not Modified"},
@@ -104,13 +105,22 @@ static bool has_no_body(const struct http_request *request, unsigned status)
         return request->method == HTTP_HEAD || status == 204 || status == 304;
 }
 
+static void put_status(struct http_connection *connection, unsigned status)
+{
+        if (status == 200) {
+                put_text(connection, "HTTP/1.1 200 OK\r\n");
+                return;
+        }
+        put_text(connection, "HTTP/1.1 ");
+        put_number(connection, status);
+        put_text(connection, " ");
+        put_text(connection, reason(status));
+        put_text(connection, "\r\n");
+}
+
 static void put_head(struct http_connection *connection, const struct http_answer *answer)
 {
-        put_text(connection, "HTTP/1.1 ");
-        put_number(connection, answer->status);
-        put_text(connection, " ");
-        put_text(connection, reason(answer->status));
-        put_text(connection, "\r\n");
+        put_status(connection, answer->status);
         put_date(connection);
         put(connection, answer->headers, answer->headers_len);
         if (answer->read == NULL && answer->status != 204 && answer->status != 304) {
@@ -220,9 +230,11 @@ static void finish(struct http_connection *connection)
         if (connection->request != NULL)
                 http_request_destroy(connection->request);
         connection->request = NULL;
-        free(connection->out);
-        connection->out = NULL;
-        connection->out_capacity = 0;
+        if (connection->out_capacity > OUT_KEPT_MAX) {
+                free(connection->out);
+                connection->out = NULL;
+                connection->out_capacity = 0;
+        }
         if (!connection->closes) {
                 connection->phase = HTTP_READS_HEAD;
         } else if (connection->has_unread || has_more) {
