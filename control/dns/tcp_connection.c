@@ -192,7 +192,7 @@ static uv_buf_t frame_answer(const struct dns_tcp *tcp, struct dns_message *answ
         struct guard *guard = guard_of(tcp);
 
         if (guard != NULL)
-                guard_release(guard, answer, ticket);
+                guard_release(guard, answer, ticket, 0);
         store_be16(answer->data - TCP_PREFIX, answer->length);
         return uv_buf_init((char *)answer->data - TCP_PREFIX, TCP_PREFIX + answer->length);
 }

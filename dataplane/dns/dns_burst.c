@@ -17,7 +17,6 @@
 // One message between the stages.
 struct question {
         alignas(LICTOR_CACHE_LINE) struct dns_plain plain; // key_length 0: it is not plain
-        uint64_t hash;
         const struct svc_bucket *bucket;
         const struct svc_entry *candidate;
 };
@@ -157,27 +156,27 @@ STAGE uint64_t hash_other(struct question *q, const struct dns_query *query)
 
 // Apart from parsing, where a hash would wait for the stores that make its key.
 STAGE void fetch_buckets(const struct svc_directory *directory, struct question questions[],
-                         const struct dns_query queries[], size_t n)
+                         const struct dns_query queries[], uint64_t *restrict hash, size_t n)
 {
-        for (struct question *q = questions; q < questions + n; q++) {
-                q->hash = __builtin_expect(q->plain.key_length != 0, 1)
-                              ? svc_short_key_hash(q->plain.key)
-                              : hash_other(q, &queries[q - questions]);
-                q->bucket = svc_lookup_bucket(directory, q->hash);
+        for (struct question *q = questions; q < questions + n; q++, hash++) {
+                *hash = __builtin_expect(q->plain.key_length != 0, 1)
+                            ? svc_short_key_hash(q->plain.key)
+                            : hash_other(q, &queries[q - questions]);
+                q->bucket = svc_lookup_bucket(directory, *hash);
         }
 }
 
 STAGE void fetch_entries(const struct svc_directory *directory, struct question questions[],
-                         size_t n)
+                         const uint64_t *hash, size_t n)
 {
-        for (struct question *q = questions; q < questions + n; q++) {
+        for (struct question *q = questions; q < questions + n; q++, hash++) {
                 // The last byte that will be read: of the address, of the SRV answer a line behind
                 // it, or of the lists. Computed, as a branch on the type would be mispredicted.
                 const size_t last = sizeof(struct svc_entry) + q->plain.key_length +
                                     sizeof(struct dns_payload) + DNS_RECORD_A_LENGTH - 1 +
                                     (size_t)LICTOR_CACHE_LINE * q->plain.ready;
 
-                q->candidate = svc_lookup_candidate(directory, q->bucket, q->hash);
+                q->candidate = svc_lookup_candidate(directory, q->bucket, *hash);
                 if (q->candidate == NULL)
                         continue;
                 __builtin_prefetch(q->candidate);
@@ -210,7 +209,7 @@ static void answer_other(const struct dns_env *env, const struct svc_directory *
                          struct dns_message *message, const struct question *q,
                          const struct dns_query *query)
 {
-        struct svc_key key = {q->plain.key, q->plain.key_length, q->hash};
+        struct svc_key key = {q->plain.key, q->plain.key_length, *env->key_hashes};
         const struct svc_entry *entry;
 
         if (query->action != DNS_LOOK_UP) {
@@ -242,10 +241,9 @@ static bool is_by_client(const struct dns_env *env)
 
 STAGE void answer_others(struct dns_env env, const struct svc_directory *directory,
                          struct dns_message messages[], const struct question questions[],
-                         struct dns_query queries[], uint32_t others)
+                         struct dns_query queries[], uint64_t hashes[], uint32_t others)
 {
         const bool by_client = is_by_client(&env);
-        uint64_t *const hashes = env.key_hashes;
 
         for (; others != 0; others &= others - 1) {
                 const int i = __builtin_ctz(others);
@@ -255,25 +253,27 @@ STAGE void answer_others(struct dns_env env, const struct svc_directory *directo
                                            &queries[i]);
                 if (by_client)
                         env.client = dns_policy_client(env.policy, env.sources[i], &queries[i]);
-                if (hashes != NULL)
-                        env.key_hashes = &hashes[i];
+                env.key_hashes = &hashes[i];
                 answer_other(&env, directory, &messages[i], &questions[i], &queries[i]);
+                if (!dns_has_records(&messages[i]))
+                        hashes[i] = 0;
         }
 }
 
-STAGE void respond_while_stale(struct dns_env env, struct dns_message messages[], unsigned n)
+STAGE void respond_while_stale(struct dns_env env, struct dns_message messages[], uint64_t hashes[],
+                               unsigned n)
 {
         for (unsigned i = 0; i < n; i++) {
                 struct dns_query query;
 
-                if (env.key_hashes != NULL)
-                        *env.key_hashes = 0;
+                hashes[i] = 0;
+                env.key_hashes = &hashes[i];
                 dns_parse(env.zone, &messages[i], &query);
                 if (is_by_client(&env))
                         env.client = dns_policy_client(env.policy, env.sources[i], &query);
                 dns_respond(&env, &messages[i], &query);
-                if (env.key_hashes != NULL)
-                        env.key_hashes++;
+                if (!dns_has_records(&messages[i]))
+                        hashes[i] = 0;
         }
 }
 
@@ -281,27 +281,25 @@ void dns_respond_burst(const struct dns_env *env, struct dns_message messages[],
 {
         struct question questions[SVC_BURST_MAX];
         struct dns_query queries[SVC_BURST_MAX];
-        uint64_t *const hashes = env->key_hashes;
+        uint64_t own_hashes[SVC_BURST_MAX];
+        uint64_t *const hashes = env->key_hashes != NULL ? env->key_hashes : own_hashes;
         const struct svc_directory *directory;
         uint32_t others;
 
         assert(n <= SVC_BURST_MAX);
         if (env->zone->stale && env->when_stale != DNS_STALE_ANSWER) {
-                respond_while_stale(*env, messages, n);
+                respond_while_stale(*env, messages, hashes, n);
                 return;
         }
         others = parse_plain(env->zone, messages, questions, n);
         parse_others(env->zone, messages, questions, queries, others);
         directory = svc_lookup_begin(env->table);
-        fetch_buckets(directory, questions, queries, n);
-        if (hashes != NULL)
-                for (size_t i = 0; i < n; i++)
-                        hashes[i] = questions[i].hash;
-        fetch_entries(directory, questions, n);
+        fetch_buckets(directory, questions, queries, hashes, n);
+        fetch_entries(directory, questions, hashes, n);
         if (has_ready_answers(env) && !(is_by_client(env) && env->policy->has_tags))
                 others = answer_ready(env->zone, messages, questions, n);
         else
                 others = (uint32_t)((UINT64_C(1) << n) - 1);
         if (others != 0)
-                answer_others(*env, directory, messages, questions, queries, others);
+                answer_others(*env, directory, messages, questions, queries, hashes, others);
 }

@@ -47,6 +47,12 @@ struct dns_message {
 };
 static_assert(sizeof(struct dns_message) == 16, "four messages share a cache line");
 
+/** Whether a message is an answer with records in its answer section. */
+static inline bool dns_has_records(const struct dns_message *message)
+{
+        return message->verdict == DNS_ANSWERED && (message->data[6] | message->data[7]) != 0;
+}
+
 /* How to answer questions that need the table while the zone is stale. */
 enum dns_when_stale { DNS_STALE_PUNT, DNS_STALE_ANSWER, DNS_STALE_FAIL };
 
@@ -74,7 +80,7 @@ struct dns_env {
         bool answer_all;      /* nobody else can be asked: answer what would be punted */
         bool unreached;       /* the other datacenter was asked and did not answer */
         bool mesh_names;      /* the slow path knows connect and virtual names */
-        uint64_t *key_hashes; /* NULL, or gets the hash by which each message is looked up */
+        uint64_t *key_hashes; /* NULL, or gets each name's hash; 0 unless dns_has_records() */
         enum dns_when_stale when_stale;
         const struct dns_policy *policy;    /* or NULL; borrowed as the zone */
         const struct auth *auth;            /* further zones; likewise */

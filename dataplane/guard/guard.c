@@ -8,6 +8,9 @@
 #define RCODE_BADCOOKIE 23u
 #define EACH_BYTE       UINT64_C(0x0101010101010101)
 
+// The key of messages that a burst leaves for later: its bucket is charged in vain, to save a test.
+#define NOBODY 0u
+
 #define UNLIKELY(condition) __builtin_expect((condition), 0)
 
 // A loop over a burst, with the registers to itself.
@@ -19,17 +22,22 @@ static uint64_t mix(uint64_t word, uint64_t factor)
         return (word ^ word >> 32) * factor;
 }
 
-static uint64_t hash_ipv4_network(const struct guard_rules *rules, struct flat_address client)
+static uint32_t upper_half(uint64_t word)
 {
-        return (client.low & rules->ipv4_mask.low) * rules->hash[1];
+        return (uint32_t)(word >> 32);
 }
 
-static uint64_t hash_network(const struct guard_rules *rules, struct flat_address client)
+static uint32_t hash_ipv4_network(const struct guard_rules *rules, struct flat_address client)
+{
+        return upper_half((client.low & rules->ipv4_mask.low) * rules->hash[1]);
+}
+
+static uint32_t hash_network(const struct guard_rules *rules, struct flat_address client)
 {
         if (flat_address_is_ipv4(client))
                 return hash_ipv4_network(rules, client);
-        return mix(client.high & rules->ipv6_mask.high, rules->hash[0]) +
-               mix(client.low & rules->ipv6_mask.low, rules->hash[1]);
+        return upper_half(mix(client.high & rules->ipv6_mask.high, rules->hash[0]) +
+                          mix(client.low & rules->ipv6_mask.low, rules->hash[1]));
 }
 
 // Whatever the case of its letters.
@@ -123,15 +131,17 @@ static bool lacks_options(const struct dns_message *message)
                (load_be32(end - DNS_OPT_LENGTH) >> 8 == DNS_TYPE_OPT && load_be16(end - 2) == 0);
 }
 
-// Take a token for each key but 0. Apart from the loops that prefetch the buckets, which are rarely
-// in the cache. returns  the set of those that get none.
-STAGE uint32_t take_tokens(struct buckets *restrict table, const uint64_t keys[],
-                           struct bucket_clock clock, size_t n)
+// Take a token for each key. Apart from the loops that prefetch the buckets, which are rarely in
+// the cache. returns  the set of those that get none.
+static uint32_t take_tokens(struct buckets *restrict table, const uint32_t keys[],
+                            struct bucket_clock clock, size_t n)
 {
         uint32_t refused = 0;
 
-        for (size_t i = 0; clock.cost != 0 && i < n; i++)
-                if (!UNLIKELY(keys[i] == 0) && UNLIKELY(!buckets_take(table, keys[i], clock)))
+        if (clock.cost == 0)
+                return 0;
+        for (size_t i = 0; i < n; i++)
+                if (UNLIKELY(!buckets_take(table, keys[i], clock)))
                         refused |= 1u << i;
         return refused;
 }
@@ -140,35 +150,31 @@ STAGE uint32_t take_tokens(struct buckets *restrict table, const uint64_t keys[]
 // looked up once a burst. returns  the set of the others, and of those above their rate.
 STAGE uint32_t admit_usual(struct guard *restrict g, const struct dns_message messages[],
                            const struct flat_address clients[],
-                           struct guard_ticket *restrict tickets, size_t n)
+                           struct guard_tickets *restrict tickets, size_t n)
 {
         const struct guard_rules *rules = g->rules;
         const struct guard_span usual = guard_rules_allowed_span(rules, clients[0]);
-        uint64_t keys[SVC_BURST_MAX];
         uint32_t others = 0;
 
         for (size_t i = 0; i < n; i++) {
-                uint64_t key = hash_ipv4_network(rules, clients[i]);
+                const uint32_t key = hash_ipv4_network(rules, clients[i]);
 
                 __builtin_prefetch(buckets_pair(&g->clients, key));
+                tickets->networks[i] = key;
+                tickets->forgeable_lengths[i] = messages[i].length;
                 if (UNLIKELY(clients[i].high != 0) ||
                     UNLIKELY(clients[i].low - usual.first >= usual.count) ||
                     UNLIKELY(!lacks_options(&messages[i]))) {
                         others |= 1u << i;
-                        key = 0;
-                } else {
-                        tickets[i].network = key;
-                        tickets[i].forgeable_length = messages[i].length;
-                        tickets[i].cookie_limit = 0;
+                        tickets->networks[i] = NOBODY;
                 }
-                keys[i] = key;
         }
-        return others | take_tokens(&g->clients, keys,
+        return others | take_tokens(&g->clients, tickets->networks,
                                     bucket_clock(rules->client_interval_ns, g->now_ns), n);
 }
 
-static bool admit_any(struct guard *g, struct dns_message *message, struct flat_address client,
-                      enum dns_transport transport, struct guard_ticket *ticket)
+bool guard_admit(struct guard *g, struct dns_message *message, struct flat_address client,
+                 enum dns_transport transport, struct guard_ticket *ticket)
 {
         const struct guard_rules *rules = g->rules;
         const struct bucket_clock clock = bucket_clock(rules->client_interval_ns, g->now_ns);
@@ -189,7 +195,8 @@ static bool admit_any(struct guard *g, struct dns_message *message, struct flat_
         // Proven sources have a bucket of their own, which forged queries cannot empty.
         if (clock.cost != 0 &&
             !buckets_take(&g->clients,
-                          ticket->network + (ticket->forgeable_length == 0 ? rules->hash[3] : 0),
+                          ticket->network +
+                              (ticket->forgeable_length == 0 ? upper_half(rules->hash[3]) : 0),
                           clock)) {
                 message->verdict = DNS_DROP_CLIENT_RATE;
                 return false;
@@ -198,18 +205,19 @@ static bool admit_any(struct guard *g, struct dns_message *message, struct flat_
 }
 
 uint32_t guard_admit_burst(struct guard *g, struct dns_message messages[],
-                           const struct flat_address clients[], enum dns_transport transport,
-                           struct guard_ticket tickets[], unsigned n)
+                           const struct flat_address clients[], struct guard_tickets *tickets,
+                           unsigned n)
 {
-        uint32_t others = transport == DNS_UDP ? admit_usual(g, messages, clients, tickets, n)
-                                               : (uint32_t)((UINT64_C(1) << n) - 1);
         uint32_t settled = 0;
 
-        for (; others != 0; others &= others - 1) {
-                const int i = __builtin_ctz(others);
+        for (uint32_t set = admit_usual(g, messages, clients, tickets, n); set != 0;
+             set &= set - 1) {
+                const unsigned i = (unsigned)__builtin_ctz(set);
+                struct guard_ticket ticket = {0};
 
-                if (!admit_any(g, &messages[i], clients[i], transport, &tickets[i]))
+                if (!guard_admit(g, &messages[i], clients[i], DNS_UDP, &ticket))
                         settled |= 1u << i;
+                guard_tickets_set(tickets, i, ticket);
         }
         return settled;
 }
@@ -248,35 +256,32 @@ static bool amplifies(const struct guard_rules *rules, const struct dns_message 
                message->length + (ticket->cookie_limit != 0 ? COOKIE_ROOM : 0) > limit;
 }
 
-static uint64_t response_key(const struct guard_rules *rules, const struct guard_ticket *ticket,
-                             uint64_t subject)
+static uint32_t response_key(const struct guard_rules *rules, uint32_t network, uint64_t subject)
 {
-        return (ticket->network ^ subject) * rules->hash[2];
+        return upper_half((network ^ subject) * rules->hash[2]);
 }
 
 // Nearly all answers have records, a known name, no cookie and a harmless size.
 // returns  the set of the other messages, and of answers above their rate.
 STAGE uint32_t release_usual(struct guard *restrict g, const struct dns_message messages[],
-                             const struct guard_ticket tickets[], const uint64_t hashes[], size_t n)
+                             const struct guard_tickets *tickets, const uint64_t hashes[], size_t n)
 {
         const struct guard_rules *rules = g->rules;
         const uint32_t factor =
             rules->settings.amplification != 0 ? rules->settings.amplification : DNS_UDP_MAX;
-        uint64_t keys[SVC_BURST_MAX];
+        uint32_t keys[SVC_BURST_MAX];
         uint32_t others = 0;
 
         for (size_t i = 0; i < n; i++) {
-                uint64_t key = response_key(rules, &tickets[i], hashes[i]);
+                const uint32_t key = response_key(rules, tickets->networks[i], hashes[i]);
 
                 __builtin_prefetch(buckets_pair(&g->responses, key));
-                if (UNLIKELY(messages[i].verdict != DNS_ANSWERED) ||
-                    UNLIKELY(tickets[i].cookie_limit != 0) ||
-                    UNLIKELY(messages[i].length > tickets[i].forgeable_length * factor) ||
-                    UNLIKELY(hashes[i] == 0) || UNLIKELY(load_be16(messages[i].data + 6) == 0)) {
-                        others |= 1u << i;
-                        key = 0;
-                }
                 keys[i] = key;
+                if (UNLIKELY(hashes[i] == 0) ||
+                    UNLIKELY(messages[i].length > tickets->forgeable_lengths[i] * factor)) {
+                        others |= 1u << i;
+                        keys[i] = NOBODY;
+                }
         }
         return others | take_tokens(&g->responses, keys,
                                     bucket_clock(rules->response_interval_ns, g->now_ns), n);
@@ -289,11 +294,11 @@ static bool exceeds_rate(struct guard *g, const struct dns_message *message,
 {
         if (g->rules->response_interval_ns == 0 || ticket->forgeable_length == 0)
                 return false;
-        if (load_be16(message->data + 6) == 0)
+        if (!dns_has_records(message))
                 subject = message->rcode;
         else if (subject == 0)
                 subject = hash_name(g->rules, message);
-        return !buckets_take(&g->responses, response_key(g->rules, ticket, subject),
+        return !buckets_take(&g->responses, response_key(g->rules, ticket->network, subject),
                              bucket_clock(g->rules->response_interval_ns, g->now_ns));
 }
 
@@ -314,22 +319,27 @@ static bool edit_answer(struct guard *g, struct dns_message *message,
         return truncates;
 }
 
+bool guard_release(struct guard *g, struct dns_message *message, const struct guard_ticket *ticket,
+                   uint64_t hash)
+{
+        return message->verdict == DNS_ANSWERED &&
+               edit_answer(g, message, ticket, exceeds_rate(g, message, ticket, hash));
+}
+
 struct guard_released guard_release_burst(struct guard *g, struct dns_message messages[],
-                                          const struct guard_ticket tickets[],
+                                          const struct guard_tickets *tickets,
                                           const uint64_t hashes[], unsigned n)
 {
         struct guard_released released = {0};
 
         for (uint32_t set = release_usual(g, messages, tickets, hashes, n); set != 0;
              set &= set - 1) {
-                const int i = __builtin_ctz(set);
+                const unsigned i = (unsigned)__builtin_ctz(set);
+                const struct guard_ticket ticket = guard_tickets_get(tickets, i);
 
                 if (messages[i].verdict == DNS_PUNT)
                         released.punted |= 1u << i;
-                else if (messages[i].verdict == DNS_ANSWERED)
-                        released.truncated +=
-                            edit_answer(g, &messages[i], &tickets[i],
-                                        exceeds_rate(g, &messages[i], &tickets[i], hashes[i]));
+                released.truncated += guard_release(g, &messages[i], &ticket, hashes[i]);
         }
         return released;
 }

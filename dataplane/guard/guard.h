@@ -21,47 +21,65 @@ struct guard {
 
 /* What is kept of a query until its answer. A zeroed ticket releases any answer as it is. */
 struct guard_ticket {
-        uint64_t network;          /* a hash of the client's */
+        uint32_t network;          /* a hash of the client's */
         uint16_t forgeable_length; /* the query's; 0 when TCP or a cookie proves its source */
         uint16_t cookie_limit;     /* the answer's size with the cookie; 0: it gets none */
         uint8_t cookie[COOKIE_SIZE];
 };
 
 /**
- * Admit 1 to SVC_BURST_MAX queries. A cookie is taken out of its query, whose capacity is lowered
- * to leave room for the answer's.
- * returns  a bit for each that the responder is not to see: its verdict is set.
+ * Admit a query. A cookie is taken out of it, and its capacity lowered to leave room for the
+ * answer's.
+ * returns  false when the responder is not to see it: its verdict is set.
  */
+bool guard_admit(struct guard *g, struct dns_message *message, struct flat_address client,
+                 enum dns_transport transport, struct guard_ticket *ticket);
+
+/**
+ * Release a message whose verdict is DNS_ANSWERED, or change the verdict. Any guard may do so.
+ * @hash    of its name, or 0.
+ * returns  whether it was truncated.
+ */
+bool guard_release(struct guard *g, struct dns_message *message, const struct guard_ticket *ticket,
+                   uint64_t hash);
+
+/* The tickets of a burst. Those without a cookie take three cache lines in all. */
+struct guard_tickets {
+        _Alignas(LICTOR_CACHE_LINE) uint32_t networks[SVC_BURST_MAX];
+        uint16_t forgeable_lengths[SVC_BURST_MAX]; /* 0: the ticket is in whole[] */
+        struct guard_ticket whole[SVC_BURST_MAX];
+};
+
+static inline struct guard_ticket guard_tickets_get(const struct guard_tickets *tickets, size_t i)
+{
+        if (tickets->forgeable_lengths[i] == 0)
+                return tickets->whole[i];
+        return (struct guard_ticket){.network = tickets->networks[i],
+                                     .forgeable_length = tickets->forgeable_lengths[i]};
+}
+
+static inline void guard_tickets_set(struct guard_tickets *tickets, size_t i,
+                                     struct guard_ticket ticket)
+{
+        tickets->networks[i] = ticket.network;
+        tickets->forgeable_lengths[i] = ticket.cookie_limit == 0 ? ticket.forgeable_length : 0;
+        if (tickets->forgeable_lengths[i] == 0)
+                tickets->whole[i] = ticket;
+}
+
+/** guard_admit() for 1 to SVC_BURST_MAX datagrams. returns  a bit for each that is not admitted. */
 uint32_t guard_admit_burst(struct guard *g, struct dns_message messages[],
-                           const struct flat_address clients[], enum dns_transport transport,
-                           struct guard_ticket tickets[], unsigned n);
+                           const struct flat_address clients[], struct guard_tickets *tickets,
+                           unsigned n);
 
 struct guard_released {
         unsigned truncated; /* how many */
         uint32_t punted;    /* a bit for each that is still to be released, after the slow path */
 };
 
-/**
- * Release those whose verdict is DNS_ANSWERED, or change the verdict. Any guard may do so.
- * @hashes  of their names, 0 where there is none yet.
- */
+/** guard_release() for each. @hashes  0 for all but answers with records, as dns_env.key_hashes. */
 struct guard_released guard_release_burst(struct guard *g, struct dns_message messages[],
-                                          const struct guard_ticket tickets[],
+                                          const struct guard_tickets *tickets,
                                           const uint64_t hashes[], unsigned n);
-
-/** returns  whether one query is admitted. */
-static inline bool guard_admit(struct guard *g, struct dns_message *message,
-                               struct flat_address client, enum dns_transport transport,
-                               struct guard_ticket *ticket)
-{
-        return guard_admit_burst(g, message, &client, transport, ticket, 1) == 0;
-}
-
-/** returns  whether one answer was truncated. */
-static inline bool guard_release(struct guard *g, struct dns_message *message,
-                                 const struct guard_ticket *ticket)
-{
-        return guard_release_burst(g, message, ticket, &(uint64_t){0}, 1).truncated != 0;
-}
 
 #endif

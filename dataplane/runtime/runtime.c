@@ -259,10 +259,8 @@ void runtime_slow_reply(struct runtime *rt, struct runtime_slow_query *take_quer
 {
         struct slow_item *item = (struct slow_item *)take_query; // its first member
         struct guard *guard = runtime_guard(rt);
-        const bool truncated = guard != NULL && take_query->message.verdict == DNS_ANSWERED &&
-                               guard_release_burst(guard, &take_query->message, &item->ticket,
-                                                   &take_query->key_hash, 1)
-                                       .truncated != 0;
+        const bool truncated = guard != NULL && guard_release(guard, &take_query->message,
+                                                              &item->ticket, take_query->key_hash);
 
         for (unsigned i = 0; i < rt->worker_count; i++) {
                 if (rt->workers[i].worker->slow != item->path)

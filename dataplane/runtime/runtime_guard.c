@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <stdlib.h>
+#include <time.h>
 
 #include "dataplane/runtime/runtime_internal.h"
 #include "dataplane/table/sanitizer.h"
@@ -63,5 +64,7 @@ int runtime_set_guard(struct runtime *rt, const struct guard_settings *settings)
 
 struct guard *runtime_guard(struct runtime *rt)
 {
-        return rt->guard_rules != NULL ? worker_ready_guard(rt->guard, rt->guard_rules) : NULL;
+        return rt->guard_rules != NULL
+                   ? worker_ready_guard(rt->guard, rt->guard_rules, (uint32_t)time(NULL))
+                   : NULL;
 }

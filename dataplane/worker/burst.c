@@ -159,6 +159,25 @@ struct queries {
         unsigned count;
 };
 
+static inline void add_query(struct queries *q, size_t m, unsigned owner, uint8_t *frame,
+                             struct frame_info info, bool with_source)
+{
+        if (with_source)
+                q->sources[m] = port_frame_source(frame, &info);
+        q->messages[m] = (struct dns_message){
+            .data = frame + info.message_offset,
+            .length = info.message_length,
+            .capacity = info.message_max,
+        };
+        q->owners[m] = (uint8_t)owner;
+}
+
+// Out of line, so that a plain frame's info stays in registers: reading it back stalls.
+STAGE void add_other_query(struct queries *q, size_t m, const struct burst *b, unsigned i)
+{
+        add_query(q, m, i, b->packets[i].data, b->infos[i], true);
+}
+
 static inline void classify_all(struct burst *b, const struct frame_host *host, struct queries *q,
                                 bool with_sources, bool is_trunk, struct leftovers *leftovers,
                                 struct runtime_counters *counters)
@@ -174,17 +193,10 @@ static inline void classify_all(struct burst *b, const struct frame_host *host, 
                              : frame_classify_plain(host, host->dns_port, p->data, p->length,
                                                     p->capacity, p->checksums, info);
 
-                if (__builtin_expect(!is_plain, 0) &&
-                    !classify_other(b, i, host, leftovers, counters))
-                        continue;
-                if (with_sources)
-                        q->sources[message_count] = port_frame_source(p->data, info);
-                q->messages[message_count] = (struct dns_message){
-                    .data = p->data + info->message_offset,
-                    .length = info->message_length,
-                    .capacity = info->message_max,
-                };
-                q->owners[message_count++] = (uint8_t)i;
+                if (__builtin_expect(is_plain, 1))
+                        add_query(q, message_count++, i, p->data, *info, with_sources);
+                else if (classify_other(b, i, host, leftovers, counters))
+                        add_other_query(q, message_count++, b, i);
         }
         counter_add(&counters->frames[FRAME_DNS], message_count);
         q->count = message_count;
@@ -221,34 +233,36 @@ __attribute__((noinline)) static void respond_guarded(struct burst *b, struct dn
                                                       struct runtime_counters *counters)
 {
         struct dns_message *messages = q->messages;
-        struct guard_ticket tickets[PORT_BURST_MAX];
+        struct guard_tickets tickets;
         const unsigned n = q->count;
         unsigned admitted = n;
         struct guard_released released;
 
-        for (uint32_t set = guard_admit_burst(guard, messages, q->sources, DNS_UDP, tickets, n);
+        for (uint32_t set = guard_admit_burst(guard, messages, q->sources, &tickets, n);
              set != 0;) {
-                const int last = 31 - __builtin_clz(set);
+                const unsigned last = 31 - (unsigned)__builtin_clz(set);
+                const struct guard_ticket ticket = guard_tickets_get(&tickets, last);
 
                 set ^= 1u << last;
                 admitted--;
                 SWAP(messages[last], messages[admitted]);
                 SWAP(q->owners[last], q->owners[admitted]);
                 SWAP(q->sources[last], q->sources[admitted]);
-                SWAP(tickets[last], tickets[admitted]);
+                guard_tickets_set(&tickets, last, guard_tickets_get(&tickets, admitted));
+                guard_tickets_set(&tickets, admitted, ticket);
                 q->hashes[admitted] = 0;
         }
         env->key_hashes = q->hashes;
         dns_respond_burst(env, messages, admitted);
-        released = guard_release_burst(guard, messages, tickets, q->hashes, n);
+        released = guard_release_burst(guard, messages, &tickets, q->hashes, n);
         counter_add(&counters->guard_truncated, released.truncated);
         for (; released.punted != 0; released.punted &= released.punted - 1) {
-                const int m = __builtin_ctz(released.punted);
+                const unsigned m = (unsigned)__builtin_ctz(released.punted);
 
                 // The slow path gets the query as the guard has left it.
                 b->infos[q->owners[m]].message_length = messages[m].length;
                 b->infos[q->owners[m]].message_max = messages[m].capacity;
-                b->tickets[q->owners[m]] = tickets[m];
+                b->tickets[q->owners[m]] = guard_tickets_get(&tickets, m);
         }
 }
 

@@ -217,7 +217,8 @@ void worker_add_handler(struct worker *w, struct handler *handler)
         worker_wake(w);
 }
 
-struct guard *worker_ready_guard(struct guard *guard, const struct guard_rules *rules)
+struct guard *worker_ready_guard(struct guard *guard, const struct guard_rules *rules,
+                                 uint32_t now_s)
 {
         struct timespec now;
 
@@ -225,22 +226,22 @@ struct guard *worker_ready_guard(struct guard *guard, const struct guard_rules *
         clock_gettime(CLOCK_MONOTONIC_COARSE, &now);
         guard->rules = rules;
         guard->now_ns = (uint64_t)now.tv_sec * NS_PER_S + (uint64_t)now.tv_nsec;
-        guard->now_s = unix_time_s();
+        guard->now_s = now_s;
         return guard;
 }
 
-static struct guard *guard_of(const struct worker *w)
+static struct guard *guard_of(const struct worker *w, uint32_t now_s)
 {
         const struct guard_rules *rules =
             atomic_load_explicit(&w->guard_rules, memory_order_acquire);
 
-        return rules != NULL ? worker_ready_guard(w->guard, rules) : NULL;
+        return rules != NULL ? worker_ready_guard(w->guard, rules, now_s) : NULL;
 }
 
 static inline void answer(struct worker *w, const struct worker_unit *u, const struct dns_env *env,
                           struct burst *b)
 {
-        struct guard *guard = guard_of(w);
+        struct guard *guard = guard_of(w, env->now_s);
 
         b->has_tickets = guard != NULL;
         if (u->host != NULL)

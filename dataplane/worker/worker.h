@@ -103,7 +103,8 @@ unsigned worker_turn(struct worker *w);
 void worker_add_handler(struct worker *w, struct handler *handler);
 
 /** Give a guard its rules and the time. returns  the guard. */
-struct guard *worker_ready_guard(struct guard *guard, const struct guard_rules *rules);
+struct guard *worker_ready_guard(struct guard *guard, const struct guard_rules *rules,
+                                 uint32_t now_s);
 
 /** Ask worker_run to return soon. context  control thread. */
 void worker_stop(struct worker *w);

@@ -213,6 +213,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         struct dns_message message;
         struct dns_env env;
         size_t length;
+        uint64_t hash = 1;
         uint8_t options;
 
         if (fixture.table == NULL)
@@ -229,6 +230,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
             .follow_aliases = (options & OPTION_ALIASES) != 0,
             .policy = (options & OPTION_POLICY) != 0 ? fixture.policy : NULL,
             .sources = &source,
+            .key_hashes = &hash,
             .origin = {size, size % 32},
         };
         message = (struct dns_message){.length = (uint16_t)length, .capacity = UINT16_MAX};
@@ -239,6 +241,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         memcpy(message.data, data + 1, length);
         check_parsed(&env, &message);
         dns_respond_burst(&env, &message, 1);
+        CHECK(hash == 0 || dns_has_records(&message));
         check_sum(&message, data + 1, length);
         if (message.verdict == DNS_ANSWERED)
                 check_answer(&message, data + 1, length, options);

@@ -33,7 +33,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
                 message.length = (uint16_t)answer_length;
         }
         if (message.length >= DNS_HEADER_LENGTH)
-                guard_release(&g, &message, &ticket);
+                guard_release(&g, &message, &ticket, 0);
         if (ticket.forgeable_length != data[0] || message.length >= size)
                 abort();
         free(message.data);

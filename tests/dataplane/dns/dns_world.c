@@ -102,6 +102,9 @@ void world_add_node(struct world *w, const char *name, const char *address,
 
 enum dns_verdict world_respond(struct world *w, const uint8_t *message, size_t length)
 {
+        struct dns_env env = w->env;
+        uint64_t hash = 1;
+
         free(w->last.data);
         // The exact size, so that ASan sees what goes beyond it.
         w->last = (struct dns_message){.data = malloc(w->capacity),
@@ -110,7 +113,11 @@ enum dns_verdict world_respond(struct world *w, const uint8_t *message, size_t l
                                        .verdict = DNS_VERDICT_COUNT};
         memset(w->last.data, 0xa5, w->capacity);
         memcpy(w->last.data, message, length);
-        dns_respond_burst(&w->env, &w->last, 1);
+        env.key_hashes = &hash;
+        dns_respond_burst(&env, &w->last, 1);
+        // Else random names would each get a response rate of their own.
+        if (hash != 0 && !dns_has_records(&w->last))
+                cr_assert_fail("a hash without records");
         return (enum dns_verdict)w->last.verdict;
 }
 

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "dataplane/guard/guard.h"
+#include "lictor/random.h"
 
 static struct guard g;
 
@@ -56,7 +57,7 @@ static char ask(struct flat_address client, const char *label, uint8_t records,
                 return '-';
         data[7] = records;
         message.length = (uint16_t)(length + 16 * records);
-        if (!guard_release(&g, &message, &ticket))
+        if (!guard_release(&g, &message, &ticket, 0))
                 return message.verdict == DNS_ANSWERED ? 'A' : '-';
         return message.length == length && data[2] == 2 && data[7] == 0 ? 'T' : '?';
 }
@@ -148,13 +149,99 @@ Test(guard, a_burst_of_one_client_gets_what_its_queries_would_singly)
         static const uint32_t refused[] = {0, 0, 0xc, 0xf};
         const struct flat_address one = address("10.0.0.1"), clients[] = {one, one, one, one};
         struct dns_message messages[4] = {0};
-        struct guard_ticket tickets[4];
+        struct guard_tickets tickets;
 
         start((struct guard_settings){.client_rate = 10});
         for (size_t i = 0; i < ARRAY_LEN(refused); i++)
-                cr_expect_eq(guard_admit_burst(&g, messages, clients, DNS_UDP, tickets, 4),
-                             refused[i]);
+                cr_expect_eq(guard_admit_burst(&g, messages, clients, &tickets, 4), refused[i]);
         cr_expect_eq(ask(one, "web", 1, DNS_TCP), 'A');
+}
+
+static struct dns_message query_in(uint8_t data[512], bool has_cookie)
+{
+        // Header and question, 25 bytes; then an OPT record with a client's cookie.
+        const size_t length = unhex("000000000001000000000001"
+                                    "07616e796e616d650000010001"
+                                    "000029020000000000000c000a00080102030405060708",
+                                    data);
+
+        data[11] = has_cookie;
+        return (struct dns_message){
+            .data = data, .length = (uint16_t)(has_cookie ? length : 25), .capacity = 512};
+}
+
+// Put a record of so many bytes, or none, behind the question. returns  the responder's hash.
+static uint64_t answer_with(struct dns_message *message, uint8_t size, uint64_t name)
+{
+        uint8_t *record = message->data + 25;
+
+        if (size == 0)
+                return 0;
+        memmove(record + size, record, message->length - 25u);
+        memset(record, 0, size);
+        record[10] = (uint8_t)(size - 11);
+        message->data[7] = 1;
+        message->length += size;
+        return name;
+}
+
+Test(guard, bursts_and_single_queries_end_alike)
+{
+        static const char *const sources[] = {"10.0.0.1", "10.0.1.1", "10.66.0.1", "10.99.0.1",
+                                              "fd00::1"};
+        enum { N = ARRAY_LEN(sources) };
+        static struct guard singly;
+        struct prefix denied = {address("10.66.0.0"), 96 + 16, false};
+        unsigned verdicts = 0, truncated = 0;
+        uint64_t seed = 1;
+
+        start((struct guard_settings){.prefixes = &denied,
+                                      .prefix_count = 1,
+                                      .client_rate = 80,
+                                      .response_rate = 20,
+                                      .slip = 2,
+                                      .amplification = 3,
+                                      .cookies = true});
+        singly = g;
+        for (unsigned round = 0; round < 1000; round++, singly.now_ns = g.now_ns += 10000000) {
+                uint8_t data[2][N][512];
+                struct dns_message burst[N], single[N];
+                struct flat_address clients[N];
+                struct guard_tickets tickets;
+                uint64_t hashes[N] = {0};
+                uint32_t refused;
+
+                for (unsigned i = 0; i < N; i++) {
+                        const bool has_cookie = random_next(&seed) % 4 == 0;
+
+                        clients[i] = address(sources[(round + i) % N]);
+                        burst[i] = query_in(data[0][i], has_cookie);
+                        single[i] = query_in(data[1][i], has_cookie);
+                }
+                refused = guard_admit_burst(&g, burst, clients, &tickets, N);
+                for (unsigned i = 0; i < N; i++) {
+                        const uint8_t size = (uint8_t)(random_next(&seed) % 4 * 25);
+                        const uint64_t name = 1 + random_next(&seed) % 2;
+                        struct guard_ticket ticket;
+
+                        if ((refused >> i & 1) == 0)
+                                hashes[i] = answer_with(&burst[i], size, name);
+                        if (guard_admit(&singly, &single[i], clients[i], DNS_UDP, &ticket))
+                                guard_release(&singly, &single[i], &ticket,
+                                              answer_with(&single[i], size, name));
+                }
+                truncated += guard_release_burst(&g, burst, &tickets, hashes, N).truncated;
+                for (unsigned i = 0; i < N; i++) {
+                        cr_assert(burst[i].verdict == single[i].verdict &&
+                                      burst[i].length == single[i].length &&
+                                      memcmp(data[0][i], data[1][i], burst[i].length) == 0,
+                                  "round %u, query %u", round, i);
+                        verdicts |= 1u << burst[i].verdict;
+                }
+        }
+        cr_expect_gt(truncated, 0);
+        cr_expect_eq(verdicts, 1u << DNS_ANSWERED | 1u << DNS_DROP_DENIED |
+                                   1u << DNS_DROP_CLIENT_RATE | 1u << DNS_DROP_RESPONSE_RATE);
 }
 
 // The values are those of RFC 9018, appendix A.
