@@ -1,6 +1,7 @@
 #include "control/base/text/strconv.h"
 
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -144,4 +145,27 @@ char *go_put_uint(char *to, uint64_t value)
         for (char *at = end; at > to; value /= 10)
                 *--at = (char)('0' + value % 10);
         return end;
+}
+
+const char *go_quote(const char *text, char *out, size_t size)
+{
+        static const char escaped[] = "\"\\\a\b\f\n\r\t\v", letters[] = "\"\\abfnrtv";
+        size_t len = 0;
+
+        out[len++] = '"';
+        for (; *text != '\0' && len + sizeof("\\x00\"") <= size; text++) {
+                const char *found = strchr(escaped, *text);
+                const unsigned char byte = (unsigned char)*text;
+
+                if (found != NULL) {
+                        out[len++] = '\\';
+                        out[len++] = letters[found - escaped];
+                } else if (byte < ' ' || byte == 0x7f) {
+                        len += (size_t)snprintf(out + len, size - len, "\\x%02x", byte);
+                } else {
+                        out[len++] = *text;
+                }
+        }
+        memcpy(out + len, "\"", 2);
+        return out;
 }

@@ -38,4 +38,12 @@ size_t go_unescape(const char *text, size_t len, char out[4], size_t *out_len);
  */
 bool go_unquote(const char *text, size_t len, char *out, size_t *out_len);
 
+/** Write a text as %q does, cut to fit; bytes beyond ASCII stay. @size  at least 3. returns  @out.
+ */
+const char *go_quote(const char *text, char *out, size_t size);
+
+/* Likewise for a message; valid to the end of the block. */
+#define GO_QUOTED_MAX   512
+#define GO_QUOTED(text) go_quote(text, (char[GO_QUOTED_MAX]){0}, GO_QUOTED_MAX)
+
 #endif

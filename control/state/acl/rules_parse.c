@@ -1,15 +1,17 @@
 #include <errno.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
+#include "control/base/bytes/memory.h"
 #include "control/base/text/json_read.h"
+#include "control/base/text/strconv.h"
 #include "control/config/hcl/hcl.h"
 #include "control/state/acl/rules.h"
 
 #define SYNTAX_TEXT "Failed to parse ACL rules: "
 #define PREFIX      "_prefix"
-#define QUOTED_MAX  256
 
 // Consul prints an invalid rule as a Go structure.
 static const struct {
@@ -29,25 +31,6 @@ struct parser {
         struct acl_rule rule; // what is known of the current one
 };
 
-// A scalar as Go's %q prints it, cut to fit.
-struct quoted {
-        char text[QUOTED_MAX];
-};
-
-static struct quoted quote(const char *text)
-{
-        struct quoted out = {"\""};
-        size_t at = 1;
-
-        for (; *text != '\0' && at < QUOTED_MAX - 4; text++) {
-                if (strchr("\"\\\n\t", *text) != NULL)
-                        out.text[at++] = '\\';
-                out.text[at++] = (char)(*text == '\n' ? 'n' : *text == '\t' ? 't' : *text);
-        }
-        out.text[at] = '"';
-        return out;
-}
-
 static bool has_intentions(const struct parser *p)
 {
         return p->rule.resource == ACL_SERVICE || p->rule.resource == ACL_IDENTITY;
@@ -63,11 +46,10 @@ static bool refuse_type(const struct parser *p, const char *expected)
 static bool refuse_rule(const struct parser *p, const char *field, const char *policy,
                         const char *intentions)
 {
-        const struct quoted values[] = {quote(p->rule.name), quote(policy), quote(intentions)};
-
         snprintf(p->error->text, ACL_ERROR_MAX, "Invalid %s %s: &acl.%s:%s, Policy:%s%s%s%s}",
-                 p->keyword, field, go_rules[p->rule.resource].head, values[0].text, values[1].text,
-                 has_intentions(p) ? ", Intentions:" : "", has_intentions(p) ? values[2].text : "",
+                 p->keyword, field, go_rules[p->rule.resource].head, GO_QUOTED(p->rule.name),
+                 GO_QUOTED(policy), has_intentions(p) ? ", Intentions:" : "",
+                 has_intentions(p) ? GO_QUOTED(intentions) : "",
                  go_rules[p->rule.resource].has_enterprise_field
                      ? ", EnterpriseRule:acl.EnterpriseRule{}"
                      : "");
@@ -138,22 +120,25 @@ static bool parse_names(struct parser *p, json_t *block)
 
         json_object_foreach(block, p->rule.name, bodies)
         {
-                if (!each_block(p, bodies, parse_body))
+                // Consul reads `key { policy = "read" }` as a rule for the name "policy".
+                if (json_is_string(bodies) && strcasecmp(p->rule.name, "policy") == 0) {
+                        if (!add(p, p->rule.resource, json_string_value(bodies)))
+                                return refuse_rule(p, "policy", json_string_value(bodies), "");
+                } else if (!each_block(p, bodies, parse_body)) {
                         return false;
+                }
         }
         return true;
 }
 
 static bool parse_unnamed(const struct parser *p, const char *access)
 {
-        struct quoted value;
-
         if (access == NULL)
                 return refuse_type(p, "a string");
         if (*access == '\0' || add(p, p->rule.resource, access))
                 return true;
-        value = quote(access);
-        snprintf(p->error->text, ACL_ERROR_MAX, "Invalid %s policy: %s", p->keyword, value.text);
+        snprintf(p->error->text, ACL_ERROR_MAX, "Invalid %s policy: %s", p->keyword,
+                 GO_QUOTED(access));
         return false;
 }
 
@@ -182,6 +167,26 @@ static bool parse_keyword(struct parser *p, json_t *value)
         return p->rule.is_prefix || parse_unnamed(p, json_string_value(value));
 }
 
+// HCL's JSON allows a comma before a closing bracket. returns  a copy without them, to be freed.
+static char *blank_trailing_commas(const char *text, size_t length)
+{
+        char *copy = memcpy(memory_get(length), text, length);
+        bool is_quoted = false;
+        size_t previous = 0;
+
+        for (size_t i = 0; i < length; i++) {
+                if (is_quoted && text[i] == '\\')
+                        i++;
+                else if (text[i] == '"')
+                        is_quoted = !is_quoted;
+                else if (!is_quoted && (text[i] == '}' || text[i] == ']') && text[previous] == ',')
+                        copy[previous] = ' ';
+                if (!is_quoted && (unsigned char)text[i] > ' ')
+                        previous = i;
+        }
+        return copy;
+}
+
 static json_t *read_tree(const char *text, size_t length, struct acl_error *error)
 {
         struct hcl_error hcl;
@@ -192,8 +197,11 @@ static json_t *read_tree(const char *text, size_t length, struct acl_error *erro
         while (at < length && (unsigned char)text[at] <= ' ')
                 at++;
         if (at < length && text[at] == '{') {
+                char *strict = blank_trailing_commas(text, length);
+
                 // Of a repeated key only the last would count, and a deny rule could be lost.
-                tree = json_read(text, length, JSON_REJECT_DUPLICATES, &json);
+                tree = json_read(strict, length, JSON_REJECT_DUPLICATES, &json);
+                free(strict);
                 if (tree == NULL)
                         snprintf(error->text, ACL_ERROR_MAX, SYNTAX_TEXT "%d:%d: %s", json.line,
                                  json.column, json.text);

@@ -110,7 +110,7 @@ static enum acl_outcome check_rule(struct acl_request *r, const json_t *rule, co
                 return acl_fail(r, "Invalid Binding Rule: no BindName is set");
         if (!is_templated && strcmp(type, "service") != 0 && strcmp(type, "node") != 0 &&
             strcmp(type, "role") != 0)
-                return acl_fail(r, "Invalid Binding Rule: unknown BindType \"%s\"", type);
+                return acl_fail(r, "Invalid Binding Rule: unknown BindType %s", GO_QUOTED(type));
         if (!is_templated && json_object_get(rule, "BindVars") != NULL)
                 return acl_fail(r, "invalid Binding Rule: BindVars cannot be set when BindType is "
                                    "not templated-policy.");
@@ -140,7 +140,7 @@ enum acl_outcome acl_set_binding_rule(struct acl_request *r)
                 return acl_fail(r, "Invalid Binding Rule: no AuthMethod is set");
         method = acl_show(r->model, acl_model_get(r->model, ACL_AUTH_METHODS, name));
         if (method == NULL)
-                return acl_fail(r, "cannot find auth method with name \"%s\"", name);
+                return acl_fail(r, "cannot find auth method with name %s", GO_QUOTED(name));
         acl_guard(r, ACL_AUTH_METHODS, name);
         if (old == NULL)
                 acl_set_text(rule, "ID", r->fresh_ids[0]);
@@ -168,11 +168,11 @@ static enum acl_outcome bind_rule(struct acl_request *r, const json_t *rule,
         if (auth_selects(r->input_for, json_text(rule, "Selector"), r->input, &error) <= 0)
                 return ACL_DONE;
         if (!find_target(r, rule, variables, &to, &error))
-                return acl_fail(r, "cannot compute \"%s\" bind name for bind target: %s", to.type,
-                                error.text);
+                return acl_fail(r, "cannot compute %s bind name for bind target: %s",
+                                GO_QUOTED(to.type), error.text);
         if (!is_valid_target(&to))
-                return acl_fail(r, "computed \"%s\" bind name for bind target is invalid: \"%s\"",
-                                to.type, to.name);
+                return acl_fail(r, "computed %s bind name for bind target is invalid: %s",
+                                GO_QUOTED(to.type), GO_QUOTED(to.name));
         if (strcmp(to.type, "service") == 0)
                 add_item(r->answer, "ServiceIdentities", json_pack("{ss}", "ServiceName", to.name));
         else if (strcmp(to.type, "node") == 0)
@@ -234,7 +234,8 @@ enum acl_outcome acl_login(struct acl_request *r)
                 return acl_fail(r, "do not provide a token when logging in");
         r->answer = acl_show(r->model, acl_model_get(r->model, ACL_AUTH_METHODS, name));
         if (r->answer == NULL)
-                return acl_fail(r, ACL_NOT_FOUND_TEXT ": auth method \"%s\" not found", name);
+                return acl_fail(r, ACL_NOT_FOUND_TEXT ": auth method %s not found",
+                                GO_QUOTED(name));
         // The method may have changed while the bearer token was being verified.
         if (r->input == NULL || !json_equal(r->answer, method))
                 return ACL_NEEDS_FIELDS;

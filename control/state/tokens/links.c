@@ -25,7 +25,7 @@ static enum acl_outcome check_link(struct acl_request *r, enum acl_kind holder, 
         const char *fault = uuid_lookup_fault(id, text), *noun = acl_kinds[kind].noun;
 
         if (target == NULL && *id == '\0')
-                return acl_fail(r, "No such ACL %s with name \"%s\"", noun, name);
+                return acl_fail(r, "No such ACL %s with name %s", noun, GO_QUOTED(name));
         if (target == NULL && fault != NULL)
                 return holder == ACL_ROLES
                            ? acl_fail(r, "Failed to apply role upsert request: " LOOKUP_FAILED,
@@ -36,7 +36,7 @@ static enum acl_outcome check_link(struct acl_request *r, enum acl_kind holder, 
                 return acl_fail(
                     r, "Failed to apply role upsert request: No such policy with ID: %s", id);
         if (target == NULL)
-                return acl_fail(r, "No such ACL %s with ID \"%s\"", noun, id);
+                return acl_fail(r, "No such ACL %s with ID %s", noun, GO_QUOTED(id));
         *key = json_string(target->row->document.name);
         json_object_clear(link);
         json_object_set(link, "ID", *key);
@@ -67,11 +67,11 @@ static enum acl_outcome check_service(struct acl_request *r, enum acl_kind holde
         if (json_schema_bool(r->answer, "Local") &&
             json_array_size(json_object_get(item, "Datacenters")) > 0)
                 return acl_fail(
-                    r,
-                    "Service identity \"%s\" cannot specify a list of datacenters on a local token",
-                    name);
+                    r, "Service identity %s cannot specify a list of datacenters on a local token",
+                    GO_QUOTED(name));
         if (!acl_is_identity_name(name))
-                return acl_fail(r, "Service identity \"%s\" has an invalid name. " ALLOWED, name);
+                return acl_fail(r, "Service identity %s has an invalid name. " ALLOWED,
+                                GO_QUOTED(name));
         *key = json_string(name);
         return ACL_DONE;
 }
@@ -100,9 +100,10 @@ static enum acl_outcome check_templated(struct acl_request *r, enum acl_kind hol
                 return acl_fail(r, "templated policy is missing the template name field on this %s",
                                 acl_kinds[holder].noun);
         if (acl_template_id(name) == NULL)
-                return acl_fail(r, "no such ACL templated policy with Name \"%s\"", name);
+                return acl_fail(r, "no such ACL templated policy with Name %s", GO_QUOTED(name));
         if (wrong != NULL)
-                return acl_fail(r, "validation error for templated policy \"%s\": %s", name, wrong);
+                return acl_fail(r, "validation error for templated policy %s: %s", GO_QUOTED(name),
+                                wrong);
         acl_set_text(item, "TemplateID", acl_template_id(name));
         *key = json_sprintf("%s %s", name, variable);
         return ACL_DONE;

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "control/base/text/json_text.h"
+#include "control/base/text/strconv.h"
 #include "control/state/tokens/request.h"
 
 // Documents of one change, so that applying it takes a few milliseconds.
