@@ -107,32 +107,38 @@ static const char *find_path_secret(const char *target)
         return NULL;
 }
 
-// The name may be percent-encoded, and is still taken for the token's.
-static bool is_token_param(const char *param)
+// The name may be percent-encoded. A secret looks like an accessor ID, and is mistaken for one.
+// returns  the plain name if the value may be a secret, or NULL.
+static const char *secret_param(const char *param)
 {
-        char name[sizeof("%74%6f%6b%65%6e")] = "";
+        char name[3 * sizeof("accessor")] = "";
         size_t len = strcspn(param, "=&?");
 
         if (len >= sizeof(name) || param[len] != '=')
-                return false;
+                return NULL;
         memcpy(name, param, len);
-        return uri_unescape(name) == NULL && strcmp(name, "token") == 0;
+        if (uri_unescape(name) != NULL)
+                return NULL;
+        if (strcmp(name, "accessor") == 0)
+                return "accessor";
+        return strcmp(name, "token") == 0 ? "token" : NULL;
 }
 
 void api_hide_secrets(const char *target, char *out, size_t size)
 {
-        static const char param[] = "token=";
         const char *secret = find_path_secret(target);
         size_t len = 0;
 
         for (const char *at = target; *at != '\0' && len + 1 < size;) {
+                const char *param = *at == '?' || *at == '&' ? secret_param(at + 1) : NULL;
+
                 if (at == secret) {
                         at += strcspn(at, "?");
                         secret = NULL;
                         len += (size_t)snprintf(out + len, size - len, "%s", HIDDEN);
-                } else if ((*at == '?' || *at == '&') && is_token_param(at + 1)) {
+                } else if (param != NULL) {
                         len +=
-                            (size_t)snprintf(out + len, size - len, "%c%s%s", *at, param, HIDDEN);
+                            (size_t)snprintf(out + len, size - len, "%c%s=%s", *at, param, HIDDEN);
                         at += 1 + strcspn(at + 1, "&");
                 } else {
                         out[len++] = *at++;

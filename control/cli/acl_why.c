@@ -15,7 +15,7 @@ static const struct flag flags[] = {CLIENT_FLAGS};
 const struct flag_set acl_why_flag_set = {
     "Usage: lictor acl why [options] TOKEN OPERATION [NAME]",
     "  Tells whether a token may do something, which rule of which policy decides, and what would\n"
-    "  allow it. TOKEN is an accessor ID or \"anonymous\", which need acl:read, or \"self\".\n"
+    "  allow it. TOKEN is \"self\", a secret, or with acl:read an accessor ID or \"anonymous\".\n"
     "  The exit status is 0 if it is allowed, 2 if it is denied, and 1 after an error.\n"
     "\n"
     "      $ lictor acl why self service:write web",
@@ -37,9 +37,35 @@ static char *make_path(const char *token, const char *operation, const char *nam
         return path;
 }
 
+// Secrets and accessor IDs look alike, so the operand is first tried in the header, which is not
+// logged. returns  the operand for make_path(), or NULL after an error has been printed.
+static const char *adopt_secret(struct client_options *options, const char *token)
+{
+        const struct client_call call = {.method = "GET", .path = "/v1/acl/token/self"};
+        struct client_options as_holder = *options;
+        struct client_reply reply;
+        char error[512];
+        int ret;
+
+        if (*token == '\0' || strcmp(token, "self") == 0 || strcmp(token, "anonymous") == 0)
+                return token;
+        as_holder.token = token;
+        ret = client_send(&as_holder, &call, &reply, error, sizeof(error));
+        if (ret == 0 && reply.status == 403) {
+                free(reply.body);
+                return token;
+        }
+        if (client_judge(ret, error, "Error explaining the right", false, &reply) != 0)
+                return NULL;
+        free(reply.body);
+        *options = as_holder;
+        return "self";
+}
+
 static int print_verdict(const struct client_reply *reply)
 {
-        static const char *const fields[] = {"AccessorID", "Rule", "Source", "Reason", "Remedy"};
+        static const char *const fields[] = {"AccessorID", "Rule",    "Source",
+                                             "Reason",     "Skipped", "Remedy"};
         json_t *answer = json_loadb(reply->body, reply->length, 0, NULL);
         bool is_allowed = json_is_true(json_object_get(answer, "Allowed"));
 
@@ -70,6 +96,7 @@ int command_acl_why(int argc, char *const argv[])
 {
         struct client_options options = {0};
         struct client_reply reply;
+        const char *token;
         char *path;
         int rest = 0, status;
         enum flags_outcome outcome = flags_parse(&acl_why_flag_set, argc, argv, &options, &rest);
@@ -82,7 +109,10 @@ int command_acl_why(int argc, char *const argv[])
                       stderr);
                 return 1;
         }
-        path = make_path(argv[rest], argv[rest + 1], argc - rest > 2 ? argv[rest + 2] : "");
+        token = adopt_secret(&options, argv[rest]);
+        if (token == NULL)
+                return 1;
+        path = make_path(token, argv[rest + 1], argc - rest > 2 ? argv[rest + 2] : "");
         status = client_ask(&options, &(struct client_call){.method = "GET", .path = path},
                             "Error explaining the right", false, &reply);
         free(path);

@@ -8,6 +8,7 @@ import uuid
 import grpc_client
 import lictor_e2e as e2e
 from consul_peer import Consul, needs_consul
+from test_why import lictor
 
 ROOT = "5f0c1a52-77d3-4e0b-9a41-c2b8e6f3d910"
 
@@ -196,10 +197,29 @@ class Cluster(TokenCase):
             for secret in (ROOT.upper(), ROOT[:-1], "%ff%fe", "x" * 100000, "%3Chidden%3E", "manage"):
                 self.assertEqual(ask(agent, "GET", "agent/self", token=secret)[0], 403, secret[:40])
 
+    def test_acl_why_knows_global_tokens_in_every_datacenter(self):
+        def why(agent, token):
+            result = lictor(agent, "acl", "why", "-token", ROOT, token, "agent:read", "a")
+            return result.stdout + result.stderr
+        policy, _, token = reader(self.leader, Datacenters=["dc3"])
+        self.assertIn("Allowed", why(self.far_client, token["AccessorID"]))
+        self.assertIn("default policy is deny", why(self.asking, "anonymous"))
+        for operand in token["AccessorID"], token["SecretID"]:
+            self.assertRegex(why(self.leader, operand), f'Skipped: +policy "{policy["Name"]}" of role .* dc1')
+        for operand in put(self.leader, "acl/token", {"Local": True})["AccessorID"], "nonsense":
+            self.assertIn("no valid token", why(self.asking, operand))
+
+    def test_an_invalid_name_is_quoted(self):
+        body = {"ServiceIdentities": [{"ServiceName": 'a"\n\x01'}]}
+        self.assertIn(r'"a\"\n\x01" has', ask(self.leader, "PUT", "acl/token", body)[1])
+
     def test_secrets_stay_out_of_logs_and_reports(self):
         put(self.client, "agent/token/dns", {"Token": ROOT})
         self.assertEqual(os.stat(os.path.join(self.client.folder, "data/acl-tokens.json")).st_mode & 0o777, 0o600)
         for agent in self.all:
+            self.assertIn("Allowed", lictor(agent, "acl", "why", ROOT, "acl:write").stdout)
+            self.assertEqual(ask(agent, "GET", f"acl/why?operation=acl:read&accessor={ROOT}")[0], 404)
+            self.assertLogged("acl:read&accessor=<hidden>", agent)
             self.assertNotIn(ROOT, str(ask(agent, "GET", "agent/self")) + agent.log())
 
 

@@ -158,12 +158,9 @@ const struct acl_identity *tokens_resolve(struct tokens *tokens, const char *sec
         return identity;
 }
 
-const char *tokens_secret_of(struct tokens *tokens, const char *accessor)
+struct acl_identity *tokens_compile(struct tokens *tokens, const json_t *grant)
 {
-        const struct acl_entry *token =
-            uses_store(tokens) ? acl_model_get(tokens->model, ACL_TOKENS, accessor) : NULL;
-
-        return token != NULL ? token->key : NULL;
+        return acl_compile(&tokens->compiler, grant);
 }
 
 // --- Start and end.

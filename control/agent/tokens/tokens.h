@@ -92,8 +92,8 @@ void tokens_listen(struct tokens *tokens, struct tokens_listener *listener);
 /** Remove a listener; does nothing for a zeroed or removed one. */
 void tokens_unlisten(struct tokens_listener *listener);
 
-/** On a server: a token's secret, borrowed until the store changes; NULL for an unknown one. */
-const char *tokens_secret_of(struct tokens *tokens, const char *accessor);
+/** A grant's rights in this datacenter. returns  a new reference. */
+struct acl_identity *tokens_compile(struct tokens *tokens, const json_t *grant);
 
 /** Begin or end the leader's duties. NULL is allowed. */
 void tokens_set_leading(struct tokens *tokens, bool leading);

@@ -1,55 +1,128 @@
 // GET /v1/acl/why?operation=service:write&name=web[&accessor=ID]: which rule decides.
 
+#include <stdlib.h>
+#include <string.h>
+
 #include "control/agent/rights/rights.h"
+#include "control/agent/tokens/call.h"
 #include "control/api/handlers.h"
 #include "control/api/read.h"
 #include "control/api/relay.h"
+#include "control/base/bytes/ascii.h"
+#include "control/base/bytes/memory.h"
+#include "control/base/text/json_text.h"
 #include "control/state/acl/explain.h"
+#include "control/state/tokens/grant.h"
 
-// returns  NULL when the request has been refused.
-static const struct acl_identity *subject_of(const struct api *api, struct http_request *request)
+struct inquiry {
+        const struct agent *agent;
+        struct http_request *request;
+        enum acl_resource resource;
+        enum acl_access access;
+        struct acl_call *call;
+};
+
+// @grant  the subject's, or NULL.
+static void reply(const struct inquiry *inquiry, const struct acl_identity *subject,
+                  const json_t *grant)
 {
-        const char *accessor = api_param(request, "accessor"), *secret, *error = NULL;
-        const struct acl_identity *identity = NULL;
+        const char *name = api_param(inquiry->request, "name");
+        json_t *answer = acl_explain(subject, inquiry->resource, inquiry->access, name);
 
-        if (*accessor == '\0')
-                return api_identity(request);
-        if (!api_require(request, ACL_ACL, ACL_READ, ""))
-                return NULL;
-        secret = tokens_secret_of(api->agent->tokens, accessor);
-        if (secret != NULL)
-                identity = tokens_resolve(api->agent->tokens, secret, &error);
-        if (identity == NULL)
+        if (json_object_set_new(answer, "AccessorID", json_string(acl_identity_accessor(subject))) <
+            0) {
+                json_decref(answer);
+                http_reply_text(inquiry->request, 400, "name must be UTF-8");
+                return;
+        }
+        json_object_set_new(
+            answer, "Skipped",
+            acl_grant_skipped(grant, inquiry->agent->config->datacenter, inquiry->resource, name));
+        api_reply_value(inquiry->request, answer);
+}
+
+static bool is_local_elsewhere(const struct agent *agent, const json_t *answer)
+{
+        return json_is_true(json_object_get(json_object_get(answer, "Token"), "Local")) &&
+               !text_equal_fold(json_text(answer, "SourceDatacenter"), agent->config->datacenter);
+}
+
+static void on_token(void *take_inquiry, json_t *answer, const char *error)
+{
+        struct inquiry *inquiry = take_inquiry;
+        struct http_request *request = inquiry->request;
+        json_t *grant = acl_grant_of_expanded(answer);
+
+        http_request_on_cancel(request, NULL, NULL);
+        if (*api_param(request, "accessor") == '\0') {
+                reply(inquiry, api_identity(request), grant);
+        } else if (error != NULL && strstr(error, ACL_NOT_FOUND_TEXT) == NULL &&
+                   strstr(error, "index error") == NULL) {
+                api_reply_refusal(request, error);
+        } else if (grant == NULL || is_local_elsewhere(inquiry->agent, answer)) {
                 http_reply_text(request, 404,
                                 "no valid token of this datacenter has that accessor ID");
-        return identity;
+        } else {
+                struct acl_identity *subject = tokens_compile(inquiry->agent->tokens, grant);
+
+                reply(inquiry, subject, grant);
+                acl_identity_release(subject);
+        }
+        json_decref(grant);
+        free(inquiry);
+}
+
+static void on_cancelled(void *take_inquiry)
+{
+        struct inquiry *inquiry = take_inquiry;
+
+        acl_call_cancel(inquiry->call);
+        free(inquiry);
+}
+
+// By a call, because a secondary datacenter may not store the token.
+static void read_token(const struct inquiry *asked, const char *secret)
+{
+        const char *accessor = api_param(asked->request, "accessor"),
+                   *own = *secret != '\0' ? secret : ACL_ANONYMOUS_SECRET;
+        const bool is_self = *accessor == '\0';
+        struct inquiry *inquiry = memory_get(sizeof(*inquiry));
+
+        *inquiry = *asked;
+        inquiry->call = acl_call_start(
+            asked->agent->tokens, "ACL.TokenRead",
+            json_pack("{sososssbsb}", "Token", json_string_nocheck(secret), "TokenID",
+                      json_string_nocheck(is_self ? own : accessor), "TokenIDType",
+                      is_self ? "secret" : "accessor", "Expanded", true, "AllowStale", true),
+            on_token, inquiry);
+        if (inquiry->call != NULL)
+                http_request_on_cancel(asked->request, on_cancelled, inquiry);
+        else
+                on_token(inquiry, NULL, ACL_BUSY_TEXT);
 }
 
 void api_acl_why(struct http_request *request, void *app)
 {
-        const struct acl_identity *subject;
-        enum acl_resource resource;
-        enum acl_access access;
-        json_t *answer;
+        const struct api *api = app;
+        const bool is_self = *api_param(request, "accessor") == '\0';
+        struct inquiry inquiry = {.agent = api->agent, .request = request};
 
         if (api_identity(request) == NULL) {
                 http_reply_text(request, 401, "ACL support disabled");
                 return;
         }
-        if (!acl_operation_parse(api_param(request, "operation"), &resource, &access)) {
+        if (!acl_operation_parse(api_param(request, "operation"), &inquiry.resource,
+                                 &inquiry.access)) {
                 http_reply_text(request, 400,
                                 "operation must be RESOURCE:read, RESOURCE:write or key:list");
                 return;
         }
-        subject = api_check_read(app, request) ? subject_of(app, request) : NULL;
-        if (subject == NULL)
+        if (!api_check_read(app, request) ||
+            (!is_self && !api_require(request, ACL_ACL, ACL_READ, "")))
                 return;
-        answer = acl_explain(subject, resource, access, api_param(request, "name"));
-        if (json_object_set_new(answer, "AccessorID",
-                                json_string(acl_identity_accessor(subject))) == 0) {
-                api_reply_value(request, answer);
-                return;
-        }
-        json_decref(answer);
-        http_reply_text(request, 400, "name must be UTF-8");
+        if (is_self && acl_allows(api_identity(request), inquiry.resource, inquiry.access,
+                                  api_param(request, "name")))
+                reply(&inquiry, api_identity(request), NULL);
+        else
+                read_token(&inquiry, api_secret(api, request));
 }

@@ -66,6 +66,23 @@ json_t *acl_grant_of(struct acl_model *model, const struct acl_entry *token)
         return grant;
 }
 
+json_t *acl_grant_of_expanded(const json_t *answer)
+{
+        json_t *grant = json_pack("{sOsO?s[]}", "Token", json_object_get(answer, "Token"), "Roles",
+                                  json_object_get(answer, "ExpandedRoles"), "Policies");
+        json_t *ids = acl_grant_links(grant, ACL_POLICIES), *policy;
+        size_t i;
+
+        // The others are synthetic, and are made again with their sources.
+        json_array_foreach(json_object_get(answer, "ExpandedPolicies"), i, policy)
+        {
+                if (acl_list_find(ids, NULL, json_text(policy, "ID")) != NULL)
+                        json_array_append(json_object_get(grant, "Policies"), policy);
+        }
+        json_decref(ids);
+        return grant;
+}
+
 static void add_policy(json_t *policies, json_t *take_policy, const char *what, const char *name,
                        const json_t *holder)
 {
@@ -186,6 +203,37 @@ static uint64_t chain_hash(const struct acl_compiler *compiler, uint64_t hash, c
         return lictor_siphash64(compiler->key, pair, sizeof(pair));
 }
 
+static bool applies_in(const json_t *policy, const char *datacenter)
+{
+        const json_t *scope = json_object_get(policy, "Datacenters");
+
+        return json_array_size(scope) == 0 || acl_list_find(scope, NULL, datacenter) != NULL;
+}
+
+json_t *acl_grant_skipped(const json_t *grant, const char *datacenter, enum acl_resource resource,
+                          const char *name)
+{
+        json_t *policies = acl_grant_policies(grant), *text = NULL;
+        struct acl_authorizer *authorizer;
+        struct acl_identity *identity;
+        const struct acl_rule *rule;
+
+        for (size_t i = json_array_size(policies); i-- > 0;) {
+                if (applies_in(json_array_get(policies, i), datacenter))
+                        json_array_remove(policies, i);
+        }
+        authorizer = compile_policies(policies);
+        identity = acl_identity_create("", authorizer, ACL_DEFAULT_DENY);
+        rule = acl_deciding_rule(identity, resource, name);
+        if (rule != NULL)
+                text = json_sprintf("%s has a matching rule, but its datacenters do not include %s",
+                                    rule->source, datacenter);
+        acl_identity_release(identity);
+        acl_authorizer_release(authorizer);
+        json_decref(policies);
+        return text;
+}
+
 struct acl_identity *acl_compile(struct acl_compiler *compiler, const json_t *grant)
 {
         json_t *policies = acl_grant_policies(grant);
@@ -194,10 +242,8 @@ struct acl_identity *acl_compile(struct acl_compiler *compiler, const json_t *gr
 
         for (size_t i = json_array_size(policies); i-- > 0;) {
                 const json_t *policy = json_array_get(policies, i);
-                const json_t *scope = json_object_get(policy, "Datacenters");
 
-                if (json_array_size(scope) > 0 &&
-                    acl_list_find(scope, NULL, compiler->datacenter) == NULL) {
+                if (!applies_in(policy, compiler->datacenter)) {
                         json_array_remove(policies, i);
                         continue;
                 }

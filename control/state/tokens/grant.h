@@ -10,6 +10,8 @@
 
 /** A stored token's grant. returns  a new reference. */
 json_t *acl_grant_of(struct acl_model *model, const struct acl_entry *token);
+/** Likewise from an answer of ACL.TokenRead with "Expanded"; NULL if it has no token. */
+json_t *acl_grant_of_expanded(const json_t *answer);
 
 /** The IDs of the roles or policies that a grant links to, each once. returns  a new array. */
 json_t *acl_grant_links(const json_t *grant, enum acl_kind kind);
@@ -19,6 +21,10 @@ json_t *acl_grant_links(const json_t *grant, enum acl_kind kind);
  * member "Source" that says where it comes from. returns  a new array.
  */
 json_t *acl_grant_policies(const json_t *grant);
+
+/** Name a policy that matches but is for other datacenters. returns  a new string, or NULL. */
+json_t *acl_grant_skipped(const json_t *grant, const char *datacenter, enum acl_resource resource,
+                          const char *name);
 
 /* Compiles grants. Those with equal rules share an authorizer. */
 struct acl_compiler {
