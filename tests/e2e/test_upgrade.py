@@ -207,7 +207,7 @@ class Cluster(TestCase):
     def test_a_client_keeps_the_token_it_was_given_and_waits_for_servers(self):
         acl = {"enabled": True, "default_policy": "deny"}
         server = self.enterContext(Agent({"acl": {**acl, "tokens": {"initial_management": "root", "default": "root"}}}))
-        client = joining(server, "client", server=False, acl=acl)
+        client = joining(server, "client", server=False, acl={**acl, "tokens": {"default": "other"}})
         client.config["ports"]["health"] = free_port()
         self.enterContext(client)
         eventually(lambda: client.request("PUT", "/v1/agent/token/default?token=root", {"Token": "root"})[0] == 200)
@@ -218,6 +218,7 @@ class Cluster(TestCase):
                 Repeated(lambda: self.assertIn(b"drain", probe(client))):
             upgrade(client)
             upgrade(server)
+        self.assertLogged('"default" token present in both', client)
         server.signal(signal.SIGSTOP)
         self.addCleanup(server.signal, signal.SIGCONT)
         os.waitpid(server.process.pid, os.WUNTRACED)

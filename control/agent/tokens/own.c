@@ -91,6 +91,19 @@ void tokens_inherit(struct tokens *tokens, json_t *given)
 {
         if (tokens == NULL)
                 return;
+        for (enum own_token which = 0; which < OWN_TOKEN_COUNT; which++) {
+                const char *name = config_token_name(which),
+                           *configured = json_text(tokens->config->tokens, name);
+
+                // Of a persisted one, own_tokens_load() has warned.
+                if (json_object_get(given, name) != NULL &&
+                    json_object_get(tokens->given, name) == NULL && *configured != '\0' &&
+                    strcmp(configured, json_text(given, name)) != 0)
+                        log_warn(tokens->agent->log, "agent",
+                                 "\"%s\" token present in both the configuration and the former "
+                                 "process, using the one that was set by API until a reload",
+                                 name);
+        }
         json_object_update(tokens->given, given);
         choose(tokens);
 }
