@@ -68,6 +68,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
     def serve(self):
         self.server.paths.append(self.path)
+        self.server.is_open.wait()
         body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
         if self.path == "/":
             status, answer = self.aws(body)
@@ -134,6 +135,8 @@ class Provider(http.server.ThreadingHTTPServer):
         super().__init__(("127.0.0.1", 0), Handler)
         self.url = f"http{'s' * bool(key)}://127.0.0.1:{self.server_port}"
         self.paths, self.keys, self.accounts, self.reviewer, self.role_id = [], [], {}, "", "AROA1"
+        self.is_open = threading.Event()
+        self.is_open.set()
         if key:
             self.ca = key.certificate()
             with open(key.path + ".crt", "w", encoding="ascii") as file:

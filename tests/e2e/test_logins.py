@@ -1,4 +1,5 @@
 """The auth methods against mock providers."""
+import concurrent.futures
 import os
 import subprocess
 
@@ -42,8 +43,11 @@ class Logins(TokenCase):
 
     def test_discovered_keys_are_cached_until_they_change(self):
         url, self.https.keys = self.https.url, [self.key]
-        self.method("jwt", {**SUBJECT, "OIDCDiscoveryURL": url, "OIDCDiscoveryCACert": self.https.ca})
-        self.assertEqual(self.login(self.key.jwt(iss=url)), "web")
+        config = {**SUBJECT, "OIDCDiscoveryURL": url, "OIDCDiscoveryCACert": self.https.ca}
+        self.method("jwt", config)
+        self.assertIn("unsupported algorithm", self.login(self.key.jwt(iss=url)))
+        self.method("jwt", {**config, "JWTSupportedAlgs": ["ES256"]})
+        self.assertEqual(self.login(self.key.jwt(iss=url, unrelated=2**64)), "web")
         self.https.paths.clear()
         self.assertIn("different provider", self.login(self.key.jwt(iss="another")))
         self.assertIn("expired", self.login(self.key.jwt(iss=url, exp=5)))
@@ -51,6 +55,25 @@ class Logins(TokenCase):
         self.https.keys = [self.other]
         self.assertEqual(self.login(self.other.jwt(iss=url)), "web")
         self.assertIn("signature", self.login(self.key.jwt(iss=url)))
+        self.assertEqual(self.https.paths, ["/keys"] * 2)
+
+    def test_bad_signatures_share_a_fetch_and_leave_room_for_good_ones(self):
+        self.http.keys, good, bad = [self.key], self.key.jwt(), self.other.jwt()
+        self.method("jwt", {**SUBJECT, "JWKSURL": self.http.url + "/keys"})
+        self.assertEqual(self.login(good), "web")
+        self.http.paths.clear()
+        self.http.is_open.clear()
+        with concurrent.futures.ThreadPoolExecutor(130) as pool:
+            try:
+                # One fetches and 128 wait.
+                ended = concurrent.futures.as_completed([pool.submit(self.login, bad) for _ in range(130)])
+                self.assertRegex(next(ended).result(), "^429")
+                self.assertEqual(self.login(good), "web")
+            finally:
+                self.http.is_open.set()
+            for login in ended:
+                self.assertIn("signature", login.result())
+        self.assertLessEqual(len(self.http.paths), 2)
 
     def test_a_source_of_keys_must_work(self):
         for config, text in (({"JWKSURL": self.https.url + "/keys", "JWKSCACert": self.other.certificate()}, "certif"),

@@ -11,6 +11,8 @@
 #define RETRIES_MAX    6
 #define KEY_SET_AGE_MS 300000 // how long a withdrawn key may still be accepted
 #define KEY_SETS_MAX   256
+// Logins that wait because no cached key fits. Anybody can make those, so they get a part only.
+#define DOUBTFUL_MAX (LOGINS_MAX / 4)
 
 struct login {
         struct tokens *tokens;
@@ -24,7 +26,15 @@ struct login {
         uv_timer_t timer;
         struct ask *ask;
         unsigned retries;
-        bool is_working, from_cache;
+        bool is_working;
+
+        // One login of a method fetches its keys, and the others wait for it.
+        LIST_ENTRY(login) entry;
+        const struct login *awaited;
+        bool is_fetching, keeps_discovery;
+        uint64_t started_ns;
+        uint64_t keys_ns;  // when the fetch of its keys began; 0 without keys
+        uint64_t until_ms; // when they leave the cache
 };
 
 static void free_login(uv_handle_t *timer)
@@ -32,6 +42,7 @@ static void free_login(uv_handle_t *timer)
         struct login *login = timer->data;
 
         login->tokens->login_count--;
+        LIST_REMOVE(login, entry);
         json_decref(login->attempt.config);
         json_decref(login->attempt.replies);
         json_decref(login->attempt.fields);
@@ -41,11 +52,33 @@ static void free_login(uv_handle_t *timer)
         free(login);
 }
 
+static void seek_keys(uv_timer_t *timer);
+static void on_fetch_failed(uv_timer_t *timer);
+
+// @error  NULL: the waiting logins find the keys in the cache, or one of them fetches next.
+static void end_fetch(struct login *fetcher, const struct acl_error *error)
+{
+        if (!fetcher->is_fetching)
+                return;
+        fetcher->is_fetching = false;
+        for (struct login *login = LIST_FIRST(&fetcher->tokens->logins); login != NULL;
+             login = LIST_NEXT(login, entry)) {
+                if (login->awaited != fetcher)
+                        continue;
+                login->awaited = NULL;
+                if (error != NULL)
+                        login->attempt.error = *error;
+                uv_timer_start(&login->timer, error != NULL ? on_fetch_failed : seek_keys, 0, 0);
+        }
+}
+
 void login_cancel(struct login *take_login)
 {
         if (take_login == NULL)
                 return;
         take_login->done = NULL;
+        take_login->awaited = NULL;
+        end_fetch(take_login, NULL);
         ask_cancel(take_login->ask);
         if (!take_login->is_working)
                 uv_close((uv_handle_t *)&take_login->timer, free_login);
@@ -59,6 +92,13 @@ static void finish(struct login *login, const char *error)
                 error = "out of memory";
         login->done(login->arg, error == NULL ? fields : NULL, error);
         login_cancel(login);
+}
+
+static void on_fetch_failed(uv_timer_t *timer)
+{
+        struct login *login = timer->data;
+
+        finish(login, login->attempt.error.text);
 }
 
 static void step_in_pool(uv_work_t *work)
@@ -137,9 +177,76 @@ static void keep_key_set(const struct login *login)
         if (json_object_size(sets) >= KEY_SETS_MAX)
                 json_object_clear(sets);
         json_object_set_new(sets, json_text(login->method, "Name"),
-                            json_pack("{sOsOsI}", "Method", login->method, "Replies",
-                                      login->attempt.replies, "Until",
-                                      (json_int_t)uv_now(login->timer.loop) + KEY_SET_AGE_MS));
+                            json_pack("{sOsOsIsI}", "Method", login->method, "Replies",
+                                      login->attempt.replies, "Until", (json_int_t)login->until_ms,
+                                      "Fetched", (json_int_t)login->keys_ns));
+}
+
+// returns  whether the cache has newer keys than the login had.
+static bool take_cached_keys(struct login *login)
+{
+        const json_t *cached =
+            json_object_get(login->tokens->key_sets, json_text(login->method, "Name"));
+        const uint64_t until_ms = (uint64_t)json_schema_int(cached, "Until"),
+                       keys_ns = (uint64_t)json_schema_int(cached, "Fetched");
+
+        if (keys_ns <= login->keys_ns || uv_now(login->timer.loop) >= until_ms ||
+            !json_equal(json_object_get(cached, "Method"), login->method))
+                return false;
+        json_decref(login->attempt.replies);
+        login->attempt.replies = json_deep_copy(json_object_get(cached, "Replies"));
+        login->keys_ns = keys_ns;
+        login->until_ms = until_ms;
+        return true;
+}
+
+// The replies are the discovery document, if the method has one, and then the keys.
+static void begin_fetch(struct login *login, bool keeps_discovery)
+{
+        login->is_fetching = true;
+        login->keeps_discovery = keeps_discovery;
+        login->keys_ns = uv_hrtime();
+        if (keeps_discovery) {
+                json_array_remove(login->attempt.replies, 1);
+        } else {
+                json_array_clear(login->attempt.replies);
+                login->until_ms = uv_now(login->timer.loop) + KEY_SET_AGE_MS;
+        }
+        take_step(login);
+}
+
+static void seek_keys(uv_timer_t *timer)
+{
+        struct login *login = timer->data;
+        const struct login *fetcher = NULL;
+        unsigned doubtful_count = 0;
+
+        if (take_cached_keys(login)) {
+                take_step(login);
+                return;
+        }
+        for (const struct login *other = LIST_FIRST(&login->tokens->logins); other != NULL;
+             other = LIST_NEXT(other, entry)) {
+                doubtful_count += other->awaited != NULL && other->keys_ns != 0;
+                if (other->is_fetching && json_equal(other->method, login->method))
+                        fetcher = other;
+        }
+        if (fetcher == NULL)
+                begin_fetch(login, json_array_size(login->attempt.replies) > 1 &&
+                                       uv_now(timer->loop) < login->until_ms);
+        else if (login->keys_ns != 0 && doubtful_count >= DOUBTFUL_MAX)
+                finish(login, ACL_BUSY_TEXT);
+        else
+                login->awaited = fetcher;
+}
+
+static bool needs_keys(const struct login *login)
+{
+        if (login->is_fetching || login->bearer == NULL || auth_type_of(login->method) != &auth_jwt)
+                return false;
+        // The provider may have rotated keys that were asked for before the login began.
+        return login->step == AUTH_ASKS || (login->attempt.has_keys && login->attempt.lacks_key &&
+                                            login->keys_ns < login->started_ns);
 }
 
 static void on_stepped(uv_work_t *work, int status)
@@ -150,16 +257,17 @@ static void on_stepped(uv_work_t *work, int status)
         login->is_working = false;
         if (login->done == NULL) {
                 login_cancel(login);
+        } else if (needs_keys(login)) {
+                seek_keys(&login->timer);
         } else if (login->step == AUTH_ASKS) {
                 send_request(&login->timer);
-        } else if (login->from_cache && login->attempt.lacks_key) {
-                // The provider may have rotated its keys.
-                login->from_cache = false;
-                json_array_clear(login->attempt.replies);
-                take_step(login);
+        } else if (login->keeps_discovery && !login->attempt.has_keys) {
+                // The keys may have moved to another URL.
+                begin_fetch(login, false);
         } else {
-                if (login->attempt.has_keys && !login->from_cache && login->bearer != NULL)
+                if (login->is_fetching && login->attempt.has_keys)
                         keep_key_set(login);
+                end_fetch(login, login->attempt.has_keys ? NULL : &login->attempt.error);
                 finish(login, login->step == AUTH_ACCEPTED ? NULL : login->attempt.error.text);
         }
 }
@@ -167,7 +275,6 @@ static void on_stepped(uv_work_t *work, int status)
 struct login *login_start(struct tokens *tokens, const json_t *method, const char *bearer,
                           login_done_fn done, void *arg)
 {
-        const json_t *cached = json_object_get(tokens->key_sets, json_text(method, "Name"));
         struct login *login = tokens->login_count < LOGINS_MAX ? malloc(sizeof(*login)) : NULL;
 
         if (login == NULL)
@@ -175,6 +282,8 @@ struct login *login_start(struct tokens *tokens, const json_t *method, const cha
         *login = (struct login){
             .tokens = tokens, .method = json_deep_copy(method), .done = done, .arg = arg};
         tokens->login_count++;
+        LIST_INSERT_HEAD(&tokens->logins, login, entry);
+        login->started_ns = uv_hrtime();
         uv_timer_init(&tokens->agent->loop, &login->timer);
         login->timer.data = login->work.data = login;
         login->bearer = bearer != NULL ? strndup(bearer, AUTH_BEARER_MAX + 1) : NULL;
@@ -182,11 +291,8 @@ struct login *login_start(struct tokens *tokens, const json_t *method, const cha
                 login_cancel(login);
                 return NULL;
         }
-        login->from_cache = bearer != NULL &&
-                            json_equal(json_object_get(cached, "Method"), method) &&
-                            uv_now(login->timer.loop) < (uint64_t)json_schema_int(cached, "Until");
-        login->attempt.replies =
-            login->from_cache ? json_deep_copy(json_object_get(cached, "Replies")) : json_array();
+        if (bearer == NULL || !take_cached_keys(login))
+                login->attempt.replies = json_array();
         take_step(login);
         return login;
 }

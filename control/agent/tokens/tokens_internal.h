@@ -16,6 +16,7 @@
 TAILQ_HEAD(acl_calls, acl_call);
 TAILQ_HEAD(cached_tokens, cached_token);
 LIST_HEAD(tokens_listeners, tokens_listener);
+LIST_HEAD(logins, login);
 
 #define TIMED_METHOD_COUNT 13
 
@@ -63,6 +64,7 @@ struct tokens {
 
         struct asker *asker; // for logins; made when first needed
         json_t *key_sets;
+        struct logins logins;
         unsigned login_count;
 
         bool leads, is_initialized;

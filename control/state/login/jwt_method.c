@@ -179,10 +179,18 @@ static bool is_signed(const struct jwt *jwt, const json_t *keys)
         return is_valid;
 }
 
+static bool supports(const json_t *config, const char *algorithm)
+{
+        const json_t *supported = json_object_get(config, "JWTSupportedAlgs");
+
+        if (json_array_size(supported) > 0)
+                return auth_contains(supported, algorithm);
+        return !has(config, "OIDCDiscoveryURL") || strcmp(algorithm, "RS256") == 0;
+}
+
 static enum auth_step verify(struct auth_attempt *attempt, const struct jwt *jwt,
                              const json_t *keys)
 {
-        const json_t *supported = json_object_get(attempt->config, "JWTSupportedAlgs");
         const char *algorithm = json_text(jwt->header, "alg");
 
         if (!is_signed(jwt, keys)) {
@@ -192,7 +200,7 @@ static enum auth_step verify(struct auth_attempt *attempt, const struct jwt *jwt
                                  ? "error verifying token: failed to verify id token signature"
                                  : "no known key successfully validated the token signature");
         }
-        if (json_array_size(supported) > 0 && !auth_contains(supported, algorithm))
+        if (!supports(attempt->config, algorithm))
                 return auth_refuse(
                     attempt,
                     "error validating signature: token signed with unsupported algorithm \"%s\"",
