@@ -1,6 +1,5 @@
 // Grants for heartbeats: PUT gives one, DELETE revokes it.
 
-#include <netinet/in.h>
 #include <stdlib.h>
 
 #include "control/api/handlers.h"
@@ -9,26 +8,10 @@
 #include "control/base/text/json_schema.h"
 #include "control/local/beats/beats.h"
 
-static bool is_loopback(const struct sockaddr *peer)
-{
-        const struct in6_addr *v6;
-
-        if (peer->sa_family == AF_INET)
-                return ntohl(((const struct sockaddr_in *)peer)->sin_addr.s_addr) >> 24 ==
-                       IN_LOOPBACKNET;
-        if (peer->sa_family != AF_INET6)
-                return peer->sa_family == AF_UNIX;
-        v6 = &((const struct sockaddr_in6 *)peer)->sin6_addr;
-        return IN6_IS_ADDR_LOOPBACK(v6) ||
-               (IN6_IS_ADDR_V4MAPPED(v6) && v6->s6_addr[12] == IN_LOOPBACKNET);
-}
-
 // A grant holds a secret, so without ACLs it is given over loopback only.
 static struct api_pending *admit(struct api *api, struct http_request *request)
 {
-        const struct sockaddr *peer = http_request_peer(request);
-
-        if (api_identity(request) != NULL || (peer != NULL && is_loopback(peer)))
+        if (api_identity(request) != NULL || api_is_from_loopback(request))
                 return api_pending_create(api, request);
         http_reply_text(request, 403, "Heartbeat keys are managed over loopback only");
         return NULL;

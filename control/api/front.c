@@ -3,23 +3,47 @@
 #include <string.h>
 
 #include "control/agent/front/front.h"
+#include "control/api/rights/rights.h"
 #include "control/api/routes.h"
+#include "control/state/tokens/model.h"
 #include "lictor/bytes.h"
+
+// This agent cannot resolve tokens, so its own is the only one that it knows.
+static bool is_operator(const struct api *api, const struct http_request *request)
+{
+        const char *token = api->agent->config->follow.token;
+
+        return api_is_from_loopback(request) ||
+               (*token != '\0' && acl_secrets_equal(api_sent_secret(request), token));
+}
 
 bool api_front_refuses(const struct api *api, struct http_request *request)
 {
-        static const char *const served[] = {
-            "/v1/agent/follow",  "/v1/agent/self",     "/v1/agent/host",
-            "/v1/agent/version", "/v1/agent/metrics",  "/v1/agent/metrics/stream",
-            "/v1/agent/monitor", "/v1/agent/reload",   "/v1/agent/leave",
-            "/v1/lictor/dns",    "/v1/lictor/workers", "/v1/lictor/why/",
-            "/v1/lictor/doctor", "/v1/lictor/capture", "/v1/lictor/top"};
+        static const struct {
+                const char *pattern;
+                bool is_public;
+        } served[] = {
+            {"/v1/agent/follow", true},   {"/v1/agent/self", true},
+            {"/v1/agent/host", true},     {"/v1/agent/version", true},
+            {"/v1/agent/metrics", true},  {"/v1/agent/metrics/stream", true},
+            {"/v1/lictor/dns", true},     {"/v1/lictor/workers", true},
+            {"/v1/agent/monitor", false}, {"/v1/agent/reload", false},
+            {"/v1/agent/leave", false},   {"/v1/lictor/why/", false},
+            {"/v1/lictor/doctor", false}, {"/v1/lictor/capture", false},
+            {"/v1/lictor/top", false},
+        };
 
         if (api->agent->front == NULL)
                 return false;
         for (size_t i = 0; i < ARRAY_LEN(served); i++) {
-                if (strcmp(api_route_of(request)->pattern, served[i]) == 0)
+                if (strcmp(api_route_of(request)->pattern, served[i].pattern) != 0)
+                        continue;
+                if (served[i].is_public || is_operator(api, request))
                         return false;
+                http_reply_text(request, 403,
+                                ACL_DENIED_TEXT
+                                ": ask over loopback, or with the token of -follow");
+                return true;
         }
         http_reply_text(request, 501, "This agent answers DNS only; the API is at %s",
                         api->agent->config->follow.url);

@@ -5,7 +5,7 @@
 
 #include "control/api/context.h"
 
-/** Refuse a request that needs a cluster, on such an agent. returns  whether it was refused. */
+/** On such an agent, refuse what needs a cluster or is not for this peer. returns  true then. */
 bool api_front_refuses(const struct api *api, struct http_request *request);
 
 /** GET /v1/agent/follow: how old its answers are. */

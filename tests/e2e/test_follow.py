@@ -1,5 +1,7 @@
 #!/usr/bin/env python3
 """An agent with -follow. Servers of ours stand in for Consul; test_follow_consul.py has the real one."""
+import contextlib
+import http.client
 import itertools
 import json
 import os
@@ -53,6 +55,24 @@ class Follow(TestCase):
             self.assertEqual(fronts[0].get(f"/v1/agent/{path}")[0], 200)
         fronts[0].put("/v1/agent/leave")
         self.assertEqual(fronts[0].wait(), 0)
+
+    def test_peers_beyond_loopback_need_the_token_to_inspect_or_stop_it(self):
+        own = [a for a in subprocess.check_output(["hostname", "-I"], text=True).split() if ":" not in a]
+        if not own:
+            self.skipTest("this host has loopback addresses only")
+
+        def status(front, path, token=""):
+            with contextlib.closing(http.client.HTTPConnection("127.0.0.1", front.http_port,
+                                                               source_address=(own[0], 0))) as link:
+                link.request("PUT" if path in ("agent/reload", "agent/leave") else "GET", f"/v1/{path}?token={token}")
+                return link.getresponse().status
+        with_token = self.front(token="secret").await_copy()
+        for front, token in (with_token, "secreT"), (self.front().await_copy(), ""):
+            for path in ("lictor/why/web", "lictor/capture", "lictor/top", "lictor/doctor", "agent/monitor",
+                         "agent/reload", "agent/leave"):
+                self.assertEqual(status(front, path, token), 403, path)
+            self.assertEqual(status(front, "agent/follow"), 200)
+        self.assertEqual(status(with_token, "lictor/why/web", "secret"), 200)
 
     def test_without_allow_stale_an_answer_shows_every_change_before_it(self):
         front = self.front({"dns_config": {"allow_stale": False}}, watches=0).await_copy()

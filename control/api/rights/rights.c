@@ -1,3 +1,4 @@
+#include <netinet/in.h>
 #include <string.h>
 #include <strings.h>
 
@@ -8,6 +9,23 @@
 #include "control/wire/http/http.h"
 
 #define BEARER "Bearer "
+
+bool api_is_from_loopback(const struct http_request *request)
+{
+        const struct sockaddr *peer = http_request_peer(request);
+        const struct in6_addr *v6;
+
+        if (peer == NULL)
+                return false;
+        if (peer->sa_family == AF_INET)
+                return ntohl(((const struct sockaddr_in *)peer)->sin_addr.s_addr) >> 24 ==
+                       IN_LOOPBACKNET;
+        if (peer->sa_family != AF_INET6)
+                return peer->sa_family == AF_UNIX;
+        v6 = &((const struct sockaddr_in6 *)peer)->sin6_addr;
+        return IN6_IS_ADDR_LOOPBACK(v6) ||
+               (IN6_IS_ADDR_V4MAPPED(v6) && v6->s6_addr[12] == IN_LOOPBACKNET);
+}
 
 const char *api_sent_secret(const struct http_request *request)
 {

@@ -9,6 +9,9 @@ struct api;
 struct http_request;
 struct record;
 
+/** Whether the peer has a loopback address or a UNIX socket. */
+bool api_is_from_loopback(const struct http_request *request);
+
 /** The secret in ?token, X-Consul-Token or Authorization; "" without one. */
 const char *api_sent_secret(const struct http_request *request);
 /** The request's secret: its own, or else the agent's default token, or else "". */
