@@ -48,9 +48,16 @@ struct doctor_host {
         uint64_t lookup_ms;
 };
 
+enum doctor_token {
+        DOCTOR_TOKEN_UNJUDGED,
+        DOCTOR_TOKEN_GOOD,
+        DOCTOR_TOKEN_WEAK,
+        DOCTOR_TOKEN_INVALID
+};
+
 struct doctor_facts {
         /* From the settings. */
-        char node[256], domain[256], advertised[64];
+        char node[256], datacenter[256], domain[256], advertised[64];
         char data_dir[PATH_MAX], config_dir[PATH_MAX]; /* "" without one */
         bool is_server, is_own_recursor;
         enum runtime_driver driver;
@@ -64,6 +71,8 @@ struct doctor_facts {
 
         /* From a running agent. */
         bool is_running, has_leader;
+        bool is_copy_refused; /* so a client cannot tell whether there is a leader */
+        enum doctor_token dns_token, agent_token;
         struct runtime_choice choices[RUNTIME_PORT_MAX];
         size_t choice_count;
 

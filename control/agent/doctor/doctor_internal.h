@@ -37,6 +37,8 @@ void doctor_fix(struct doctor_report *report, const char *format, ...)
 /** The fix is a piece of HCL. @name  for its file. */
 void doctor_fix_setting(struct doctor_report *report, const char *name, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
+/** The fix starts the agent with capabilities, written as setpriv(1) takes them. */
+void doctor_fix_ambient(struct doctor_report *report, const char *capabilities);
 /** The fix gives the agent the capabilities for AF_XDP and DPDK, and locked memory. */
 void doctor_fix_capabilities(struct doctor_report *report);
 

@@ -1,10 +1,11 @@
-// Findings about name resolution, MTUs, ports and the leader.
+// Findings about name resolution, MTUs, ports, tokens and the leader.
 
 #include <errno.h>
 #include <inttypes.h>
 #include <netdb.h>
 
 #include "control/agent/doctor/doctor_internal.h"
+#include "control/agent/rights/own_rights.h"
 
 #define LOOKUP_SLOW_MS 1000u
 #define GOSSIP_BYTES   1400u // of UDP payload
@@ -131,11 +132,19 @@ static void judge_listener(struct doctor_report *report, const struct doctor_lis
         doctor_find(report, DOCTOR_FAILURE, "Cannot listen on port %u (%s) of %s: %s.", port,
                     listener->name, host, strerror(listener->error));
         if (listener->error == EACCES)
-                doctor_fix(report, "sudo setcap cap_net_bind_service=ep '%s'",
-                           report->facts->program);
+                doctor_fix_ambient(report, "+net_bind_service");
         else
                 doctor_fix(report, "ip -brief address  # put one of these in the place of %s",
                            host);
+}
+
+static bool binds_everywhere(const struct doctor_facts *facts, const char *name)
+{
+        for (size_t i = 0; i < facts->listener_count; i++) {
+                if (facts->listeners[i].error != 0 && strcmp(facts->listeners[i].name, name) == 0)
+                        return false;
+        }
+        return true;
 }
 
 static void judge_ports(struct doctor_report *report)
@@ -151,7 +160,8 @@ static void judge_ports(struct doctor_report *report)
 
                 if (listener->error != 0)
                         judge_listener(report, listener);
-                else if (strcmp(listener->name, previous) != 0)
+                else if (strcmp(listener->name, previous) != 0 &&
+                         binds_everywhere(facts, listener->name))
                         len += (size_t)snprintf(list + len, sizeof(list) - len, ", %s %u",
                                                 listener->name,
                                                 doctor_split_address(&listener->address, host));
@@ -160,6 +170,37 @@ static void judge_ports(struct doctor_report *report)
         if (len > 0)
                 doctor_find(report, DOCTOR_OK, "%s:%s.", facts->is_running ? "The agent's" : "Free",
                             list + 1);
+}
+
+static void judge_tokens(struct doctor_report *report)
+{
+        const struct doctor_facts *facts = report->facts;
+
+        report->topic = "ACL";
+        if (facts->dns_token == DOCTOR_TOKEN_INVALID) {
+                doctor_find(report, DOCTOR_FAILURE,
+                            "The token of DNS is not valid, so questions fail.");
+                doctor_fix(report, OWN_RIGHTS_DNS_ADVICE);
+        } else if (facts->dns_token == DOCTOR_TOKEN_WEAK &&
+                   facts->dns.count + facts->device_count > 0) {
+                doctor_find(
+                    report, DOCTOR_WARNING,
+                    "The token of DNS may read no node or no service, so no service resolves.");
+                doctor_fix(report, OWN_RIGHTS_DNS_ADVICE);
+        }
+        if (facts->agent_token == DOCTOR_TOKEN_INVALID || facts->agent_token == DOCTOR_TOKEN_WEAK) {
+                doctor_find(
+                    report, DOCTOR_WARNING,
+                    "The agent token %s, so this node is not kept up to date in the catalog.",
+                    facts->agent_token == DOCTOR_TOKEN_WEAK ? "lacks node:write" : "is not valid");
+                doctor_fix(report,
+                           "lictor acl token create -node-identity '%s:%s'; lictor acl "
+                           "set-agent-token agent SECRET",
+                           facts->node, facts->datacenter);
+        } else if (facts->agent_token == DOCTOR_TOKEN_GOOD &&
+                   facts->dns_token == DOCTOR_TOKEN_GOOD) {
+                doctor_find(report, DOCTOR_OK, "The agent token and the token of DNS work.");
+        }
 }
 
 void doctor_judge_network(struct doctor_report *report)
@@ -175,10 +216,11 @@ void doctor_judge_network(struct doctor_report *report)
         for (size_t i = 0; i < facts->device_count; i++)
                 judge_device_mtu(report, &facts->devices[i]);
         judge_ports(report);
+        judge_tokens(report);
         report->topic = "cluster";
         if (facts->has_leader) {
                 doctor_find(report, DOCTOR_OK, "There is a leader.");
-        } else if (facts->is_running) {
+        } else if (facts->is_running && !facts->is_copy_refused) {
                 doctor_find(report, DOCTOR_FAILURE,
                             "No leader is known: writes fail, and DNS answers grow old.");
                 doctor_fix(report, "lictor members  # start the failed servers; if none is listed: "

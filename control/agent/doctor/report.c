@@ -43,6 +43,15 @@ void doctor_fix_setting(struct doctor_report *report, const char *name, const ch
                 doctor_fix(report, "lictor agent ... -hcl '%s'", hcl);
 }
 
+// Capabilities on the file would go to every user who may run it.
+void doctor_fix_ambient(struct doctor_report *report, const char *capabilities)
+{
+        doctor_fix(report,
+                   "sudo setpriv --reuid=USER --regid=GROUP --init-groups --inh-caps=%s "
+                   "--ambient-caps=%s '%s' agent ...  # in a unit: AmbientCapabilities=",
+                   capabilities, capabilities, report->facts->program);
+}
+
 void doctor_fix_capabilities(struct doctor_report *report)
 {
         if (report->facts->is_service)
@@ -50,9 +59,5 @@ void doctor_fix_capabilities(struct doctor_report *report)
                                    "/usr/share/lictor/af_xdp.conf && sudo systemctl daemon-reload "
                                    "&& sudo systemctl restart lictor");
         else
-                doctor_fix(
-                    report,
-                    "sudo setcap "
-                    "cap_bpf,cap_net_admin,cap_net_raw,cap_ipc_lock,cap_net_bind_service=ep '%s'",
-                    report->facts->program);
+                doctor_fix_ambient(report, "+bpf,+net_admin,+net_raw,+ipc_lock,+net_bind_service");
 }

@@ -7,6 +7,7 @@
 #include "control/agent/agent.h"
 #include "control/agent/doctor/doctor_internal.h"
 #include "control/agent/remote.h"
+#include "control/agent/rights/own_rights.h"
 #include "control/cluster/follow/follower.h"
 #include "dataplane/port/ethdev/hugepages.h"
 
@@ -158,6 +159,7 @@ struct doctor_facts *doctor_facts_create(const struct config *config,
         if (facts == NULL)
                 return NULL;
         DOCTOR_COPY(facts->node, config->node_name);
+        DOCTOR_COPY(facts->datacenter, config->datacenter);
         DOCTOR_COPY(facts->domain, config->domain);
         DOCTOR_COPY(facts->advertised, config->advertise_address);
         DOCTOR_COPY(facts->data_dir, config->data_dir);
@@ -175,6 +177,31 @@ struct doctor_facts *doctor_facts_create(const struct config *config,
         return facts;
 }
 
+static enum doctor_token state_of_token(const struct rights_hold *hold, bool has_rights)
+{
+        if (hold->is_refused)
+                return DOCTOR_TOKEN_INVALID;
+        if (hold->identity == acl_nobody())
+                return DOCTOR_TOKEN_UNJUDGED;
+        return has_rights ? DOCTOR_TOKEN_GOOD : DOCTOR_TOKEN_WEAK;
+}
+
+static void add_tokens(struct doctor_facts *facts, const struct agent *agent)
+{
+        const struct rights_hold *dns = own_rights_hold(agent, OWN_TOKEN_DNS),
+                                 *node = own_rights_hold(agent, OWN_TOKEN_AGENT);
+
+        facts->is_copy_refused = own_rights_is_copy_refused(agent);
+        // Without servers, the rights are those of acl.down_policy.
+        if (dns == NULL || (!facts->has_leader && !facts->is_copy_refused))
+                return;
+        facts->dns_token =
+            state_of_token(dns, acl_allows_any(dns->identity, ACL_NODE, ACL_READ) &&
+                                    acl_allows_any(dns->identity, ACL_SERVICE, ACL_READ));
+        facts->agent_token = state_of_token(
+            node, acl_allows(node->identity, ACL_NODE, ACL_WRITE, agent->config->node_name));
+}
+
 void doctor_add_agent(struct doctor_facts *facts, const struct agent *agent)
 {
         const struct runtime_choice *choice;
@@ -187,6 +214,7 @@ void doctor_add_agent(struct doctor_facts *facts, const struct agent *agent)
                 remote_copy_state(agent, &copy);
                 facts->has_leader = copy.following && copy.known_leader;
         }
+        add_tokens(facts, agent);
         if (agent->runtime == NULL)
                 return;
         while (facts->choice_count < RUNTIME_PORT_MAX &&

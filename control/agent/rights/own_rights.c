@@ -101,6 +101,19 @@ const struct acl_identity *own_rights_of_dns(const struct agent *agent)
         return publisher_identity(agent->publisher);
 }
 
+const struct rights_hold *own_rights_hold(const struct agent *agent, enum own_token which)
+{
+        if (agent->own_rights == NULL)
+                return NULL;
+        return which == OWN_TOKEN_DNS ? &agent->own_rights->dns : &agent->own_rights->node;
+}
+
+bool own_rights_is_copy_refused(const struct agent *agent)
+{
+        return agent->server == NULL && agent->own_rights != NULL &&
+               agent->own_rights->dns.is_refused;
+}
+
 static void on_dns_rights(void *arg, const char *error)
 {
         struct own_rights *own = arg;
@@ -170,6 +183,7 @@ static void on_timer(uv_timer_t *timer)
         if (own->query_token_count > store_count(own->agent->store, STORE_QUERIES))
                 drop_unused_tokens(own);
         rights_hold_refresh(&own->dns);
+        rights_hold_refresh(&own->node);
         for (struct query_token *token = own->query_tokens; token != NULL; token = token->next)
                 rights_hold_refresh(&token->hold);
 }

@@ -7,6 +7,11 @@
 #include "control/agent/rights/rights.h"
 #include "control/local/services/local.h"
 
+// Not the default token, which would lend its rights to every HTTP request without one.
+#define OWN_RIGHTS_DNS_ADVICE                                                                      \
+        "lictor acl token create -templated-policy builtin/dns; lictor acl set-agent-token dns "   \
+        "SECRET"
+
 /** Make agent->own_rights if ACLs are on, and put the tokens into the local state's options. */
 void own_rights_start(struct agent *agent, struct local_options *options);
 /** Stop following changes; the last rights stay in force. NULL is allowed, as below. */
@@ -18,5 +23,9 @@ void own_rights_free(struct own_rights *take_own);
 
 /** Whose view DNS and the health port give; NULL with ACLs off. */
 const struct acl_identity *own_rights_of_dns(const struct agent *agent);
+/** The state of OWN_TOKEN_DNS or OWN_TOKEN_AGENT; NULL with ACLs off. */
+const struct rights_hold *own_rights_hold(const struct agent *agent, enum own_token which);
+/** Whether a client's copy stands still because its servers refuse the token of DNS. */
+bool own_rights_is_copy_refused(const struct agent *agent);
 
 #endif

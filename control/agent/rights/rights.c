@@ -60,6 +60,7 @@ static void on_held_resolved(void *arg, const struct acl_identity *identity, con
         struct rights_hold *hold = arg;
         struct acl_identity *former = hold->identity;
 
+        hold->is_refused = error != NULL && acl_is_refusal(error);
         if (hold->has_reported && (former == acl_nobody()) == (identity == acl_nobody()) &&
             acl_same_rights(former, identity))
                 return;

@@ -53,6 +53,7 @@ void rights_cancel(struct rights_lookup *lookup);
 // A secret whose identity is kept up to date. All zero: not in use.
 struct rights_hold {
         struct acl_identity *identity; // NULL with ACLs off; acl_nobody() while unresolved
+        bool is_refused;               // the secret is known to be no token
         const struct agent *agent;
         char *secret;
         void (*changed)(void *arg, const char *error);

@@ -24,7 +24,7 @@ static const struct {
     {"sockets", "", "", FACTS(.driver = RUNTIME_SOCKET)},
     {"none", "", "", FACTS(.dns.count = 0)},
     {"af_xdp", "", "", FACTS(.driver = RUNTIME_AUTO)},
-    {"sockets", "AF_XDP", "setcap", FACTS(.driver = RUNTIME_AUTO, .capabilities = 0)},
+    {"sockets", "AF_XDP", "ambient-caps=+bpf", FACTS(.driver = RUNTIME_AUTO, .capabilities = 0)},
     {"sockets", "AF_XDP", "af_xdp.conf",
      FACTS(.driver = RUNTIME_AUTO, .capabilities = 0, .is_service = true)},
     {"sockets", "AF_XDP", "linux-image", FACTS(.driver = RUNTIME_AUTO, .kernel = 5008)},
@@ -38,7 +38,8 @@ static const struct {
      DPDK(.huge_wanted_mb = 512, .huge_free_mb = 510, .huge_pages_advised = 7)},
     {"dpdk", "DPDK", "vfio-pci 3b:00.0",
      DPDK(.devices = {{.name = "3b:00.0", .is_pci = true, .kernel_driver = "ice"}})},
-    {"dpdk", "DPDK", "setcap", DPDK(.devices = {{.name = "net_tap0"}}, .capabilities = 0)},
+    {"dpdk", "DPDK", "ambient-caps=+bpf",
+     DPDK(.devices = {{.name = "net_tap0"}}, .capabilities = 0)},
     {"dpdk", "DPDK", "peer", DPDK(.is_running = true)},
     {"dpdk", "DPDK", "LACP", DPDK(.is_running = true, .devices = {{.member = 1, .is_lacp = true}})},
     {"dpdk", "MTU", "mtu", DPDK(.devices = {{.mtu = 1279}})},
@@ -52,7 +53,7 @@ static const struct {
     {"sockets", "disk", "du ", FACTS(.disk.free_mb = 100)},
     {"sockets", "names", "ADDRESS s1", FACTS(.host_count = 1, .hosts = {{"s1", EAI_NONAME, 0}})},
     {"sockets", "MTU", "wg0 mtu 1428", FACTS(.gossip = {"wg0", "", 1420})},
-    {"sockets", "ports", "cap_net_bind_service",
+    {"sockets", "ports", "ambient-caps=+net_bind_service",
      FACTS(.listener_count = 1, .listeners = {{.name = "dns", .error = EACCES}})},
     {"sockets", "cluster", "members", FACTS(.is_running = true, .has_leader = false)},
 };
@@ -78,4 +79,19 @@ Test(doctor, each_trouble_is_one_finding_with_a_command)
                 cr_expect_not_null(strstr(json_text(trouble, "Fix"), cases[i].fix), "case %zu", i);
                 json_decref(report);
         }
+}
+
+Test(doctor, a_port_in_use_on_one_address_is_not_called_free)
+{
+        static const struct doctor_facts facts =
+            FACTS(.listener_count = 2,
+                  .listeners = {{.name = "dns"}, {.name = "dns", .error = EADDRINUSE}});
+        json_t *report = doctor_judge(&facts), *finding;
+        size_t n;
+
+        json_array_foreach(json_object_get(report, "Findings"), n, finding)
+        {
+                cr_expect_null(strstr(json_text(finding, "Text"), "Free: dns"));
+        }
+        json_decref(report);
 }
