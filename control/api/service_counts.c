@@ -1,5 +1,6 @@
 #include "control/api/service_counts.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <xxhash.h>
@@ -79,9 +80,14 @@ void service_counts_destroy(struct service_counts *take_counts)
 // Done before the lookup: invalid UTF-8, or two series that print alike, would fail a whole scrape.
 static void set_label(char label[LABEL_SIZE], const char *text)
 {
+        const size_t length = strlen(text), suffix_size = sizeof("~01234567");
+
         memset(label, 0, LABEL_SIZE);
         for (size_t i = 0; i < LABEL_SIZE - 1 && text[i] != '\0'; i++)
                 label[i] = (char)(text[i] >= ' ' && text[i] <= '~' ? text[i] : '_');
+        if (length >= LABEL_SIZE)
+                snprintf(label + LABEL_SIZE - suffix_size, suffix_size, "~%08x",
+                         (unsigned)XXH3_64bits(text, length));
 }
 
 static uint64_t hash_of(const struct series_key *key)

@@ -118,6 +118,9 @@ class Cluster(TokenCase):
             self.assertEqual([self.total(f"{kind}.{name}", service="asked") for name in names], [4, 2, 2])
             self.assertEqual(self.total(f"{kind}.service.query-tags", service="asked", tag="b"), 2)
         put(self.server, "catalog/register", {"Node": "n6", "Address": "10.0.0.1", "Service": {"Service": "late"}})
+        for end in "", "1", "2":
+            ask(self.server, "GET", f"health/service/{'l' * 47}{end}")
+        self.assertEqual(self.total("health.service.query", service="l" * 47), 1)
         connection = http.client.HTTPConnection("127.0.0.1", self.server.http_port)
         self.addCleanup(connection.close)
         # Without a token, so that the repeated answer is kept.
