@@ -12,6 +12,7 @@ if(TARGET lictor)
     clients
     checks
     checks_run
+    acl_advice
     acl_enforcement
     alias
     contract

@@ -8,6 +8,7 @@
 #include "control/api/insight/why/records.h"
 #include "control/api/insight/why/why.h"
 #include "control/api/read.h"
+#include "control/base/bytes/ascii.h"
 #include "control/state/store/address.h"
 #include "dataplane/dns/auth/auth.h"
 #include "dataplane/dns/dns_answer.h"
@@ -155,16 +156,63 @@ static const char *parse_request(struct why *why, const struct http_request *req
         return NULL;
 }
 
+// The subject's name is in lower case, but rules tell letter cases apart.
+static void set_typed_name(struct why *why)
+{
+        const char *typed = strcasestr(why->name, why->subject.name);
+
+        snprintf(why->typed_name, sizeof(why->typed_name), "%.*s", (int)strlen(why->subject.name),
+                 typed != NULL ? typed : why->subject.name);
+}
+
+static enum acl_resource resource_of(const struct why *why)
+{
+        if (why->subject.kind == PUBLISHER_NODE)
+                return ACL_NODE;
+        return why->subject.kind == PUBLISHER_QUERY ? ACL_QUERY : ACL_SERVICE;
+}
+
+bool why_reads_subject(const struct why *why, const struct acl_identity *identity)
+{
+        const struct store *store = why->api->agent->store;
+        const enum acl_resource resource = resource_of(why);
+        const char *name = why->typed_name;
+
+        if (resource == ACL_NODE) {
+                const struct node_record *record = store_node_get(store, name);
+
+                if (record != NULL)
+                        name = record->node.name;
+        } else if (resource == ACL_QUERY) {
+                const struct query_record *record = store_query_find(store, name);
+
+                if (record != NULL && text_equal_fold(record->query.name, name))
+                        name = record->query.name;
+        } else {
+                const struct service_record *record;
+                struct store_iter it;
+
+                // Instances may differ in spelling; each is filtered by its own later.
+                store_instances(store, name, &it);
+                while ((record = store_next_service(&it)) != NULL) {
+                        name = record->service.name;
+                        if (acl_allows(identity, resource, ACL_READ, name))
+                                return true;
+                }
+        }
+        return acl_allows(identity, resource, ACL_READ, name);
+}
+
 static bool is_permitted(const struct why *why, struct http_request *request)
 {
-        static const enum acl_resource resources[] = {[PUBLISHER_NODE] = ACL_NODE,
-                                                      [PUBLISHER_SERVICE] = ACL_SERVICE,
-                                                      [PUBLISHER_QUERY] = ACL_QUERY,
-                                                      [PUBLISHER_MESH] = ACL_SERVICE};
+        struct acl_error error;
 
-        if (why->has_subject &&
-            !api_require(request, resources[why->subject.kind], ACL_READ, why->subject.name))
+        if (why->has_subject && !why_reads_subject(why, why->identity)) {
+                // The stored spelling would show that the name exists.
+                acl_refuse(why->identity, resource_of(why), ACL_READ, why->typed_name, &error);
+                api_reply_refusal(request, error.text);
                 return false;
+        }
         return (why->has_subject && !why->has_client) ||
                api_require(request, ACL_AGENT, ACL_READ, why->api->agent->config->node_name);
 }
@@ -180,6 +228,8 @@ static bool prepare(struct why *why, struct http_request *request)
         }
         pose(why, DNS_UDP);
         why->has_subject = dns_question_name(&why->job.query, &why->subject);
+        if (why->has_subject)
+                set_typed_name(why);
         return api_check_datacenter(why->api, request) && is_permitted(why, request);
 }
 

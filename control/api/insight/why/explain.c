@@ -7,6 +7,7 @@
 
 #include "control/agent/datacenters.h"
 #include "control/agent/remote.h"
+#include "control/agent/rights/own_rights.h"
 #include "control/api/insight/why/records.h"
 #include "control/api/insight/why/why.h"
 #include "control/base/text/json_text.h"
@@ -98,7 +99,9 @@ static void put_age(struct why_report *report)
         }
         if (copy.age_ms != UINT64_MAX)
                 json_writer_put_uint(report->w, "AgeMilliseconds", copy.age_ms);
-        if (!copy.following || !copy.known_leader)
+        if (own_rights_is_copy_refused(agent))
+                why_note(report, "The servers send no changes until the token of DNS is valid.");
+        else if (!copy.following || !copy.known_leader)
                 why_note(report, "This agent has no %s, so its answers do not follow changes.",
                          copy.following ? "leader" : "server");
         if (report->env.zone->unready)
@@ -207,6 +210,8 @@ static const char *verdict_without_records(const struct why_report *report)
                 return "Nothing has this name.";
         if (why->subject.kind == PUBLISHER_NODE)
                 return "DNS knows no node of this name.";
+        if (report->is_query_remote)
+                return "No prepared query has this name, or it selects nothing.";
         if (why->subject.kind == PUBLISHER_QUERY && !report->has_query)
                 return "No prepared query has this name.";
         return why->identity == NULL
@@ -248,13 +253,13 @@ static void note_dns_token(struct why_report *report)
         if (reader == acl_nobody())
                 why_note(
                     report,
-                    "The token of DNS is not valid: lictor acl set-agent-token default SECRET");
+                    "The token of DNS is not valid. To give it another: " OWN_RIGHTS_DNS_ADVICE);
         else if (report->why->has_subject && subject->kind != PUBLISHER_QUERY &&
-                 !acl_allows(reader, is_node ? ACL_NODE : ACL_SERVICE, ACL_READ, subject->name))
+                 !why_reads_subject(report->why, reader))
                 why_note(report,
-                         "The token of DNS lacks %s:read for \"%s\". To give it another: lictor "
-                         "acl set-agent-token default SECRET",
-                         is_node ? "node" : "service", subject->name);
+                         "The token of DNS lacks %s:read for \"%s\". To give it "
+                         "another: " OWN_RIGHTS_DNS_ADVICE,
+                         is_node ? "node" : "service", report->why->typed_name);
         else if (report->agent->server == NULL && !acl_allows_all(reader, ACL_NODE, ACL_READ, ""))
                 why_note(
                     report,

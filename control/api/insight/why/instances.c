@@ -294,6 +294,13 @@ static void judge_query(struct why_report *report)
         int ret =
             query_plan_find(report->agent->store, report->why->subject.name, &record, &plan, error);
 
+        if (record == NULL && report->agent->server == NULL &&
+            (report->why->identity != NULL || report->agent->front != NULL)) {
+                report->is_query_remote = true;
+                why_note(report, "This agent has no copy of such a query and leaves it to the "
+                                 "servers: ask one of them for its instances.");
+                return;
+        }
         if (ret < 0) {
                 why_note(report, "%s.", error);
                 return;

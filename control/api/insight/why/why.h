@@ -25,8 +25,9 @@ struct why {
         struct flat_address client;
         bool has_subject; // the name is of a node, service or query of this datacenter
         struct publisher_name subject;
-        bool is_in_zone; // of dns_config.zones
-        bool is_punted;  // workers hand it to the control thread
+        char typed_name[256]; // of the subject
+        bool is_in_zone;      // of dns_config.zones
+        bool is_punted;       // workers hand it to the control thread
         uint16_t udp_count;
         bool udp_is_truncated;
         uint8_t buffer[DNS_UDP_MAX];
@@ -42,7 +43,8 @@ struct why_report {
         json_t *notes;
         bool is_filtered; // an instance is hidden from the caller
         bool has_query;
-        char service[256]; // whose instances were judged; "" if none
+        bool is_query_remote; // the copy lacks it, but the servers may have it
+        char service[256];    // whose instances were judged; "" if none
         size_t instance_count, answered_count;
 };
 
@@ -58,6 +60,8 @@ struct dns_env why_worker_env(const struct why *why, struct dns_random *random);
 /** Whether the caller may know the agent's settings; and every node and service. */
 bool why_reads_agent(const struct why *why);
 bool why_reads_catalog(const struct why *why);
+/** Whether a token may read the subject as it is stored, or else as it was typed. */
+bool why_reads_subject(const struct why *why, const struct acl_identity *identity);
 
 /** Write the whole explanation. returns  whether ACLs have hidden a part. */
 bool why_explain(const struct why *why, struct json_writer *w);
