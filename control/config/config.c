@@ -5,7 +5,6 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "control/config/dataplane_ports.h"
 #include "control/config/internal.h"
 
 // Moves a file's "service" or "check" into the list of its "services" or "checks".
@@ -314,69 +313,4 @@ void config_report_fini(struct config_report *report)
         free(report->warnings);
         free(report->error);
         *report = (struct config_report){0};
-}
-
-#define SWAP(a, b)                                                                                 \
-        do {                                                                                       \
-                __typeof__(a) swapped = (a);                                                       \
-                (a) = (b);                                                                         \
-                (b) = swapped;                                                                     \
-        } while (0)
-
-// Exchanges settings that are read from `merged` and may change with a reload.
-static void swap_merged(struct config *running, struct config *fresh)
-{
-        static const char *const keys[] = {"discard_check_output", "check_output_max_size",
-                                           "enable_debug", "telemetry", "watches"};
-
-        for (size_t i = 0; i < sizeof(keys) / sizeof(keys[0]); i++) {
-                json_t *old = json_incref(json_object_get(running->merged, keys[i]));
-                json_t *new = json_object_get(fresh->merged, keys[i]);
-
-                if (new == NULL || json_object_set(running->merged, keys[i], new) < 0)
-                        json_object_del(running->merged, keys[i]);
-                if (old == NULL || json_object_set(fresh->merged, keys[i], old) < 0)
-                        json_object_del(fresh->merged, keys[i]);
-                json_decref(old);
-        }
-}
-
-void config_swap_dns(struct config *running, struct config *fresh)
-{
-        SWAP(running->dns, fresh->dns);
-        SWAP(running->recursors, fresh->recursors);
-        SWAP(running->recursor_hosts, fresh->recursor_hosts);
-        SWAP(running->recursor_count, fresh->recursor_count);
-        SWAP(running->recursor_timeout_ms, fresh->recursor_timeout_ms);
-        SWAP(running->recursor_random, fresh->recursor_random);
-}
-
-void config_swap_reloadable(struct config *running, struct config *fresh)
-{
-        swap_merged(running, fresh);
-        config_swap_dns(running, fresh);
-        SWAP(running->follow, fresh->follow);
-        SWAP(running->node_meta, fresh->node_meta);
-        SWAP(running->node_meta_count, fresh->node_meta_count);
-        config_swap_ports(&running->dataplane, &fresh->dataplane);
-        SWAP(running->reflect, fresh->reflect);
-        SWAP(running->dataplane.guard, fresh->dataplane.guard);
-        SWAP(running->panic_share, fresh->panic_share);
-        SWAP(running->acl.tokens, fresh->acl.tokens);
-        SWAP(running->services, fresh->services);
-        SWAP(running->checks, fresh->checks);
-        SWAP(running->check_update_interval_ms, fresh->check_update_interval_ms);
-        SWAP(running->cluster.rpc_rate, fresh->cluster.rpc_rate);
-        SWAP(running->cluster.rpc_max_burst, fresh->cluster.rpc_max_burst);
-        SWAP(running->cluster.rpc_client_timeout_ms, fresh->cluster.rpc_client_timeout_ms);
-        SWAP(running->cluster.rpc_max_conns_per_client, fresh->cluster.rpc_max_conns_per_client);
-        SWAP(running->cluster.rpc_handshake_timeout_ms, fresh->cluster.rpc_handshake_timeout_ms);
-        SWAP(running->http_max_connections_per_client, fresh->http_max_connections_per_client);
-        SWAP(running->https_handshake_timeout_ms, fresh->https_handshake_timeout_ms);
-        SWAP(running->cluster.relay_max_conns_per_client,
-             fresh->cluster.relay_max_conns_per_client);
-        SWAP(running->request_limits, fresh->request_limits);
-        SWAP(running->prometheus_retention_ms, fresh->prometheus_retention_ms);
-        SWAP(running->log_level, fresh->log_level);
-        SWAP(running->log_level_text, fresh->log_level_text);
 }

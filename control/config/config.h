@@ -213,7 +213,7 @@ struct config {
         struct config_follow follow;
         struct config_gossip gossip;
         struct config_acl acl;
-        struct config_tls tls; /* as at the start; strings borrowed from `merged` */
+        struct config_tls tls; /* strings borrowed from `merged` */
         struct config_request_limits request_limits;
         struct config_reflect reflect;
         double panic_share; /* dataplane.panic_share; 0: off */
@@ -292,10 +292,14 @@ void config_report_fini(struct config_report *report);
 int config_read_services(const char *path, json_t **services, char **error);
 
 /**
- * Exchange what a reload may change - definitions, node metadata, dns_config, log level - between
- * the running settings and fresh ones. A second call undoes it.
+ * Exchange what a reload may change, also in `merged`, between the running settings and fresh ones.
+ * A second call undoes it.
  */
 void config_swap_reloadable(struct config *running, struct config *fresh);
+
+/** Name each key that differs and that a reload does not apply, apart from dataplane.ports. */
+void config_list_unapplied(const struct config *running, const struct config *fresh,
+                           void (*tell)(void *arg, const char *key), void *arg);
 
 #define CONFIG_ADDRESS_TEXT_MAX 128
 

@@ -111,6 +111,8 @@ static void build_in_pool(uv_work_t *work)
                                         reloading->error, sizeof(reloading->error));
         if (reloading->result < 0)
                 return;
+        // Enrollment is part of the start.
+        reloading->fresh->tls.is_automatic = reloading->agent->config->tls.is_automatic;
         reloading->result = tls_files_read(&reloading->fresh->tls, &reloading->tls_files,
                                            reloading->error, sizeof(reloading->error));
         if (reloading->result == 0)
@@ -123,6 +125,14 @@ static void build_in_pool(uv_work_t *work)
                     &(struct port_error){reloading->error, sizeof(reloading->error)});
         if (reloading->result < 0)
                 config_destroy(reloading->fresh);
+}
+
+static void warn_of_fixed_key(void *log, const char *key)
+{
+        log_warn(
+            log, "agent",
+            "Setting stays as it was, since its change needs a restart or `lictor upgrade`: key=%s",
+            key);
 }
 
 static void warn_of_fixed_ports(const struct agent *agent, const struct runtime_config *fresh)
@@ -174,6 +184,7 @@ static void take_over(struct reloading *reloading)
         zones_serve(agent->zones, reloading->zones);
         reloading->zones = NULL;
         tokens_reload(agent->tokens);
+        config_list_unapplied(agent->config, reloading->fresh, warn_of_fixed_key, agent->log);
         warn_of_fixed_ports(agent, &reloading->fresh->dataplane);
 }
 

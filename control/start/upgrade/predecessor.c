@@ -260,7 +260,7 @@ static int send_offer(const struct upgrade *u)
             "{s:s, s:i, s:o, s:s, s:b, s:s, s:s, s:O*, s:O*}", "Program", launch_program(), "PID",
             getpid(), "CPUs", launch_cpus(), "DataDir", config->data_dir, "Server", config->server,
             "Address", config->advertise_address, "IOVAMode", runtime_iova_mode(u->agent->runtime),
-            "Settings", u->launch.is_rollback ? config->merged : NULL, "Reloaded",
+            "Settings", u->launch.is_rollback ? u->first_settings : NULL, "Reloaded",
             u->launch.is_rollback ? u->reloaded : NULL);
         const int ret = channel_send_json(u->channel, UPGRADE_OFFER, offer);
 
@@ -394,7 +394,8 @@ int upgrade_listen(struct agent *agent, char *error, size_t error_size)
         u->tick.data = u;
         upgrade_note_reload(u, successor_reloaded());
         requests_open(u);
-        return 0;
+        u->first_settings = json_deep_copy(successor_first_settings(agent->config));
+        return u->first_settings != NULL ? 0 : -ENOMEM;
 }
 
 bool upgrade_takes_signal(struct upgrade *u, int number)
@@ -417,6 +418,8 @@ void upgrade_note_reload(struct upgrade *u, json_t *settings)
         u->must_reload |= u->phase != PHASE_IDLE;
         json_decref(u->reloaded);
         u->reloaded = json_incref(settings);
+        // Building this block reads its files, and the first ones may be gone.
+        json_object_set(u->first_settings, "follow", json_object_get(settings, "follow"));
 }
 
 void upgrade_stop(struct upgrade *u)
@@ -437,6 +440,7 @@ void upgrade_free(struct upgrade *take_upgrade)
 {
         if (take_upgrade == NULL)
                 return;
+        json_decref(take_upgrade->first_settings);
         json_decref(take_upgrade->reloaded);
         retire_fini(&take_upgrade->retirement);
         free(take_upgrade);

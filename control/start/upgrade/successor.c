@@ -148,6 +148,13 @@ int successor_begin(char *const argv[])
         return channel_say(self.channel, UPGRADE_HELLO, (uint32_t)getpid(), LICTOR_VERSION);
 }
 
+const json_t *successor_first_settings(const struct config *config)
+{
+        const json_t *settings = json_object_get(self.offer, "Settings");
+
+        return settings != NULL ? settings : config->merged;
+}
+
 json_t *successor_reloaded(void)
 {
         return json_object_get(self.offer, "Reloaded");

@@ -70,6 +70,8 @@ struct upgrade {
         int channel;
         uv_poll_t *watch;
         int send_error;
+        // A rollback repeats the start and the last reload, since their mixture may not be valid.
+        json_t *first_settings;
         json_t *reloaded; // the settings of the last reload, or NULL
         unsigned rollback_count;
         bool must_reload, is_stopped;
@@ -86,6 +88,8 @@ void upgrade_begin(struct upgrade *upgrade, uint64_t timeout_ms);
 
 // successor.c: in a rollback the settings of the predecessor's last reload, borrowed; or NULL.
 json_t *successor_reloaded(void);
+/** The merged settings that this process has started with, before that reload; borrowed. */
+const json_t *successor_first_settings(const struct config *config);
 
 // requests.c
 void requests_open(struct upgrade *upgrade);
