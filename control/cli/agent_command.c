@@ -3,6 +3,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "control/agent/enroll/enroll.h"
 #include "control/base/log/log_file.h"
 #include "control/cli/agent_flags.h"
 #include "control/cli/cli.h"
@@ -49,8 +50,9 @@ static void print_security(const struct log *log, const struct config *config)
 }
 
 // The block operators' scripts look for, labels right-aligned as Consul prints it.
-static void print_banner(const struct log *log, const struct agent *agent)
+static void print_banner(const struct agent *agent)
 {
+        const struct log *log = agent->log;
         const struct config *config = agent->config;
         char *text;
 
@@ -105,6 +107,7 @@ static void print_hint(const struct log *log, const struct config_ports *ports, 
 static int run_agent(const struct agent_options *options, const struct config_report *report)
 {
         const struct config_ports ports = options->config->ports;
+        const bool awaits_settings = enroll_configures(options->config);
         struct agent *agent = calloc(1, sizeof(*agent));
         char error[1024] = "out of memory";
         int status = 1;
@@ -115,10 +118,11 @@ static int run_agent(const struct agent_options *options, const struct config_re
                 free(agent);
                 return 1;
         }
-        print_banner(options->log, agent);
+        if (!awaits_settings)
+                print_banner(agent);
         for (size_t i = 0; i < report->warning_count; i++)
                 log_warn(options->log, "agent", "%s", report->warnings[i]);
-        if (agent_start(agent, error, sizeof(error)) == 0) {
+        if (agent_start(agent, awaits_settings ? print_banner : NULL, error, sizeof(error)) == 0) {
                 error[0] = '\0';
                 status = agent_run(agent);
         } else {

@@ -7,6 +7,7 @@
 #include "control/agent/tokens/tokens.h"
 #include "control/base/names/names.h"
 #include "control/start/start_internal.h"
+#include "control/start/upgrade/upgrade.h"
 #include "control/wire/tls/context.h"
 
 // The first enrollment precedes the agent's parts, because auto_config changes the settings that
@@ -63,7 +64,7 @@ static int take_settings(struct agent *agent, char *error, size_t error_size)
 {
         struct config_report report;
         struct config *config;
-        int ret = config_build(&agent->input, &config, &report);
+        int ret = successor_build_config(&agent->input, &config, &report);
 
         if (ret < 0)
                 error_set(error, error_size, "the settings of auto_config cannot be used: %s",

@@ -248,11 +248,10 @@ static int check_settings(struct agent *agent, char *error, size_t error_size)
 
 // Parts start in the order of their dependencies; agent_stop goes the other way. DNS comes before
 // HTTP, so that both answer as soon as the API does.
-int agent_start(struct agent *agent, char *error, size_t error_size)
+int agent_start(struct agent *agent, void (*settled)(const struct agent *agent), char *error,
+                size_t error_size)
 {
         static int (*const parts[])(struct agent *, char *, size_t) = {
-            agent_start_tls,
-            agent_enroll,
             check_settings,
             agent_write_pid_file,
             agent_start_registry,
@@ -299,6 +298,11 @@ int agent_start(struct agent *agent, char *error, size_t error_size)
         // Offline: as the table's only writer it may read without being waited for.
         lictor_reader_register();
         lictor_reader_offline();
+        ret = agent_start_tls(agent, error, error_size);
+        if (ret == 0)
+                ret = agent_enroll(agent, error, error_size);
+        if (ret == 0 && settled != NULL)
+                settled(agent);
         for (size_t i = 0; ret == 0 && i < ARRAY_LEN(parts); i++)
                 ret = parts[i](agent, error, error_size);
         if (ret < 0)

@@ -26,10 +26,12 @@ int agent_prepare(struct agent *agent, const struct agent_options *options, char
 
 /**
  * Start every part. agent_stop is due afterwards, also on failure.
- * @error  on failure one line for the operator.
- * returns  0 or a negative errno.
+ * @settled  called once auto_config has completed the settings; may be NULL.
+ * @error    on failure one line for the operator.
+ * returns   0 or a negative errno.
  */
-int agent_start(struct agent *agent, char *error, size_t error_size);
+int agent_start(struct agent *agent, void (*settled)(const struct agent *agent), char *error,
+                size_t error_size);
 
 /** Run until a signal or agent_shutdown. returns  the process's exit status. */
 int agent_run(struct agent *agent);
