@@ -9,6 +9,7 @@
 
 #include "control/base/log/log_destination.h"
 #include "control/base/log/log_outlet.h"
+#include "control/base/text/uri.h"
 #include "lictor/bytes.h"
 
 #define LINE_MAX_LENGTH 4096
@@ -91,16 +92,17 @@ static void tell_sinks(const struct log *log, const struct log_entry *entry)
 void log_write(const struct log *log, enum log_level level, const char *module, const char *format,
                ...)
 {
-        char message[LINE_MAX_LENGTH];
+        char text[LINE_MAX_LENGTH], message[LINE_MAX_LENGTH];
         struct log_entry entry = {.level = level, .module = module, .message = message};
         va_list arguments;
 
         if (!log_is_wanted(log, level))
                 return;
         va_start(arguments, format);
-        vsnprintf(message, sizeof(message), format, arguments);
+        vsnprintf(text, sizeof(text), format, arguments);
         va_end(arguments);
-        blank_controls(message);
+        // URLs come inside the errors and outputs of checks, watches and auth methods.
+        blank_controls(uri_hide(text, URI_USER_AND_QUERY, message, sizeof(message)));
         clock_gettime(CLOCK_REALTIME, &entry.time);
         if (level >= log->level)
                 put(log, &entry);

@@ -210,3 +210,64 @@ char *uri_escape(const char *text, const char *plain)
                 *uri_put_escaped(escaped, text, plain) = '\0';
         return escaped;
 }
+
+struct hiding {
+        const char *from;
+        char *to;
+        size_t room;
+};
+
+static void put_cut(struct hiding *h, const char *text, size_t len)
+{
+        if (len > h->room)
+                len = h->room;
+        memcpy(h->to, text, len);
+        h->to += len;
+        h->room -= len;
+}
+
+static void hide_between(struct hiding *h, const char *begin, const char *end)
+{
+        put_cut(h, h->from, (size_t)(begin - h->from));
+        put_cut(h, "***", 3);
+        h->from = end;
+}
+
+// returns  the '@' behind user and password, or NULL.
+static const char *find_user_end(const char *authority, const char *url_end)
+{
+        const char *end = authority + strcspn(authority, "/?#\" \t\r\n"), *found = NULL;
+        const char *colon = memchr(authority, ':', (size_t)(end - authority));
+        // What is no port may be a password with a slash that should have been escaped.
+        const bool goes_on =
+            colon != NULL && *authority != '[' && colon + 1 + strspn(colon + 1, "0123456789") < end;
+
+        for (const char *at = authority; at < (goes_on && found == NULL ? url_end : end); at++)
+                if (*at == '@')
+                        found = at;
+        return found;
+}
+
+char *uri_hide(const char *text, enum uri_secrets secrets, char *out, size_t size)
+{
+        struct hiding h = {text, out, size - 1};
+
+        while ((text = strstr(text, "://")) != NULL) {
+                const char *begin = text + 3, *end = begin + strcspn(begin, "\" \t\r\n");
+                const char *user_end = find_user_end(begin, end);
+                const char *host = user_end != NULL ? user_end : begin;
+                const char *colon = memchr(begin, ':', (size_t)(host - begin));
+                const char *query = memchr(host, '?', (size_t)(end - host));
+
+                if (secrets == URI_PASSWORD && colon != NULL)
+                        hide_between(&h, colon + 1, host);
+                if (secrets == URI_USER_AND_QUERY && user_end != NULL)
+                        hide_between(&h, begin, host);
+                if (secrets == URI_USER_AND_QUERY && query != NULL)
+                        hide_between(&h, query + 1, end[-1] == ':' ? end - 1 : end);
+                text = end;
+        }
+        put_cut(&h, h.from, strlen(h.from));
+        *h.to = '\0';
+        return out;
+}

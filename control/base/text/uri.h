@@ -73,4 +73,12 @@ const char *uri_unescape(char *text);
 char *uri_escape(const char *text, const char *plain);
 char *uri_put_escaped(char *to, const char *text, const char *plain);
 
+enum uri_secrets {
+        URI_PASSWORD,       // "user:***@", as in Go's errors
+        URI_USER_AND_QUERY, // "***@" and "?***": either may be a token
+};
+
+/** Copy a text, cut to @size bytes with its NUL, without the secrets of its URLs. returns  @out. */
+char *uri_hide(const char *text, enum uri_secrets secrets, char *out, size_t size);
+
 #endif

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "control/base/text/uri.h"
 #include "control/local/checks/internal.h"
 
 static const char *reason_of(int code)
@@ -137,8 +138,12 @@ static char *address_of(const char *url)
 char *http_failure_text(CURL *easy, const char *method, const char *url, CURLcode result,
                         const char *detail)
 {
-        char *address = address_of(url), *why = NULL, *text = NULL, verb[32];
+        const size_t size = strlen(url) + sizeof("***");
+        char *shown = malloc(size), *address, *why = NULL, *text = NULL, verb[32];
 
+        if (shown == NULL)
+                return NULL;
+        address = address_of(uri_hide(url, URI_PASSWORD, shown, size));
         snprintf(verb, sizeof(verb), "%s", method[0] != '\0' ? method : "GET");
         for (size_t i = 1; verb[0] != '\0' && verb[i] != '\0'; i++) {
                 if (verb[i] >= 'A' && verb[i] <= 'Z')
@@ -146,8 +151,9 @@ char *http_failure_text(CURL *easy, const char *method, const char *url, CURLcod
         }
         if (address != NULL)
                 why = http_transport_text(easy, address, result, detail);
-        if (why == NULL || asprintf(&text, "%s \"%s\": %s", verb, url, why) < 0)
+        if (why == NULL || asprintf(&text, "%s \"%s\": %s", verb, shown, why) < 0)
                 text = NULL;
+        free(shown);
         free(address);
         free(why);
         return text;

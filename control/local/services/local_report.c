@@ -1,6 +1,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "control/base/text/uri.h"
 #include "control/local/services/local_internal.h"
 
 // Lines of the log about checks and the catalog. Thousands of services that cannot be
@@ -21,6 +22,12 @@ void local_report_failure(struct local_state *local, const char *what, const cha
         if (log_limit_allow(&local->failures_told, uv_now(local->options.loop), &others))
                 log_warn(local->options.log, "agent", "%s: error=\"%s\" others=%llu", what, error,
                          (unsigned long long)others);
+}
+
+// The log would not recognise a password that is cut short.
+static const char *shorten(const char *output, char out[OUTPUT_TOLD + 1])
+{
+        return uri_hide(output, URI_USER_AND_QUERY, out, OUTPUT_TOLD + 1);
 }
 
 static enum log_level level_of(const char *status)
@@ -49,32 +56,33 @@ void local_report_change(struct local_state *local, struct local_check_entry *en
 {
         const struct log *log = local->options.log;
         const char *id = entry->record->check.id;
+        char told[OUTPUT_TOLD + 1];
 
         if (!local_count_change(local, entry))
                 return;
         if (entry->changes <= CHANGES_TOLD) {
-                log_write(log, level_of(status), "agent",
-                          "Check %s now %s: check=%s output=\"%.*s\"", how, status, id, OUTPUT_TOLD,
-                          output);
+                log_write(log, level_of(status), "agent", "Check %s now %s: check=%s output=\"%s\"",
+                          how, status, id, shorten(output, told));
                 return;
         }
         log_warn(log, "agent",
                  "Check is flapping, no more is logged until it has settled for a minute: check=%s "
-                 "output=\"%.*s\"",
-                 id, OUTPUT_TOLD, output);
+                 "output=\"%s\"",
+                 id, shorten(output, told));
         await_settling(local, entry);
 }
 
 void local_report_settled(struct local_state *local, struct local_check_entry *entry)
 {
         const struct catalog_check *check = &entry->record->check;
+        char told[OUTPUT_TOLD + 1];
 
         if (local->now_ms < entry->changes_until_ms)
                 await_settling(local, entry);
         else
                 log_write(local->options.log, level_of(check->status), "agent",
-                          "Check is now %s: check=%s flaps=%u output=\"%.*s\"", check->status,
-                          check->id, entry->changes, OUTPUT_TOLD, check->output);
+                          "Check is now %s: check=%s flaps=%u output=\"%s\"", check->status,
+                          check->id, entry->changes, shorten(check->output, told));
 }
 
 void local_figures(const struct local_state *local, struct local_figures *out)

@@ -191,3 +191,25 @@ Test(uri, what_has_a_meaning_where_a_text_stands_is_escaped)
                 free(escaped);
         }
 }
+
+Test(uri, secrets_of_urls_are_hidden_before_the_text_is_cut)
+{
+        static const struct {
+                enum uri_secrets secrets;
+                const char *text, *shown;
+        } rows[] = {
+            {URI_PASSWORD, "http://u:p@ss@h:1/a@b?c", "http://u:***@h:1/a@b?c"},
+            {URI_PASSWORD, "http://u@h:1 http://u:@h", "http://u@h:1 http://u:***@h"},
+            {URI_PASSWORD, "http://u:a/b?c@h/", "http://u:***@h/"},
+            {URI_USER_AND_QUERY, "GET http://t@h?a=b: 404", "GET http://***@h?***: 404"},
+            {URI_USER_AND_QUERY, "\"a://h/?b\" c? ://", "\"a://h/?***\" c? ://"},
+            {URI_USER_AND_QUERY, "a://[::1]:2/b@c a://h:2/b@c", "a://[::1]:2/b@c a://h:2/b@c"},
+            {URI_USER_AND_QUERY, "a long text before it http://u:password@h",
+             "a long text before it http://**"},
+        };
+        char out[32];
+
+        for (size_t i = 0; i < ARRAY_LEN(rows); i++)
+                cr_expect_str_eq(uri_hide(rows[i].text, rows[i].secrets, out, sizeof(out)),
+                                 rows[i].shown);
+}
