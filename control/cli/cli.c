@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/prctl.h>
 
 #include "control/cli/completion.h"
 #include "lictor/bytes.h"
@@ -62,6 +63,10 @@ static int run_command(const struct command *command, int argc, char *const argv
                 argc--;
                 argv++;
         }
+        // Memory holds tokens and keys. Unlike a limit, this does not pass to the programs that a
+        // command runs. The agent goes by its settings.
+        if (command->run != command_agent)
+                (void)prctl(PR_SET_DUMPABLE, 0);
         return command->run(argc, argv);
 }
 

@@ -123,9 +123,14 @@ static void forbid_core_dumps(void)
         close(filter);
 }
 
-int privileges_drop(const struct config *config)
+void privileges_limit_dumps(const struct config *config)
 {
         if (!setting_bool(config->merged, "enable_debug", config->dev_mode))
                 forbid_core_dumps();
+}
+
+int privileges_drop(const struct config *config)
+{
+        privileges_limit_dumps(config);
         return geteuid() == 0 ? 0 : keep_only(needed_by(config));
 }

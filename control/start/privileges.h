@@ -14,4 +14,7 @@
  */
 int privileges_drop(const struct config *config);
 
+/** The part about core dumps, for a reload. Only a restart allows them again. */
+void privileges_limit_dumps(const struct config *config);
+
 #endif

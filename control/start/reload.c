@@ -18,6 +18,7 @@
 #include "control/local/services/local.h"
 #include "control/start/check.h"
 #include "control/start/notify.h"
+#include "control/start/privileges.h"
 #include "control/start/start_internal.h"
 #include "control/start/upgrade/upgrade.h"
 #include "control/wire/tls/context.h"
@@ -183,6 +184,7 @@ static void take_over(struct reloading *reloading)
         agent->log->level = agent->config->log_level;
         zones_serve(agent->zones, reloading->zones);
         reloading->zones = NULL;
+        privileges_limit_dumps(agent->config);
         tokens_reload(agent->tokens);
         config_list_unapplied(agent->config, reloading->fresh, warn_of_fixed_key, agent->log);
         warn_of_fixed_ports(agent, &reloading->fresh->dataplane);
