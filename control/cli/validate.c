@@ -8,6 +8,7 @@
 #include "control/config/config.h"
 #include "control/dns/zones/zones.h"
 #include "control/local/services/definition.h"
+#include "control/wire/tls/files.h"
 #include "lictor/bytes.h"
 
 struct options {
@@ -60,6 +61,17 @@ static struct config_source *make_sources(int argc, char *const argv[])
         return sources;
 }
 
+// No error, as in Consul: the files may be on another host, or for the agent's user alone.
+static void warn_of_tls(const struct config *config)
+{
+        struct tls_files *files = NULL;
+        char why[1024];
+
+        if (tls_files_read(&config->tls, &files, why, sizeof(why)) < 0)
+                fprintf(stderr, "An agent would not start here with these TLS settings: %s\n", why);
+        tls_files_free(files);
+}
+
 static int validate(const struct config_input *input, bool quiet)
 {
         struct config_report report;
@@ -77,6 +89,8 @@ static int validate(const struct config_input *input, bool quiet)
         }
         for (size_t i = 0; i < report.warning_count && !quiet; i++)
                 fprintf(stderr, "%s\n", report.warnings[i]);
+        if (ret == 0 && !quiet)
+                warn_of_tls(config);
         if (ret < 0)
                 fprintf(stderr, "Config validation failed: %s\n",
                         report.error != NULL ? report.error : strerror(-ret));

@@ -186,6 +186,7 @@ static void take_over(struct reloading *reloading)
         reloading->zones = NULL;
         privileges_limit_dumps(agent->config);
         tokens_reload(agent->tokens);
+        agent_judge_certificates(agent);
         config_list_unapplied(agent->config, reloading->fresh, warn_of_fixed_key, agent->log);
         warn_of_fixed_ports(agent, &reloading->fresh->dataplane);
 }

@@ -243,6 +243,7 @@ static int start_health_answers(struct agent *agent, char *error, size_t error_s
 
 static int check_settings(struct agent *agent, char *error, size_t error_size)
 {
+        agent_judge_certificates(agent);
         return start_check(agent->config, error, error_size);
 }
 

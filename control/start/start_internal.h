@@ -61,6 +61,8 @@ int agent_write_pid_file(struct agent *agent, char *error, size_t error_size);
 
 /** Make agent->tls of the files that agent_prepare() has read. */
 int agent_start_tls(struct agent *agent, char *error, size_t error_size);
+/** Warn of own certificates that peers will refuse. */
+void agent_judge_certificates(const struct agent *agent);
 /** With auto_encrypt or auto_config: get a certificate. agent->config may be replaced. */
 int agent_enroll(struct agent *agent, char *error, size_t error_size);
 

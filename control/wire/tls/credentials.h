@@ -35,6 +35,14 @@ int tls_credentials_create(const struct tls_material *material, struct tls_crede
 /** When its certificate expires, in seconds since 1970. returns  -1 without one. */
 int64_t tls_credentials_expiry_s(const struct tls_credentials *credentials);
 
+/**
+ * Why peers will refuse its certificate, whichever authorities they trust.
+ * @server_name  that they require; NULL: none.
+ * returns       a static text, or NULL.
+ */
+const char *tls_credentials_fault(const struct tls_credentials *credentials,
+                                  const char *server_name, int64_t now_s);
+
 /** Take another reference. returns  the argument. */
 struct tls_credentials *tls_credentials_hold(struct tls_credentials *credentials);
 

@@ -3,7 +3,8 @@
 
 #include "control/wire/tls/tls_internal.h"
 
-#define CHAIN_MAX 16
+#define CHAIN_MAX    16
+#define RSA_BITS_MIN 2048u
 
 struct chain {
         gnutls_x509_crt_t certificates[CHAIN_MAX];
@@ -63,6 +64,37 @@ static bool has_name(gnutls_x509_crt_t leaf, const char *name)
                 type = gnutls_x509_crt_get_subject_alt_name(leaf, i, text, &size, NULL);
         }
         return type >= 0 && gnutls_x509_crt_check_hostname(leaf, name) != 0;
+}
+
+static const char *leaf_fault(gnutls_x509_crt_t leaf, const char *server_name, int64_t now_s)
+{
+        unsigned bits = 0;
+
+        if (gnutls_x509_crt_get_expiration_time(leaf) < now_s)
+                return "it has expired";
+        if (gnutls_x509_crt_get_activation_time(leaf) > now_s)
+                return "it is not yet valid";
+        if (gnutls_x509_crt_get_pk_algorithm(leaf, &bits) == GNUTLS_PK_RSA && bits < RSA_BITS_MIN)
+                return "its RSA key has fewer than 2048 bits";
+        if (server_name != NULL && !has_name(leaf, server_name))
+                return "it lacks the name server.<datacenter>.<domain>";
+        return NULL;
+}
+
+const char *tls_credentials_fault(const struct tls_credentials *credentials,
+                                  const char *server_name, int64_t now_s)
+{
+        const char *fault = NULL;
+        gnutls_x509_crt_t leaf;
+        gnutls_datum_t bytes;
+
+        if (gnutls_certificate_get_crt_raw(credentials->certificates, 0, 0, &bytes) < 0 ||
+            gnutls_x509_crt_init(&leaf) < 0)
+                return NULL;
+        if (gnutls_x509_crt_import(leaf, &bytes, GNUTLS_X509_FMT_DER) == 0)
+                fault = leaf_fault(leaf, server_name, now_s);
+        gnutls_x509_crt_deinit(leaf);
+        return fault;
 }
 
 static bool judge(struct tls_session *session, struct chain *chain)
