@@ -7,6 +7,7 @@
 #include "control/local/event/events.h"
 #include "control/local/services/local.h"
 #include "control/start/start_internal.h"
+#include "control/start/upgrade/upgrade.h"
 
 /* How long the agent goes on so that the client that asked it to leave gets its answer. */
 #define ANSWER_MS 50u
@@ -58,6 +59,7 @@ int agent_start_members(struct agent *agent, char *error, size_t error_size)
             .log = agent->log,
             .config = agent->config,
             .node_id = agent->node_id,
+            .inherited_keys = successor_state("GossipKeys"),
             .arg = agent,
             .changed = on_members_changed,
             .joined = on_joined,

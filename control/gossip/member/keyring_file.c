@@ -75,7 +75,7 @@ int keyring_file_read(const char *path, struct keyring *out, char *error, size_t
         return ret;
 }
 
-static char *to_json(const struct keyring *ring)
+char *keyring_to_json(const struct keyring *ring)
 {
         json_t *list = json_array();
         char text[KEY_TEXT_MAX + 1];
@@ -94,7 +94,7 @@ static char *to_json(const struct keyring *ring)
 
 int keyring_file_write(const char *path, const struct keyring *ring)
 {
-        char *text = to_json(ring);
+        char *text = keyring_to_json(ring);
         int ret = text == NULL ? -ENOMEM
                                : raft_files_replace(&raft_posix_files, path, text, strlen(text));
 

@@ -15,6 +15,9 @@ int keyring_key_from_text(const char *text, size_t length, struct keyring_key *o
 int keyring_from_json(const char *text, size_t length, struct keyring *out, char *error,
                       size_t error_size);
 
+/** returns  the list, to be freed; NULL without memory. */
+char *keyring_to_json(const struct keyring *ring);
+
 /** Read a file. returns  0, -ENOENT, or another negative errno with @error for the operator. */
 int keyring_file_read(const char *path, struct keyring *out, char *error, size_t error_size);
 

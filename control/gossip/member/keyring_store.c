@@ -1,8 +1,10 @@
 // Changed keyrings are written in libuv's pool. Serf asks for one write at a time.
 
 #include <errno.h>
+#include <stdlib.h>
 #include <string.h>
 
+#include "control/base/text/json_text.h"
 #include "control/gossip/member/keyring_file.h"
 #include "control/gossip/member/members_internal.h"
 
@@ -43,4 +45,45 @@ int member_group_store_keys(void *arg, const struct keyring *ring)
         uv_queue_work(group->members->options.loop, &group->keyring_write.work, write_in_pool,
                       on_written);
         return -EINPROGRESS;
+}
+
+/* ---- Without a file, rings pass from process to process ---- */
+
+static const char *const pool_names[] = {[MEMBER_LAN] = "LAN", [MEMBER_WAN] = "WAN"};
+
+json_t *members_keys_in_memory(const struct members *members)
+{
+        json_t *keys;
+
+        if (members == NULL)
+                return NULL;
+        keys = json_pack("{s:s}", "Encrypt", members->options.config->gossip.key);
+        for (enum member_pool pool = 0; pool < MEMBER_POOL_COUNT; pool++) {
+                const struct member_group *group = &members->groups[pool];
+                char *text;
+
+                if (group->keyring_path[0] != '\0')
+                        continue;
+                text = keyring_to_json(&group->keyring);
+                json_object_set_new(keys, pool_names[pool], json_string(text));
+                free(text);
+        }
+        return keys;
+}
+
+bool member_group_inherit_keys(struct member_group *group)
+{
+        const struct members_options *options = &group->members->options;
+        const char *text = json_text(options->inherited_keys, pool_names[group->which]);
+        const char *configured = options->config->gossip.key;
+        struct keyring_key key;
+        char why[128];
+
+        if (keyring_from_json(text, strlen(text), &group->keyring, why, sizeof(why)) < 0)
+                return false;
+        if (strcmp(configured, json_text(options->inherited_keys, "Encrypt")) == 0)
+                return true;
+        // A changed `encrypt` counts as at a restart, but a rotation under way keeps its keys.
+        return keyring_key_from_text(configured, strlen(configured), &key) == 0 &&
+               keyring_use(&group->keyring, &key) == 0;
 }

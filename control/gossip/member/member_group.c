@@ -149,6 +149,19 @@ static void set_paths(struct member_group *group)
                  name);
 }
 
+static int write_keys(const struct member_group *group, char *error, size_t error_size)
+{
+        int ret;
+
+        if (group->keyring_path[0] == '\0')
+                return 0;
+        ret = keyring_file_write(group->keyring_path, &group->keyring);
+        if (ret < 0)
+                snprintf(error, error_size, "cannot write the keyring %s: %s", group->keyring_path,
+                         strerror(-ret));
+        return ret;
+}
+
 int member_group_keys(struct member_group *group, char *error, size_t error_size)
 {
         const struct members_options *options = &group->members->options;
@@ -157,6 +170,8 @@ int member_group_keys(struct member_group *group, char *error, size_t error_size
         int ret = -ENOENT;
 
         set_paths(group);
+        if (member_group_inherit_keys(group))
+                return write_keys(group, error, error_size);
         if (group->keyring_path[0] != '\0')
                 ret = keyring_file_read(group->keyring_path, &group->keyring, error, error_size);
         if (ret == 0) {
@@ -177,13 +192,7 @@ int member_group_keys(struct member_group *group, char *error, size_t error_size
                          "Invalid key: key size must be 16, 24 or 32 bytes, in base64");
                 return -EINVAL;
         }
-        if (group->keyring_path[0] == '\0')
-                return 0;
-        ret = keyring_file_write(group->keyring_path, &group->keyring);
-        if (ret < 0)
-                snprintf(error, error_size, "cannot write the keyring %s: %s", group->keyring_path,
-                         strerror(-ret));
-        return ret;
+        return write_keys(group, error, error_size);
 }
 
 /* ---- The snapshot ---- */

@@ -80,6 +80,8 @@ int member_group_settings(struct member_group *group, struct pool_options *optio
                           struct byte_buffer *meta, char *error, size_t error_size);
 /** Read a pool's keys from the disk or the configuration. */
 int member_group_keys(struct member_group *group, char *error, size_t error_size);
+/** returns  whether the pool has taken a predecessor's ring. */
+bool member_group_inherit_keys(struct member_group *group);
 /** The pool's hook keys_changed (serf.h): writes in another thread. @arg is the group. */
 int member_group_store_keys(void *arg, const struct keyring *ring);
 

@@ -71,10 +71,11 @@ static void stop_control_plane(struct upgrade *upgrade)
         struct agent *agent = upgrade->agent;
 
         r->state =
-            json_pack("{s:b, s:i, s:o*, s:O*, s:o*}", "Ready", upgrade_dns_is_ready(agent), "Pools",
-                      upgrade_joined_pools(agent), "Checks", local_check_states(agent->local),
-                      "Tokens", tokens_given(agent->tokens), "DrainKeys",
-                      health_answers_drain_keys(agent->health_answers));
+            json_pack("{s:b, s:i, s:o*, s:O*, s:o*, s:o*}", "Ready", upgrade_dns_is_ready(agent),
+                      "Pools", upgrade_joined_pools(agent), "Checks",
+                      local_check_states(agent->local), "Tokens", tokens_given(agent->tokens),
+                      "DrainKeys", health_answers_drain_keys(agent->health_answers), "GossipKeys",
+                      members_keys_in_memory(agent->members));
         heritage_give_sockets(&(struct heritage_sink){keep_socket, r});
         heritage_set_shared(true);
         deputy_start(&upgrade->deputy, agent->dns_resolver);
