@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <jansson.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 #include <unistd.h>
 #include <uv.h>
 
@@ -68,7 +69,7 @@ static const struct flag flags[] = {
     {"count", FLAG_INT, "<number>", "End after this many queries.", set_option, NULL},
     {"duration", FLAG_DURATION, "<duration>", "End after this time.", set_option, NULL},
     {"format", FLAG_STRING, "<format>",
-     "text, pcapng or dnstap. Default: text; with -w pcapng, or dnstap for a file *.dnstap.",
+     "text, pcapng or dnstap. Default: text; with -w pcapng, unless the file is *.txt or *.dnstap.",
      set_option, NULL},
     {"sample", FLAG_INT, "<number>", "Look at one in this many packets, at random.", set_option,
      NULL},
@@ -119,7 +120,7 @@ static bool choose_format(struct session *s)
         const char *dot = s->path != NULL ? strrchr(s->path, '.') : NULL;
 
         if (s->format == NULL && dot != NULL)
-                s->format = format_named(dot + 1);
+                s->format = strcmp(dot, ".txt") == 0 ? &format_text : format_named(dot + 1);
         if (s->format == NULL)
                 s->format = s->path != NULL ? &format_pcapng : &format_text;
         if (s->path != NULL && strcmp(s->path, "-") == 0)
@@ -157,12 +158,24 @@ static void fail_file(struct session *s)
         s->has_failed = true;
 }
 
+// As open(). Pipes and devices keep their mode.
+static int open_private(const char *path)
+{
+        const int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+        struct stat info;
+
+        if (fd < 0 || (fstat(fd, &info) == 0 && !S_ISREG(info.st_mode)))
+                return fd;
+        if (fchmod(fd, 0600) == 0 && ftruncate(fd, 0) == 0)
+                return fd;
+        close(fd);
+        return -1;
+}
+
 // Opened only now, so that a refused capture leaves an older file as it is.
 static void open_output(struct session *s)
 {
-        const int fd = s->path != NULL
-                           ? open(s->path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600)
-                           : dup(STDOUT_FILENO);
+        const int fd = s->path != NULL ? open_private(s->path) : dup(STDOUT_FILENO);
 
         s->out.file = fd >= 0 ? fdopen(fd, "w") : NULL;
         if (s->out.file == NULL) {
