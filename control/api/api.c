@@ -285,6 +285,12 @@ void api_set_limits(struct api *api)
                                config->https_handshake_timeout_ms);
 }
 
+void api_enforce_tls(struct api *api)
+{
+        if (api != NULL && api->agent->config->tls.listeners[TLS_HTTPS].verify_incoming)
+                http_server_end_unverified(api->http);
+}
+
 int api_listen_inside(struct api *api, char *name, size_t name_size)
 {
         return http_server_listen_inside(api->http, name, name_size);

@@ -48,6 +48,9 @@ bool api_next_request_time(const struct api *api, size_t *cursor, struct api_req
 /** Take up the limits of connections after a reload. */
 void api_set_limits(struct api *api);
 
+/** With verify_incoming, as http_server_end_unverified(). NULL is allowed. */
+void api_enforce_tls(struct api *api);
+
 /** As http_server_listen_inside(). */
 int api_listen_inside(struct api *api, char *name, size_t name_size);
 

@@ -4,6 +4,7 @@
 #include "control/agent/remote.h"
 #include "control/api/api.h"
 #include "control/api/consul/service.h"
+#include "control/api/grpc/grpc_api.h"
 #include "control/cluster/server/server.h"
 #include "control/start/metrics_internal.h"
 #include "control/start/remote_serve.h"
@@ -30,6 +31,7 @@ int agent_set_limits(struct agent *agent, char *error, size_t error_size)
         if (agent->api == NULL)
                 return 0;
         api_set_limits(agent->api);
+        grpc_ports_set_limits(agent->grpc_ports);
         if (agent->server != NULL)
                 limit_server_port(agent);
         else if (agent->relay != NULL && agent->consul_servers != NULL)

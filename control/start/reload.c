@@ -10,6 +10,7 @@
 #include "control/agent/remote.h"
 #include "control/agent/settings.h"
 #include "control/agent/tokens/tokens.h"
+#include "control/api/api.h"
 #include "control/config/reflect.h"
 #include "control/dns/resolver.h"
 #include "control/dns/shared_failover.h"
@@ -221,6 +222,9 @@ static void on_built(uv_work_t *work, int status)
         if (agent->reloading != NULL)
                 begin(agent->reloading);
         reloading->done(reloading->arg, reloading->result < 0 ? reloading->error : NULL);
+        // Only now, since the reload's own answer may need such a connection.
+        if (!agent->stopping)
+                api_enforce_tls(agent->api);
         free(reloading);
 }
 

@@ -33,6 +33,9 @@ void grpc_services_init(struct grpc_services *services, struct agent *agent, boo
  */
 int grpc_ports_open(struct agent *agent, char *error, size_t error_size);
 
+/** Apply the block `limits`. NULL is allowed. */
+void grpc_ports_set_limits(struct grpc_ports *ports);
+
 /** Close the ports and cancel their calls. NULL is allowed. */
 void grpc_ports_close(struct grpc_ports *take_ports);
 

@@ -129,6 +129,13 @@ int grpc_ports_open(struct agent *agent, char *error, size_t error_size)
         return ret == 0 ? open_port(ports, &secure, error, error_size) : ret;
 }
 
+void grpc_ports_set_limits(struct grpc_ports *ports)
+{
+        if (ports != NULL)
+                grpc_server_set_handshake_timeout(ports->server,
+                                                  ports->agent->config->https_handshake_timeout_ms);
+}
+
 void grpc_ports_close(struct grpc_ports *take_ports)
 {
         if (take_ports == NULL)

@@ -48,6 +48,7 @@ struct grpc_server {
         struct grpc_server_stats stats;
         struct log_limit log_limit;
         uint8_t *chunk; // buffer for reading and writing
+        uint64_t handshake_timeout_ms;
         unsigned handles_open;
 };
 
@@ -351,8 +352,14 @@ void grpc_server_accept_tls(void *arg, uv_tcp_t *take_connection, const char *pe
 
         if (link == NULL)
                 return;
-        if (!tls_context_terms(server->options.tls, TLS_GRPC, &terms))
+        if (!tls_context_terms(server->options.tls, TLS_GRPC, &terms)) {
                 break_link(link, "wants TLS, for which there is no certificate");
+                return;
+        }
+        terms.timeout_ms = server->handshake_timeout_ms;
+        if (!terms.verifies &&
+            tls_context_tolerate_grpc(server->options.tls, (uv_stream_t *)link->tcp) < 0)
+                break_link(link, "came when there was no memory");
         else if (tls_stream_secure((uv_stream_t *)link->tcp,
                                    tls_context_handshaker(server->options.tls), &terms, open_link,
                                    link) < 0)
@@ -427,4 +434,9 @@ void grpc_server_destroy(struct grpc_server *take_server)
 void grpc_server_set_source_max(struct grpc_server *server, unsigned per_source_max)
 {
         server->options.per_source_max = per_source_max;
+}
+
+void grpc_server_set_handshake_timeout(struct grpc_server *server, uint64_t timeout_ms)
+{
+        server->handshake_timeout_ms = timeout_ms;
 }

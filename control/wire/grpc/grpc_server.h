@@ -62,4 +62,7 @@ void grpc_server_destroy(struct grpc_server *take_server);
 /** Change the option, for new connections. */
 void grpc_server_set_source_max(struct grpc_server *server, unsigned per_source_max);
 
+/** As tls_terms.timeout_ms, for new connections. */
+void grpc_server_set_handshake_timeout(struct grpc_server *server, uint64_t timeout_ms);
+
 #endif

@@ -271,6 +271,7 @@ static void begin_handshake(struct http_connection *connection)
                 on_handshake(connection, NULL, "tls: no certificates configured");
                 return;
         }
+        connection->is_unverified = !terms.verifies;
         terms.timeout_ms = config->handshake_timeout_ms;
         terms.plain_answer =
             "HTTP/1.0 400 Bad Request\r\n\r\nClient sent an HTTP request to an HTTPS server.\n";
@@ -278,6 +279,15 @@ static void begin_handshake(struct http_connection *connection)
             tls_context_handshaker(config->tls), connection->fd, &terms, on_handshake, connection);
         if (connection->handshake == NULL)
                 on_handshake(connection, NULL, "tls: too many handshakes");
+}
+
+void http_server_end_unverified(struct http_server *server)
+{
+        on_ready(&server->ready_timer);
+        for (struct http_connection *at = server->oldest; at != NULL; at = at->newer) {
+                if (at->is_unverified)
+                        shutdown(at->fd, SHUT_RDWR);
+        }
 }
 
 int http_connection_take(struct http_server *server, int fd, const struct sockaddr *address,

@@ -121,6 +121,12 @@ void http_server_destroy(struct http_server *take_server);
  */
 bool http_server_drain(struct http_server *server);
 
+/**
+ * Send the answers that are ready, then end the HTTPS connections that began without
+ * verify_incoming. Not to be called from a handler.
+ */
+void http_server_end_unverified(struct http_server *server);
+
 /** Change connections_per_client and handshake_timeout_ms, for new connections. */
 void http_server_set_limits(struct http_server *server, unsigned connections_per_client,
                             uint64_t handshake_timeout_ms);

@@ -56,8 +56,9 @@ struct http_connection {
         int events; // that it asks for
         int fd;
         enum http_phase phase;
-        bool may_read; // the socket may hold more
-        bool closes;   // behind the answer
+        bool may_read;      // the socket may hold more
+        bool closes;        // behind the answer
+        bool is_unverified; // TLS that asked for no certificate
         bool is_chunked;
         bool is_old;     // the client speaks HTTP/1.0
         bool has_unread; // the answer comes before the body's end

@@ -21,6 +21,7 @@ struct tls_context {
         struct tls_credentials *credentials[TLS_LISTENER_COUNT]; /* of both together */
         /* Connections of the server port that stricter settings would not have allowed. */
         struct tls_stream_set plain_outgoing, unnamed_outgoing, unverified, unnamed;
+        struct tls_stream_set unverified_grpc; /* likewise, of ports.grpc_tls */
         char domain[NAME_SIZE / 2];
         char server_name[NAME_SIZE]; /* in this datacenter */
 };
@@ -103,6 +104,8 @@ int tls_context_reload(struct tls_context *context, struct tls_files *take_files
                 tls_stream_set_clear(&context->unverified, true);
         if (rpc->verify_incoming && take_files->settings.verify_server_hostname)
                 tls_stream_set_clear(&context->unnamed, true);
+        if (take_files->settings.listeners[TLS_GRPC].verify_incoming)
+                tls_stream_set_clear(&context->unverified_grpc, true);
         return 0;
 }
 
@@ -166,6 +169,7 @@ void tls_context_close(struct tls_context *take_context)
         tls_stream_set_clear(&take_context->unnamed_outgoing, false);
         tls_stream_set_clear(&take_context->unverified, false);
         tls_stream_set_clear(&take_context->unnamed, false);
+        tls_stream_set_clear(&take_context->unverified_grpc, false);
         tls_handshaker_close(take_context->handshaker);
         for (unsigned i = 0; i < TLS_LISTENER_COUNT; i++)
                 tls_credentials_release(take_context->credentials[i]);
@@ -274,4 +278,9 @@ const char *tls_context_admit(struct tls_context *context, uv_stream_t *stream,
                 return NULL;
         }
         return tls_stream_set_add(tolerated, stream) == 0 ? NULL : "found no memory";
+}
+
+int tls_context_tolerate_grpc(struct tls_context *context, uv_stream_t *stream)
+{
+        return tls_stream_set_add(&context->unverified_grpc, stream);
 }

@@ -79,4 +79,7 @@ int tls_context_connect(struct tls_context *context, uv_stream_t *stream, const 
 const char *tls_context_admit(struct tls_context *context, uv_stream_t *stream,
                               bool is_servers_only);
 
+/** End this connection when a reload turns tls.grpc.verify_incoming on. returns  0 or -ENOMEM. */
+int tls_context_tolerate_grpc(struct tls_context *context, uv_stream_t *stream);
+
 #endif
