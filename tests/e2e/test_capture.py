@@ -94,6 +94,15 @@ class Traffic(TestCase):
             capture.finish()
         self.assertRegex(capture.summary, r"[1-9]\d* lost")
 
+    def test_an_older_file_is_replaced_and_becomes_private(self):
+        path = self.agent.write("x.txt", "older\n" * 1000)
+        os.chmod(path, 0o644)
+        with Capture(self.agent, "-count=1", "-w", path) as capture:
+            self.ask(self.connect(), "web.service.consul")
+            capture.finish()
+        self.assertEqual(os.stat(path).st_mode & 0o777, 0o600)
+        self.assertRegex(output("cat", path), r"^.*web\.service\.consul.*$")
+
     def test_mistakes_are_refused(self):
         for arguments, text in ((["rcode = nx"], "\n    rcode = nx\n            ^\n"),
                                 (["-w", "/dev/full"], "No space left"), (["-format=xml"], "pcapng")):

@@ -16,6 +16,7 @@ import time
 import unittest.mock
 
 from lictor_e2e import BINARY, DIES_WITH_TEST, PATIENCE_S, Agent, TestCase, eventually, free_port, main
+from upgrading import installed, roll_back
 
 LEAF = "/v1/agent/connect/ca/leaf/"
 CONFIGURATION = "/v1/connect/ca/configuration"
@@ -255,6 +256,16 @@ class Enrollment(TestCase):
             client.wait()
             client.config["auto_config"]["intro_token"] = "expired"
             client.start()
+
+    def test_settings_of_auto_config_are_in_the_banner_and_in_a_rollback(self):
+        if self.CLIENT is not Agent:
+            self.skipTest("Consul has no upgrade")
+        with installed(self.introduced("upgraded", self.jwt("upgraded"))) as client:
+            self.assertLogged("ACL Enabled: true", client)
+            self.assertLogged("Gossip: true", client)
+            client.write("agent.json", {"no_such_key": 1})
+            roll_back(client)
+            self.assertEqual(client.get("/v1/agent/self")[0], 403)
 
     def token_for(self, *services):
         rules = "".join(f'service "{name}" {{ policy = "write" }}\n' for name in services)

@@ -9,7 +9,7 @@ from pathlib import Path
 from unittest import mock
 
 import lictor_e2e
-from lictor_e2e import Agent, TestCase, eventually, main
+from lictor_e2e import BINARY, Agent, TestCase, eventually, main
 
 KEY = "pUqJrVyVRj5jsiYEkM/tFQYfWyJIv4s3XkvDwy7Cu5s="
 GIVEN = "+net_bind_service,+net_admin,+net_raw,+sys_admin,+dac_override"
@@ -63,6 +63,20 @@ class Privileges(TestCase):
             self.assertNotIn(KEY, (process / "cmdline").read_text())
             self.assertEqual(int((process / "coredump_filter").read_text(), 16), 0)
             self.assertRegex((process / "limits").read_text(), r"core file size +[01] +[01] ")
+
+    def test_a_reload_without_enable_debug_ends_core_dumps(self):
+        with Agent({"enable_debug": True}) as agent:
+            agent.write("agent.json", {**agent.config, "enable_debug": False})
+            agent.put("/v1/agent/reload")
+            self.assertEqual(int(Path(f"/proc/{agent.process.pid}/coredump_filter").read_text(), 16), 0)
+
+    def test_a_command_cannot_be_dumped_but_its_child_can(self):
+        # The kernel gives the files of a process that cannot be dumped to root.
+        with Agent() as agent:
+            groups = subprocess.check_output(
+                [BINARY, "lock", f"-http-addr=127.0.0.1:{agent.http_port}", "key",
+                 "stat -c %G /proc/$PPID/environ /proc/self/environ"], group="nogroup", text=True)
+        self.assertEqual(groups.split(), ["root", "nogroup"])
 
 
 if __name__ == "__main__":

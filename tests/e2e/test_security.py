@@ -15,7 +15,7 @@ import uuid
 
 import certificates
 from identity_providers import Key
-from lictor_e2e import BINARY, DIES_WITH_TEST, PATIENCE_S, Agent, TestCase, eventually, main
+from lictor_e2e import BINARY, DIES_WITH_TEST, PATIENCE_S, Agent, TestCase, eventually, free_port, main
 from test_tokens import ROOT, TokenCase, ask, put
 
 HERE = pathlib.Path(__file__).resolve().parent
@@ -141,6 +141,19 @@ class Secured(TokenCase):
             for headers in ({"X-Consul-Token": token}, {"Authorization": f"Bearer {token}"}):
                 self.assertEqual(send(agent, "GET", "/v1/kv/a", headers)[0], 403)
 
+    def use_urls(self, agent):
+        user, query = f"u:{self.secret('password')}{'x' * 200}", f"token={self.secret('query')}"
+        closed, served = (f"http://{user}@127.0.0.1:{port}/none?{query}" for port in (free_port(), agent.http_port))
+        for name, url in (("closed", closed), ("served", served)):
+            put(agent, "agent/check/register", {"Name": name, "HTTP": url, "Interval": "1s", "Status": "passing"})
+        ask(agent, "PUT", "acl/auth-method", {"Name": "far", "Type": "jwt", "Config": {"JWKSURL": closed}})
+        agent.write("agent.json", {**agent.config, "watches": [
+            {"type": "nodes", "handler_type": "http", "http_handler_config": {"path": closed}}]})
+        put(agent, "agent/reload")
+        for text in ("critical: check=closed", "critical: check=served", "http watch handler"):
+            self.assertLogged(text, agent)
+        self.assertIn('Get "http://u:***@127', ask(agent, "GET", "agent/checks")[1]["closed"]["Output"])
+
     def command(self, agent, *words):
         process = self.enterContext(subprocess.Popen(
             DIES_WITH_TEST + [BINARY, *words], cwd=agent.folder, stdout=subprocess.DEVNULL,
@@ -159,7 +172,7 @@ class Secured(TokenCase):
         self.use_keys()
         for agent, capture in captures.items():
             self.use_tokens(agent)
-            put(agent, "agent/reload")
+            self.use_urls(agent)
             self.assertLogged("url=/v1/agent/reload?token=<hidden>", agent)
             capture.send_signal(signal.SIGINT)
             self.assertEqual(capture.wait(PATIENCE_S), 0)

@@ -1,23 +1,28 @@
 #!/usr/bin/env python3
-"""TLS at one agent: HTTPS, the server port, bad certificates, half handshakes, reloads, its own requests."""
+"""TLS at one agent: HTTPS, gRPC, the server port, bad certificates, half handshakes, reloads, its own requests."""
 import contextlib
 import http.server
 import json
 import os
 import re
 import resource
+import shutil
 import socket
 import ssl
+import struct
 import subprocess
 import threading
+from pathlib import Path
 
 from certificates import CA, CLIENT, PATIENT, SERVER, Certificate, SecureAgent, context
 from consul_rpc import call, msgpack
-from lictor_e2e import BINARY, PATIENCE_S, TestCase, eventually, main
+from lictor_e2e import BINARY, PATIENCE_S, TestCase, eventually, free_port, main
 
 V1_2, V1_3 = ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3
 LEADER = b"GET /v1/status/leader HTTP/1.1\r\nHost: x\r\n\r\n"
 PING = b"\0" + call("Status.Ping", 1, {})
+PREFACE = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\4\0\0\0\0\0"
+ALL, NONE = (True,) * 3, (False,) * 3
 OTHER_CA = Certificate("another authority")
 
 
@@ -51,17 +56,19 @@ class Strict(TestCase):
 
     @classmethod
     def setUpClass(cls):
-        cls.agent = cls.enterClassContext(SecureAgent(
-            {"tls": SERVER.strict(), "enable_agent_tls_for_checks": True, "server_name": "web.example"}))
+        cls.agent = SecureAgent({"tls": SERVER.strict(), "enable_agent_tls_for_checks": True, "server_name": "web.example"})
+        cls.grpc = cls.agent.ports["grpc_tls"] = free_port()
+        cls.enterClassContext(cls.agent)
         cls.https, cls.rpc = cls.agent.ports["https"], cls.agent.ports["server"]
 
     def setUp(self):
         self.agent.reload(tls=SERVER.strict(), limits=self.LIMITS)
 
     def served(self, tls):
-        """By HTTPS, and by the server port."""
+        """By HTTPS, the server port and gRPC."""
         return (b"200 OK" in answer(lambda: secure(self.https, tls), LEADER),
-                b"Status.Ping" in answer(lambda: secure(self.rpc, tls, b"\3"), PING))
+                b"Status.Ping" in answer(lambda: secure(self.rpc, tls, b"\3"), PING),
+                answer(lambda: secure(self.grpc, tls), PREFACE) != b"")
 
     def test_only_a_good_certificate_gets_in(self):
         bad = {"none": None, "self-signed": OTHER_CA, "foreign": Certificate("c", OTHER_CA),
@@ -69,9 +76,9 @@ class Strict(TestCase):
                "for servers only": Certificate("c", CA, usage="serverAuth"),
                "of an authority with the same name": Certificate("c", Certificate("authority"))}
         for version in (V1_2, V1_3):
-            self.assertEqual(self.served(context(CLIENT, version)), (True, True))
+            self.assertEqual(self.served(context(CLIENT, version)), ALL)
             for name, certificate in bad.items():
-                self.assertEqual(self.served(context(certificate, version)), (False, False), name)
+                self.assertEqual(self.served(context(certificate, version)), NONE, name)
 
     def test_the_expiry_of_the_certificate_is_a_metric(self):
         gauges = self.agent.get("/v1/agent/metrics")[1]["Gauges"]
@@ -100,15 +107,15 @@ class Strict(TestCase):
     def test_only_the_chosen_versions_and_suites_are_used(self):
         with secure(self.https, context()) as connection:
             self.assertEqual(connection.cipher()[0], "TLS_AES_128_GCM_SHA256")
-        self.assertEqual(self.served(context(version=ssl.TLSVersion.TLSv1_1)), (False, False))
+        self.assertEqual(self.served(context(version=ssl.TLSVersion.TLSv1_1)), NONE)
         self.agent.reload(tls={"defaults": SERVER.settings(tls_min_version="TLSv1_1")})
-        self.assertEqual(self.served(context(version=ssl.TLSVersion.TLSv1_1)), (True, True))
+        self.assertEqual(self.served(context(version=ssl.TLSVersion.TLSv1_1)), ALL)
         self.agent.reload(tls={"defaults": SERVER.settings(
             tls_cipher_suites="TLS_ECDHE_ECDSA_WITH_AES_128_CBC_SHA,TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384")})
         with secure(self.https, context(version=V1_2)) as connection:
             self.assertEqual(connection.cipher()[0], "ECDHE-ECDSA-AES128-SHA")
-        self.assertEqual(self.served(context(version=V1_2, ciphers="AESGCM")), (False, False))
-        self.assertEqual(self.served(context(version=V1_3)), (True, True))
+        self.assertEqual(self.served(context(version=V1_2, ciphers="AESGCM")), NONE)
+        self.assertEqual(self.served(context(version=V1_3)), ALL)
 
     def test_a_reload_ends_resumption_but_no_connection(self):
         for version in (V1_2, V1_3):
@@ -137,6 +144,21 @@ class Strict(TestCase):
             self.setUp()
             self.assertEqual(connection.recv(1), b"")
 
+    def test_turning_verification_on_ends_https_and_grpc_but_answers_the_reload(self):
+        self.agent.reload(tls={"defaults": SERVER.settings()})
+        grpc, idle, streaming, reloading = (self.enterContext(secure(port, context(None)))
+                                            for port in (self.grpc, *[self.https] * 3))
+        for connection, request in ((grpc, PREFACE), (idle, LEADER),
+                                    (streaming, LEADER.replace(b"status/leader", b"agent/monitor"))):
+            connection.sendall(request)
+            self.assertTrue(connection.recv(65536))
+        self.agent.write("agent.json", {**self.agent.config, "tls": SERVER.strict()})
+        reloading.sendall(b"PUT /v1/agent/reload HTTP/1.1\r\nHost: x\r\n\r\n")
+        self.assertIn(b"200 OK", reloading.recv(65536))
+        for connection in (grpc, idle, streaming, reloading):
+            while connection.recv(65536):
+                pass
+
     def test_large_and_pipelined_messages_arrive_whole(self):
         value = os.urandom(500_000)
         with contextlib.closing(self.agent.https()) as connection:
@@ -154,16 +176,24 @@ class Strict(TestCase):
         most = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
         resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
         hello = client_hello()
-        with contextlib.ExitStack() as stack:
-            for i in range(min(2500, most // 4)):
-                stack.enter_context(connect(self.https, hello if i % 100 == 0 else hello[:i % len(hello)]))
-            for _ in range(150):
-                stack.enter_context(connect(self.rpc, b"\3" + hello[:40]))
-                stack.enter_context(connect(self.rpc))
-            self.assertTrue(eventually(lambda: self.served(context()) == (True, True)))
+        ports = ((self.https, b""), (self.rpc, b"\3"), (self.grpc, b""))
+        for port, first in ports:
+            with contextlib.ExitStack() as stack:
+                for i in range(min(10_000, most // 2)):
+                    half = stack.enter_context(connect(port, (first + hello)[:i % len(hello) if i % 100 else None]))
+                    # A reset, so that no local port stays taken.
+                    half.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
+                for _ in range(150):
+                    stack.enter_context(connect(port))
+                self.assertTrue(eventually(lambda: self.served(context()) == ALL))
+        # It keeps the longer limit; a fixed one would end it first.
+        earlier = self.enterContext(connect(self.grpc, hello[:40]))
+        self.assertEqual(self.served(context()), ALL)
         self.agent.reload(limits={"https_handshake_timeout": "50ms", "rpc_handshake_timeout": "50ms"})
-        self.assertEqual(answer(lambda: connect(self.https), hello[:40]), b"")
-        self.assertEqual(answer(lambda: connect(self.rpc), b"\3" + hello[:40]), b"")
+        for port, first in ports:
+            self.assertEqual(answer(lambda: connect(port), first + hello[:40]), b"")
+        earlier.setblocking(False)
+        self.assertRaises(BlockingIOError, earlier.recv, 1)
 
     def test_checks_show_the_agents_certificate(self):
         class Fine(http.server.BaseHTTPRequestHandler):
@@ -226,6 +256,43 @@ class Ports(TestCase):
             agent.reload(**SERVER.settings(verify_incoming_https=True))
             self.assertTrue(eventually(lambda: b"200 OK" in answer(lambda: secure(port, context()), LEADER)))
             self.assertEqual(answer(lambda: secure(port, context(None)), LEADER), b"")
+
+
+class Settings(TestCase):
+    def test_an_own_certificate_that_peers_will_refuse_draws_a_warning(self):
+        with SecureAgent({"tls": CLIENT.strict()}) as agent:
+            self.assertLogged("it lacks the name", agent)
+            agent.reload(tls=SERVER.strict())
+            for fault, text in (({"days": -1}, "it has expired"), ({"key": ("rsa:1024",)}, "fewer than 2048")):
+                agent.reload(tls=Certificate("server.dc1.consul", CA, **fault).strict())
+                self.assertLogged(text, agent)
+            self.assertEqual(agent.log().count("Peers will refuse"), 3)
+
+    def test_validate_warns_of_what_stops_the_start(self):
+        agent = SecureAgent({"verify_incoming": True})
+        self.addCleanup(agent.clean)
+        said = subprocess.check_output([BINARY, "validate", agent.write("agent.json", agent.config)], stderr=subprocess.STDOUT)
+        self.assertIn(b"no CA certificates", said)
+
+    def test_a_reload_names_the_keys_that_it_does_not_apply(self):
+        with SecureAgent({"enable_script_checks": True}) as agent:
+            del agent.config["enable_script_checks"]
+            agent.reload(acl={"enabled": True, "tokens": {"agent": "a"}}, encrypt="A" * 32, tls=SERVER.strict(),
+                         limits={"rpc_rate": 9, "kv_max_value_size": 9})
+            self.assertLogged("key=enable_script_checks", agent)
+            self.assertCountEqual(re.findall(r"needs a restart.* key=(.*)", agent.log()),
+                                  ["acl.enabled", "encrypt", "limits.kv_max_value_size", "enable_script_checks"])
+
+    def test_the_paths_of_a_reload_are_shown_and_polled(self):
+        moved = Certificate("server.dc1.consul", CA)
+        with SecureAgent({"tls": {"defaults": CLIENT.settings()}, "auto_reload_config": True}) as agent:
+            agent.reload(tls={"defaults": moved.settings()})
+            self.assertIn(moved.cert, str(agent.get("/v1/agent/self")[1]["DebugConfig"]["TLS"]))
+            self.assertTrue(eventually(lambda: agent.log().count("Reloading configuration") > 1))
+            shutil.copy(SERVER.cert, moved.cert)
+            shutil.copy(SERVER.key, moved.key)
+            self.assertTrue(eventually(lambda: ssl.get_server_certificate(("127.0.0.1", agent.ports["https"])) ==
+                                       Path(SERVER.cert).read_text(), pause_s=0.1))
 
 
 if __name__ == "__main__":

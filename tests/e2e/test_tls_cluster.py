@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """TLS between agents: its roll-out on three servers and two clients, datacenters, and other programs.
 
-LICTOR_PREVIOUS may name a Lictor without TLS, from which the cluster is then upgraded first; LICTOR_CONSUL a Consul.
+LICTOR_PREVIOUS may name release 0.1.0, which has no TLS, and LICTOR_CONSUL a Consul; cases that need them are skipped otherwise.
 """
 import http.client
 import itertools
@@ -58,20 +58,29 @@ class Cluster(TestCase):
         for asker in askers:
             self.assertEqual(asker.dig_until(["10.0.0.1"], f"{name}.service.consul").data, ["10.0.0.1"])
 
-    def test_tls_is_rolled_out_one_agent_at_a_time(self):
+    def five_agents(self, binary, **config):
         agents = []
         for i in range(5):
             role = {"bootstrap_expect": 3} if i < 3 else {"server": False}
-            # The older version passed over these keys.
-            ignored = SERVER.settings(verify_incoming=True, verify_outgoing=True) if PREVIOUS else {}
-            agents.append(self.member(f"n{i}", agents, PREVIOUS or BINARY, **role, **ignored))
+            agents.append(self.member(f"n{i}", agents, binary, **role, **config))
         self.assertWrites(agents[4], agents)
-        for agent in agents if PREVIOUS else ():
+        return agents
+
+    def test_tls_is_rolled_out_one_agent_at_a_time(self):
+        self.roll_out(self.five_agents(BINARY))
+
+    @unittest.skipUnless(PREVIOUS, "LICTOR_PREVIOUS is not set")
+    def test_tls_is_rolled_out_after_a_release_that_passed_over_its_keys(self):
+        agents = self.five_agents(PREVIOUS, **SERVER.settings(verify_incoming=True, verify_outgoing=True))
+        for agent in agents:
             agent.signal(signal.SIGTERM)
             agent.wait()
             agent.binary, agent.ports["grpc_tls"] = BINARY, -1
             agent.config.update(verify_incoming=False, verify_outgoing=False)
             self.assertWrites(agent.start(), agents)
+        self.roll_out(agents)
+
+    def roll_out(self, agents):
         for step in ({}, {"verify_outgoing": True, "verify_server_hostname": True}, {"verify_incoming": True}):
             for agent in agents:
                 agent.reload(**(SERVER if agent.config["server"] else CLIENT).settings(**step))

@@ -1,5 +1,7 @@
 #!/usr/bin/env python3
 """`lictor upgrade` on kernel sockets: every question is answered, and nothing acknowledged is lost."""
+import base64
+import concurrent.futures
 import contextlib
 import http.client
 import os
@@ -12,10 +14,12 @@ from pathlib import Path
 from unittest import mock
 
 import lictor_e2e
+from certificates import CA, SERVER, Certificate, SecureAgent, context
 from followed import Front, url_of
 from lictor_e2e import BINARY, PATIENCE_S, TestCase, eventually, free_port, main
+from test_tls import LEADER, PING, answer, connect, secure
 from upgrading import WEB, Repeated, asking, check_answer, follow, install, install_faulty, installed, question, \
-    upgrade
+    roll_back, upgrade
 
 ZONES = {"views": [{"name": "near", "subnets": ["127.0.0.1/32"]}],
          "zones": [{"name": "test", "view": "near", "file": "zone"}]}
@@ -141,6 +145,47 @@ class LoneServer(TestCase):
             self.assertRegex(upgrade(agent, status=1), "already in use.*rolled back")
         self.assertIn("reloaded", agent.get("/v1/agent/services")[1])
 
+    def test_rollbacks_keep_what_a_reload_has_applied(self):
+        first = Certificate("server.dc1.consul", CA)
+        agent = self.enterContext(installed(SecureAgent(first.settings())))
+        for key in first.settings():
+            del agent.config[key]
+        agent.reload(tls=SERVER.strict(), dataplane={"limits": {"cookies": True}},
+                     dns_config={"zones": [{"name": "test", "records": [f"www A {WEB}"]}]})
+        for _ in range(2):
+            roll_back(agent)
+            self.assertEqual(answer(lambda: connect(agent.ports["server"]), PING), b"")
+            self.assertEqual(answer(lambda: secure(agent.ports["https"], context(None)), LEADER), b"")
+            self.assertEqual(agent.dig("www.test").data, [WEB])
+            exchange_cookie(agent, "0123456789abcdef")
+            Path(first.key).unlink(missing_ok=True)
+
+    def test_a_reload_after_the_new_process_has_read_the_files_is_repeated(self):
+        agent = self.start()
+        # The new process waits here, with agent.json behind it.
+        pipe = Path(agent.folder, "pipe.json")
+        os.mkfifo(pipe)
+        install(agent, f'exec {BINARY} "$@" -config-file {pipe}')
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            upgraded = pool.submit(upgrade, agent)
+            with pipe.open("w") as held:
+                os.replace(agent.write("empty.json", {}), pipe)
+                agent.write("agent.json", {**agent.config, "node_meta": {"reloaded": "yes"}})
+                agent.put("/v1/agent/reload")
+                held.write("{}")
+            upgraded.result()
+        self.assertTrue(eventually(lambda: "reloaded" in agent.get("/v1/agent/self")[1]["Meta"]))
+
+    def test_gossip_keys_without_a_file_are_kept_until_another_is_configured(self):
+        first, second, third = (base64.b64encode(os.urandom(32)).decode() for _ in range(3))
+        agent = self.start(encrypt=first, disable_keyring_file=True)
+        for method, key in (("POST", second), ("PUT", second), ("DELETE", first)):
+            self.assertEqual(agent.request(method, "/v1/operator/keyring", {"Key": key})[0], 200)
+        for configured, used in ((first, second), (third, third)):
+            agent.write("agent.json", {**agent.config, "encrypt": configured})
+            upgrade(agent)
+            self.assertEqual([ring["Keys"] for ring in agent.get("/v1/operator/keyring")[1]], [{used: 1}] * 2)
+
     def test_cookies_and_the_status_of_checks_are_kept_and_ttls_expire_afterwards(self):
         agent = self.start(dataplane={"limits": {"cookies": True}})
         cookie = exchange_cookie(agent, "0123456789abcdef")
@@ -238,10 +283,15 @@ class Cluster(TestCase):
     def test_an_agent_that_follows(self):
         server = self.enterContext(Agent())
         register_web(server)
-        front = self.enterContext(Front(url_of(server))).await_copy()
+        token_file = server.write("token", "any")
+        front = self.enterContext(installed(Front(url_of(server), token_file=token_file))).await_copy()
         front.dig_until([WEB], "web.service.consul")
         with asking(front):
             upgrade(front)
+        front.write("agent.json", {**front.config, "follow": {}})
+        front.put("/v1/agent/reload")
+        os.unlink(token_file)
+        roll_back(front)
 
 
 if __name__ == "__main__":

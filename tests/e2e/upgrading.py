@@ -86,6 +86,13 @@ def upgrade(agent, *flags, status=0, after_switch=lambda: None):
     return result.stdout
 
 
+def roll_back(agent):
+    install_faulty(agent, "prepared", "die")
+    said = upgrade(agent, status=1)
+    assert "rolled back" in said, said
+    install(agent)
+
+
 class Repeated(threading.Thread):
     """Calls a function before, during and after a with block, which fails if a call does."""
 
