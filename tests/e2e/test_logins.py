@@ -1,6 +1,9 @@
 """The auth methods against mock providers."""
 import concurrent.futures
+import http.client
+import json
 import os
+import socket
 import subprocess
 
 import lictor_e2e as e2e
@@ -63,12 +66,20 @@ class Logins(TokenCase):
         self.assertEqual(self.login(good), "web")
         self.http.paths.clear()
         self.http.is_open.clear()
+        fetcher = http.client.HTTPConnection("127.0.0.1", self.agent.http_port, timeout=e2e.PATIENCE_S)
+        self.addCleanup(fetcher.close)
         with concurrent.futures.ThreadPoolExecutor(130) as pool:
             try:
                 # One fetches and 128 wait.
-                ended = concurrent.futures.as_completed([pool.submit(self.login, bad) for _ in range(130)])
+                fetcher.request("POST", "/v1/acl/login", json.dumps({"AuthMethod": "m", "BearerToken": bad}))
+                self.assertTrue(e2e.eventually(lambda: self.http.paths))
+                ended = concurrent.futures.as_completed([pool.submit(self.login, bad) for _ in range(129)])
                 self.assertRegex(next(ended).result(), "^429")
-                self.assertEqual(self.login(good), "web")
+                # The fetch goes on for them when its own client hangs up.
+                fetcher.sock.shutdown(socket.SHUT_WR)
+                fetcher.getresponse().read()
+                self.assertEqual([self.login(good) for _ in range(5)], ["web"] * 5)
+                self.assertEqual(self.http.paths, ["/keys"])
             finally:
                 self.http.is_open.set()
             for login in ended:

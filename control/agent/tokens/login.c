@@ -30,7 +30,7 @@ struct login {
 
         // One login of a method fetches its keys, and the others wait for it.
         LIST_ENTRY(login) entry;
-        const struct login *awaited;
+        struct login *awaited;
         bool is_fetching, keeps_discovery;
         uint64_t started_ns;
         uint64_t keys_ns;  // when the fetch of its keys began; 0 without keys
@@ -72,16 +72,35 @@ static void end_fetch(struct login *fetcher, const struct acl_error *error)
         }
 }
 
+// A fetch outlives its caller while others wait for it, or impatient clients would restart it for
+// ever.
+static void drop_if_unwanted(struct login *login)
+{
+        if (login->done != NULL)
+                return;
+        for (const struct login *other = LIST_FIRST(&login->tokens->logins);
+             login->is_fetching && other != NULL; other = LIST_NEXT(other, entry))
+                if (other->awaited == login)
+                        return;
+        login->is_fetching = false;
+        ask_cancel(login->ask);
+        login->ask = NULL;
+        if (!login->is_working)
+                uv_close((uv_handle_t *)&login->timer, free_login);
+}
+
 void login_cancel(struct login *take_login)
 {
+        struct login *fetcher;
+
         if (take_login == NULL)
                 return;
+        fetcher = take_login->awaited;
         take_login->done = NULL;
         take_login->awaited = NULL;
-        end_fetch(take_login, NULL);
-        ask_cancel(take_login->ask);
-        if (!take_login->is_working)
-                uv_close((uv_handle_t *)&take_login->timer, free_login);
+        drop_if_unwanted(take_login);
+        if (fetcher != NULL)
+                drop_if_unwanted(fetcher);
 }
 
 static void finish(struct login *login, const char *error)
@@ -90,7 +109,9 @@ static void finish(struct login *login, const char *error)
 
         if (error == NULL && fields == NULL)
                 error = "out of memory";
-        login->done(login->arg, error == NULL ? fields : NULL, error);
+        end_fetch(login, NULL);
+        if (login->done != NULL)
+                login->done(login->arg, error == NULL ? fields : NULL, error);
         login_cancel(login);
 }
 
@@ -218,14 +239,14 @@ static void begin_fetch(struct login *login, bool keeps_discovery)
 static void seek_keys(uv_timer_t *timer)
 {
         struct login *login = timer->data;
-        const struct login *fetcher = NULL;
+        struct login *fetcher = NULL;
         unsigned doubtful_count = 0;
 
         if (take_cached_keys(login)) {
                 take_step(login);
                 return;
         }
-        for (const struct login *other = LIST_FIRST(&login->tokens->logins); other != NULL;
+        for (struct login *other = LIST_FIRST(&login->tokens->logins); other != NULL;
              other = LIST_NEXT(other, entry)) {
                 doubtful_count += other->awaited != NULL && other->keys_ns != 0;
                 if (other->is_fetching && json_equal(other->method, login->method))
@@ -255,7 +276,7 @@ static void on_stepped(uv_work_t *work, int status)
 
         (void)status;
         login->is_working = false;
-        if (login->done == NULL) {
+        if (login->done == NULL && !login->is_fetching) {
                 login_cancel(login);
         } else if (needs_keys(login)) {
                 seek_keys(&login->timer);
