@@ -7,36 +7,18 @@
 // into all of them before each round, so that a burst finds its frames as far away as a NIC leaves
 // them. Rounds are short: being scheduled away spoils few of them, and the median none.
 
-#include "bench/micro/questions.h"
+#include "bench/micro/traffic.h"
 #include "dataplane/dns/dns_zone.h"
-#include "dataplane/packet/checksum.h"
 #include "dataplane/table/svc_table.h"
 #include "dataplane/worker/burst.h"
 
-enum {
-        ROUNDS = 1500,
-        BUFFERS = 1024,
-        SERVICES = 100000,
-        NETWORKS = 1000, // of clients
-        IPV4_AT = 14,
-        UDP_AT = 34,
-        MESSAGE_AT = 42,
-        CAPACITY = 2048
-};
-
-static const struct frame_host host = {
-    .mac = {2, 0, 0, 0, 0, 2},
-    .mtu = 1500,
-    .dns_port = 53,
-    .ipv4_count = 1,
-    .ipv4 = {{10, 99, 0, 2}},
-};
+enum { ROUNDS = 1500, BUFFERS = 1024, SERVICES = 100000, CAPACITY = 2048, HOLES_MAX = 30 };
 
 struct bench {
         struct svc_table *table;
         struct dns_zone *zone;
         struct dns_random random;
-        uint64_t names;
+        struct traffic traffic;
         uint64_t draw;
         struct runtime_counters counters;
         struct burst burst;
@@ -54,33 +36,10 @@ static uint8_t *frame_at(struct bench *b, size_t i)
         return b->buffers + i * BUFFER_STRIDE + BUFFER_HEADROOM;
 }
 
-static uint16_t put_frame(uint8_t *frame, uint64_t drawn, uint64_t names)
-{
-        static const uint8_t headers[MESSAGE_AT] = {
-            2, 0,    0, 0,  0,  2, 2, 0,  0,  0, 0, 1,  8,  0, 0x45, 0, 0, 0, 0,
-            0, 0x40, 0, 64, 17, 0, 0, 10, 99, 0, 1, 10, 99, 0, 2,    0, 0, 0, 53};
-        uint8_t *ip = frame + IPV4_AT, *udp = frame + UDP_AT;
-        uint16_t length;
-
-        memcpy(frame, headers, sizeof(headers));
-        length =
-            (uint16_t)(8 + put_question(frame + MESSAGE_AT, (drawn >> 8) % names,
-                                        drawn >> 63 != 0 ? TYPE_SRV : TYPE_A, (uint16_t)drawn));
-        store_be16(ip + 2, (uint16_t)(20 + length));
-        store_be16(ip + 4, (uint16_t)(drawn >> 16));
-        store_be16(ip + 13, (uint16_t)((drawn >> 48) % NETWORKS));
-        checksum_store(ip + 10, (uint16_t)~checksum_fold(checksum_ipv4_header(ip)));
-        store_be16(udp, (uint16_t)(1024 + (drawn >> 32) % 60000));
-        store_be16(udp + 4, length);
-        checksum_store(udp + 6, (uint16_t)~checksum_fold(checksum_add(
-                                    checksum_pseudo_header(ip, 4, 17, length), udp, length)));
-        return (uint16_t)(UDP_AT + length);
-}
-
 static void receive(struct bench *b)
 {
         for (size_t i = 0; i < BUFFERS; i++)
-                b->lengths[i] = put_frame(frame_at(b, i), random_next(&b->draw), b->names);
+                b->lengths[i] = put_frame(frame_at(b, i), random_next(&b->draw), &b->traffic);
 }
 
 static struct dns_env env_of(struct bench *b)
@@ -88,7 +47,7 @@ static struct dns_env env_of(struct bench *b)
         return (struct dns_env){.zone = b->zone,
                                 .table = b->table,
                                 .random = &b->random,
-                                .now_s = 1700000000,
+                                .now_s = NOW_S,
                                 .transport = DNS_UDP};
 }
 
@@ -196,38 +155,6 @@ static uint64_t time_round(struct bench *b, struct guard *guard)
         return cycles_now() - start;
 }
 
-// What all limits add, set so high that all is counted and answered. Rounds with and without them
-// take turns, as the machine's speed drifts by more than that.
-static struct cycles measure_guarded(struct bench *b)
-{
-        static struct guard guard;
-        struct prefix allowed = {flat_address_of(host.ipv4[0], true), 96 + 8, true};
-        const struct guard_settings settings = {.prefixes = &allowed,
-                                                .prefix_count = 1,
-                                                .client_rate = GUARD_RATE_MAX,
-                                                .response_rate = GUARD_RATE_MAX,
-                                                .amplification = 4,
-                                                .ipv4_prefix = 24,
-                                                .cookies = true};
-        struct guard_seed seed = {0};
-
-        for (size_t i = 0; i < ARRAY_LEN(seed.hash); i++)
-                seed.hash[i] = random_next(&b->draw);
-        guard.rules = guard_rules_compile(&settings, &seed);
-        if (guard.rules == NULL)
-                die("compiling the limits");
-        for (unsigned round = 0; round < ROUNDS; round++) {
-                uint64_t with, without;
-
-                time_round(b, &guard);
-                with = time_round(b, &guard);
-                without = time_round(b, NULL);
-                slices_add(&slices, with > without ? with - without : 0);
-        }
-        free((void *)guard.rules);
-        return slices_result(&slices, BUFFERS);
-}
-
 // The figures would say nothing if answers were wrong: a receiver must accept every frame.
 static void check_answers(struct bench *b)
 {
@@ -237,26 +164,98 @@ static void check_answers(struct bench *b)
         answer(b);
         for (size_t i = 0; i < BUFFERS; i++) {
                 uint8_t *frame = frame_at(b, i);
-                struct frame_host client = {.mtu = 1500, .ipv4_count = 1};
+                const uint8_t *ip = frame + IP_AT;
+                struct frame_host client = {.mtu = 1500, .ipv4_count = 1, .ipv6_count = 1};
                 struct frame_info info;
 
                 memcpy(client.mac, frame, 6);
-                memcpy(client.ipv4, frame + IPV4_AT + 16, 4);
-                client.dns_port = load_be16(frame + UDP_AT + 2);
+                memcpy(client.ipv4, ip + 16, 4);
+                memcpy(client.ipv6, ip + 24, 16);
+                client.dns_port = load_be16(ip + (b->traffic.is_ipv6 ? 40 : 20) + 2);
                 if (frame_classify(&client, frame, b->lengths[i], CAPACITY, unknown, &info) !=
                         FRAME_DNS ||
-                    load_be16(frame + MESSAGE_AT + 6) != 1)
+                    load_be16(frame + info.message_offset + 6) != 1)
                         die("sending right answers");
         }
+}
+
+// All limits, set so high that all is counted and answered. Each hole denies half a client network.
+static struct guard_rules *compile_limits(struct bench *b, unsigned holes)
+{
+        struct prefix prefixes[2 + HOLES_MAX] = {
+            {flat_address_of(host.ipv4[0], true), PREFIX_MAPPED_BITS + 8, true},
+            {flat_address_of(host.ipv6[0], false), 8, true}};
+        const struct guard_settings settings = {.prefixes = prefixes,
+                                                .prefix_count = 2 + holes,
+                                                .client_rate = GUARD_RATE_MAX,
+                                                .response_rate = GUARD_RATE_MAX,
+                                                .amplification = 4,
+                                                .ipv4_prefix = 24,
+                                                .ipv6_prefix = 56,
+                                                .cookies = true};
+        struct guard_seed seed = {0};
+        struct guard_rules *rules;
+
+        for (unsigned i = 0; i < holes; i++) {
+                uint8_t address[4] = {10, 0, 0, 128};
+
+                store_be16(address + 1, (uint16_t)(i * NETWORKS / holes));
+                prefixes[2 + i] =
+                    (struct prefix){flat_address_of(address, true), PREFIX_MAPPED_BITS + 25, false};
+        }
+        for (size_t i = 0; i < ARRAY_LEN(seed.hash); i++)
+                seed.hash[i] = random_next(&b->draw);
+        rules = guard_rules_compile(&settings, &seed);
+        if (rules == NULL)
+                die("compiling the limits");
+        return rules;
+}
+
+static const struct limits_case {
+        const char *stage;
+        unsigned holes;
+        bool is_ipv6;
+        unsigned cookie_size;
+} limits_cases[] = {
+    {.stage = "limits"},
+    {.stage = "limits, 30 denied prefixes", .holes = HOLES_MAX},
+    {.stage = "limits, IPv6", .is_ipv6 = true},
+    {.stage = "limits, new cookies", .cookie_size = COOKIE_CLIENT_SIZE},
+    {.stage = "limits, valid cookies", .cookie_size = COOKIE_SIZE},
+};
+
+// What the limits add. Rounds with and without them take turns, as the machine's speed drifts by
+// more than that.
+static struct cycles measure_limits(struct bench *b, const struct limits_case *c)
+{
+        static struct guard guard = {.now_s = NOW_S};
+        struct guard_rules *rules = compile_limits(b, c->holes);
+        const struct traffic usual = b->traffic;
+
+        guard.rules = rules;
+        b->traffic = (struct traffic){usual.names, c->is_ipv6, c->cookie_size, &rules->settings};
+        b->guard = &guard;
+        check_answers(b);
+        for (unsigned round = 0; round < ROUNDS; round++) {
+                uint64_t with, without;
+
+                time_round(b, &guard);
+                with = time_round(b, &guard);
+                without = time_round(b, NULL);
+                slices_add(&slices, with > without ? with - without : 0);
+        }
+        b->traffic = usual;
+        free(rules);
+        return slices_result(&slices, BUFFERS);
 }
 
 static void print_case(const struct bench *b, const char *stage, struct cycles cycles)
 {
         printf("{\"bench\":\"frames\",\"names\":%" PRIu64
                ",\"stage\":\"%s\",\"cycles\":%.1f,\"cycles_p05\":%.1f}\n",
-               b->names, stage, cycles.median, cycles.p05);
-        fprintf(stderr, "%10" PRIu64 " names  %-10s %7.1f cycles a frame (p05 %.1f)\n", b->names,
-                stage, cycles.median, cycles.p05);
+               b->traffic.names, stage, cycles.median, cycles.p05);
+        fprintf(stderr, "%10" PRIu64 " names  %-26s %7.1f cycles a frame (p05 %.1f)\n",
+                b->traffic.names, stage, cycles.median, cycles.p05);
 }
 
 int main(int argc, char **argv)
@@ -268,14 +267,15 @@ int main(int argc, char **argv)
                                                 .udp_answer_limit = 3};
         static struct bench bench = {.draw = 88172645463325252u};
 
-        bench.names = argc > 1 ? strtoull(argv[1], NULL, 10) : SERVICES;
+        bench.traffic.names = argc > 1 ? strtoull(argv[1], NULL, 10) : SERVICES;
         svc_reader_register();
         if (dns_zone_create(&zone, &bench.zone) < 0 || svc_table_create(0, &bench.table) < 0)
                 die("creating the table");
-        add_services(bench.table, bench.zone, 0, bench.names);
+        add_services(bench.table, bench.zone, 0, bench.traffic.names);
         check_answers(&bench);
         print_case(&bench, "all", measure_all(&bench));
-        print_case(&bench, "limits", measure_guarded(&bench));
+        for (size_t i = 0; i < ARRAY_LEN(limits_cases); i++)
+                print_case(&bench, limits_cases[i].stage, measure_limits(&bench, &limits_cases[i]));
         for (unsigned i = 0; i < ARRAY_LEN(stages); i++)
                 print_case(&bench, stages[i], measure_stage(&bench, i));
         svc_table_destroy(bench.table);

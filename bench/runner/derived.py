@@ -29,8 +29,11 @@ def micro(results: Results) -> Iterator[Figure]:
                 yield Figure(f"memory a name, {size}", row["bytes_per_name"], "bytes", "lower",
                              "≤ 400 bytes" if names >= 100000 else "")
             case "frames", _:
-                whole = {"all": "frame to frame", "limits": "added by all limits"}
-                stage = whole.get(row["stage"], row["stage"] + " alone")
+                stage = row["stage"]
+                if stage.startswith("limits"):
+                    stage = f"added by all {stage}"
+                else:
+                    stage = "frame to frame" if stage == "all" else f"{stage} alone"
                 yield Figure(f"{stage}, {size}", row["cycles"], "cycles", "lower")
             case "clients", what:
                 yield Figure(f"an answer, {what}", row["cycles"], "cycles", "lower")
