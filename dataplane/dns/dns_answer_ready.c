@@ -17,6 +17,6 @@ __attribute__((noinline)) uint64_t dns_ready_write_edns(const struct dns_message
         memset(data + at, 0, DNS_OPT_LENGTH);
         store_be16(data + at + 1, DNS_TYPE_OPT);
         checksum_store(data + at + DNS_OPT_UDP_SIZE, udp_size);
-        return sum + dns_ready_sum_at((uint16_t)~theirs, end) +
-               dns_ready_sum_at((uint64_t)checksum_word(DNS_TYPE_OPT) + udp_size, at + 1);
+        return sum + checksum_move((uint16_t)~theirs, end) +
+               checksum_move((uint64_t)checksum_word(DNS_TYPE_OPT) + udp_size, at + 1);
 }

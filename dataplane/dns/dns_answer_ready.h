@@ -13,15 +13,6 @@ static inline uint16_t dns_ready_flags(const struct dns_zone *zone)
 }
 
 /*
- * The checksum of bytes that lie at an offset: at an odd one the bytes of each word change places,
- * which in one's complement arithmetic is a shift by 8.
- */
-static inline uint64_t dns_ready_sum_at(uint64_t sum, size_t offset)
-{
-        return sum << (offset & 1) * 8;
-}
-
-/*
  * Copies one record (A) or two (SRV and address) without a branch, which would often be
  * mispredicted and cost more than copying too much. A single record is copied four times, because
  * the bytes behind it may not be in the cache.
@@ -50,8 +41,7 @@ dns_ready_write(uint8_t *data, size_t end, const struct dns_payload *payload, si
             (asked_flags & checksum_word(DNS_FLAG_RD | DNS_FLAG_CD)) | answer_flags;
         const uint16_t owner = checksum_word(
             (uint16_t)(DNS_POINTER_QUESTION + ready * (end + DNS_SRV_TARGET - DNS_HEADER_LENGTH)));
-        const uint64_t records =
-            payload->ready_sum[ready] + dns_ready_sum_at(owner * ready, second);
+        const uint64_t records = payload->ready_sum[ready] + checksum_move(owner * ready, second);
 
         dns_ready_copy(data + end, dns_payload_at(payload, payload->ready_at[ready]), ready,
                        payload->ready_length[ready]);
@@ -60,7 +50,7 @@ dns_ready_write(uint8_t *data, size_t end, const struct dns_payload *payload, si
         checksum_store(data + 2, flags);
         data[7] = 1;
         data[11] = (uint8_t)ready;
-        return dns_ready_sum_at(records, end) + (uint16_t)~asked_flags + flags +
+        return checksum_move(records, end) + (uint16_t)~asked_flags + flags +
                checksum_word(1) * (1 + ready);
 }
 

@@ -1,1 +1,1 @@
-lictor_core(dp_guard SOURCES cookie.c envelope.c guard.c rules.c DEPENDS PkgConfig::XXHASH)
+lictor_core(dp_guard SOURCES admit.c cookie.c envelope.c release.c rules.c DEPENDS PkgConfig::XXHASH)

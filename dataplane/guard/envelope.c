@@ -2,8 +2,6 @@
 
 #include <string.h>
 
-#include "dataplane/dns/dns_name.h"
-
 #define AT_QUESTIONS   4u
 #define AT_ANSWERS     6u
 #define AT_AUTHORITIES 8u
@@ -42,23 +40,16 @@ struct envelope envelope_read(const struct dns_message *message)
 
 static unsigned option_end(const struct dns_message *message, unsigned option)
 {
-        return option + ENVELOPE_OPTION_HEADER + load_be16(message->data + option + 2);
+        return option + DNS_OPTION_HEADER + load_be16(message->data + option + 2);
 }
 
 unsigned envelope_find_option(const struct dns_message *message, unsigned opt, uint16_t code)
 {
-        for (unsigned at = opt + DNS_OPT_LENGTH; at + ENVELOPE_OPTION_HEADER <= message->length;
+        for (unsigned at = opt + DNS_OPT_LENGTH; at + DNS_OPTION_HEADER <= message->length;
              at = option_end(message, at))
                 if (load_be16(message->data + at) == code)
                         return option_end(message, at) <= message->length ? at : 0;
         return 0;
-}
-
-static void end_options(struct dns_message *message, unsigned opt, unsigned end)
-{
-        store_be16(message->data + opt + DNS_OPT_LENGTH - 2,
-                   (uint16_t)(end - opt - DNS_OPT_LENGTH));
-        message->length = (uint16_t)end;
 }
 
 void envelope_remove_option(struct dns_message *message, unsigned opt, unsigned option)
@@ -67,18 +58,7 @@ void envelope_remove_option(struct dns_message *message, unsigned opt, unsigned 
 
         if (rest > 0)
                 memmove(message->data + option, message->data + end, rest);
-        end_options(message, opt, option + rest);
-}
-
-void envelope_add_option(struct dns_message *message, unsigned opt, uint16_t code,
-                         const uint8_t *data, uint16_t length)
-{
-        uint8_t *to = message->data + message->length;
-
-        store_be16(to, code);
-        store_be16(to + 2, length);
-        memcpy(to + ENVELOPE_OPTION_HEADER, data, length);
-        end_options(message, opt, message->length + ENVELOPE_OPTION_HEADER + length);
+        envelope_end_options(message, opt, option + rest);
 }
 
 void envelope_empty(struct dns_message *message)
@@ -93,6 +73,6 @@ void envelope_empty(struct dns_message *message)
         message->length = (uint16_t)end;
         if (found.opt != 0) {
                 memmove(data + end, data + found.opt, DNS_OPT_LENGTH);
-                end_options(message, end, end + DNS_OPT_LENGTH);
+                envelope_end_options(message, end, end + DNS_OPT_LENGTH);
         }
 }

@@ -4,8 +4,8 @@
 /** Edits of a message's question and EDNS record, whoever wrote the records between them. */
 
 #include "dataplane/dns/dns_burst.h"
-
-#define ENVELOPE_OPTION_HEADER 4u
+#include "dataplane/dns/dns_name.h"
+#include "dataplane/dns/dns_plain.h"
 
 /* Offsets in a message. */
 struct envelope {
@@ -16,15 +16,50 @@ struct envelope {
 /** @message  at least a header. */
 struct envelope envelope_read(const struct dns_message *message);
 
+/**
+ * envelope_read() and envelope_find_option() for the usual query with an option: one question, and
+ * an OPT record of version 0 with that option alone.
+ * returns  the offset of the OPT record; 0 for any other message.
+ */
+static inline unsigned envelope_find_sole_option(const struct dns_message *message, uint16_t code)
+{
+        const uint8_t *data = message->data;
+        const unsigned length = message->length;
+        const unsigned name_end = dns_name_skip(data, length, DNS_HEADER_LENGTH);
+        const unsigned opt = name_end + 4, option = opt + DNS_OPT_LENGTH;
+
+        if (name_end == 0 || option + DNS_OPTION_HEADER > length ||
+            !dns_plain_has_header(data, 1) || !dns_plain_is_edns(data + opt, length - opt) ||
+            load_be16(data + option) != code)
+                return 0;
+        return opt;
+}
+
 /** returns  the offset of the first option with this code, or 0. */
 unsigned envelope_find_option(const struct dns_message *message, unsigned opt, uint16_t code);
 
 /** Take out the option at an offset that envelope_find_option gave. */
 void envelope_remove_option(struct dns_message *message, unsigned opt, unsigned option);
 
+/** Let the options, and the message, end at an offset. */
+static inline void envelope_end_options(struct dns_message *message, unsigned opt, unsigned end)
+{
+        store_be16(message->data + opt + DNS_OPT_LENGTH - 2,
+                   (uint16_t)(end - opt - DNS_OPT_LENGTH));
+        message->length = (uint16_t)end;
+}
+
 /** Add an option, for which the message has room. */
-void envelope_add_option(struct dns_message *message, unsigned opt, uint16_t code,
-                         const uint8_t *data, uint16_t length);
+static inline void envelope_add_option(struct dns_message *message, unsigned opt, uint16_t code,
+                                       const uint8_t *data, uint16_t length)
+{
+        uint8_t *to = message->data + message->length;
+
+        store_be16(to, code);
+        store_be16(to + 2, length);
+        memcpy(to + DNS_OPTION_HEADER, data, length);
+        envelope_end_options(message, opt, message->length + DNS_OPTION_HEADER + length);
+}
 
 /** Leave only the header, the question and an OPT record without options. */
 void envelope_empty(struct dns_message *message);

@@ -19,12 +19,18 @@ struct guard {
         struct buckets clients, responses;
 };
 
+/* The cookie that an answer is to get. */
+struct guard_cookie {
+        uint8_t bytes[COOKIE_SIZE];
+        uint16_t limit;      /* of the answer's size with it; 0: it gets none */
+        uint16_t sum_change; /* as a message's, by taking out the query's cookie; 0: not known */
+};
+
 /* What is kept of a query until its answer. A zeroed ticket releases any answer as it is. */
 struct guard_ticket {
         uint32_t network;          /* a hash of the client's */
         uint16_t forgeable_length; /* the query's; 0 when TCP or a cookie proves its source */
-        uint16_t cookie_limit;     /* the answer's size with the cookie; 0: it gets none */
-        uint8_t cookie[COOKIE_SIZE];
+        struct guard_cookie cookie;
 };
 
 /**
@@ -43,28 +49,34 @@ bool guard_admit(struct guard *g, struct dns_message *message, struct flat_addre
 bool guard_release(struct guard *g, struct dns_message *message, const struct guard_ticket *ticket,
                    uint64_t hash);
 
-/* The tickets of a burst. Those without a cookie take three cache lines in all. */
+/* The tickets of a burst, member by member: without cookies they take four cache lines. */
 struct guard_tickets {
         _Alignas(LICTOR_CACHE_LINE) uint32_t networks[SVC_BURST_MAX];
-        uint16_t forgeable_lengths[SVC_BURST_MAX]; /* 0: the ticket is in whole[] */
-        struct guard_ticket whole[SVC_BURST_MAX];
+        uint16_t forgeable_lengths[SVC_BURST_MAX];
+        uint32_t with_cookie; /* a bit for each that has an element in cookies[] */
+        struct guard_cookie cookies[SVC_BURST_MAX];
 };
 
 static inline struct guard_ticket guard_tickets_get(const struct guard_tickets *tickets, size_t i)
 {
-        if (tickets->forgeable_lengths[i] == 0)
-                return tickets->whole[i];
-        return (struct guard_ticket){.network = tickets->networks[i],
-                                     .forgeable_length = tickets->forgeable_lengths[i]};
+        struct guard_ticket ticket = {.network = tickets->networks[i],
+                                      .forgeable_length = tickets->forgeable_lengths[i]};
+
+        if ((tickets->with_cookie >> i & 1) != 0)
+                ticket.cookie = tickets->cookies[i];
+        return ticket;
 }
 
 static inline void guard_tickets_set(struct guard_tickets *tickets, size_t i,
                                      struct guard_ticket ticket)
 {
         tickets->networks[i] = ticket.network;
-        tickets->forgeable_lengths[i] = ticket.cookie_limit == 0 ? ticket.forgeable_length : 0;
-        if (tickets->forgeable_lengths[i] == 0)
-                tickets->whole[i] = ticket;
+        tickets->forgeable_lengths[i] = ticket.forgeable_length;
+        tickets->with_cookie &= ~(1u << i);
+        if (ticket.cookie.limit != 0) {
+                tickets->with_cookie |= 1u << i;
+                tickets->cookies[i] = ticket.cookie;
+        }
 }
 
 /** guard_admit() for 1 to SVC_BURST_MAX datagrams. returns  a bit for each that is not admitted. */

@@ -52,18 +52,39 @@ bool guard_rules_allow(const struct guard_rules *rules, struct flat_address addr
         return prefix_map_find(&rules->sources, address)->value != 0;
 }
 
+// @next  the range behind, or NULL.
+static struct guard_span ipv4_span(const struct prefix_range *range,
+                                   const struct prefix_range *next)
+{
+        const uint64_t mapped = flat_address_of("\0\0\0", true).low;
+        const uint64_t first = flat_address_is_ipv4(range->first) ? range->first.low : mapped;
+        const uint64_t end = next != NULL && flat_address_is_ipv4(next->first)
+                                 ? next->first.low
+                                 : mapped + (UINT64_C(1) << 32);
+
+        return (struct guard_span){first, end - first};
+}
+
+// The networks of 64 bits that lie wholly in the range, but for the one that holds IPv4.
+static struct guard_span ipv6_span(const struct prefix_range *range,
+                                   const struct prefix_range *next)
+{
+        const uint64_t first =
+            range->first.high + (range->first.low != 0 || range->first.high == 0);
+
+        if (first == 0 || (next != NULL && next->first.high < first))
+                return (struct guard_span){0};
+        return (struct guard_span){first, (next != NULL ? next->first.high : 0) - first};
+}
+
 struct guard_span guard_rules_allowed_span(const struct guard_rules *rules,
                                            struct flat_address address)
 {
         const struct prefix_range *range = prefix_map_find(&rules->sources, address);
-        uint64_t first = address.low >> 32 << 32, end = first + (UINT64_C(1) << 32);
+        const struct prefix_range *next =
+            range + 1 < rules->ranges + rules->sources.count ? range + 1 : NULL;
 
-        if (!flat_address_is_ipv4(address) || range->value == 0)
+        if (range->value == 0)
                 return (struct guard_span){0};
-        if (flat_address_is_ipv4(range->first))
-                first = range->first.low;
-        if (range + 1 < rules->ranges + rules->sources.count &&
-            flat_address_is_ipv4(range[1].first))
-                end = range[1].first.low;
-        return (struct guard_span){first, end - first};
+        return flat_address_is_ipv4(address) ? ipv4_span(range, next) : ipv6_span(range, next);
 }

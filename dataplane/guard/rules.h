@@ -49,12 +49,13 @@ struct guard_rules *guard_rules_compile(const struct guard_settings *settings,
 /** Whether an address may ask. */
 bool guard_rules_allow(const struct guard_rules *rules, struct flat_address address);
 
-/* The IPv4 addresses whose low half is in [first, first + count). */
+/* The IPv4 addresses whose low half, or IPv6 addresses whose high half, is in [first, first +
+ * count). */
 struct guard_span {
         uint64_t first, count;
 };
 
-/** The allowed IPv4 addresses around one; none if it is denied, or IPv6. */
+/** Allowed addresses of one's family around it; none if it is denied. */
 struct guard_span guard_rules_allowed_span(const struct guard_rules *rules,
                                            struct flat_address address);
 

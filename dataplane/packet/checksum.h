@@ -57,6 +57,14 @@ static inline uint64_t checksum_add_long(uint64_t sum, const uint8_t *data, size
  */
 uint64_t checksum_add(uint64_t sum, const uint8_t *data, size_t n);
 
+/** The sum of the same bytes at an offset: at an odd one the bytes of each word change places. */
+static inline uint64_t checksum_move(uint64_t sum, size_t offset)
+{
+        const unsigned bits = (offset & 1) * 8;
+
+        return sum << bits | sum >> (-bits & 63);
+}
+
 /** Fold a running sum to 16 bits, not complemented. */
 static inline uint16_t checksum_fold(uint64_t sum)
 {

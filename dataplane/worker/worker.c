@@ -102,8 +102,8 @@ static bool punt(struct worker *w, const struct worker_unit *u, const struct bur
         if (room > b->infos[i].message_max)
                 room = b->infos[i].message_max;
         item->ticket = b->has_tickets ? b->tickets[i] : (struct guard_ticket){0};
-        if (item->ticket.cookie_limit > item->retained.packet.capacity - offset)
-                item->ticket.cookie_limit = (uint16_t)(item->retained.packet.capacity - offset);
+        if (item->ticket.cookie.limit > item->retained.packet.capacity - offset)
+                item->ticket.cookie.limit = (uint16_t)(item->retained.packet.capacity - offset);
         item->query.message.data = item->retained.packet.data + offset;
         item->query.message.capacity = room;
         item->query.message.verdict = DNS_PUNT;

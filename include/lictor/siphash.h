@@ -53,15 +53,20 @@ static inline void lictor_sip_compress(uint64_t v[4], uint64_t word)
 }
 
 /* `variant` separates the two output sizes: 0 for 64 bits, 0xee for 128. */
+static inline void lictor_sip_start(uint64_t v[4], const uint8_t *key, uint64_t variant)
+{
+        v[0] = lictor_load_le64(key) ^ UINT64_C(0x736f6d6570736575);
+        v[1] = lictor_load_le64(key + 8) ^ UINT64_C(0x646f72616e646f6d) ^ variant;
+        v[2] = lictor_load_le64(key) ^ UINT64_C(0x6c7967656e657261);
+        v[3] = lictor_load_le64(key + 8) ^ UINT64_C(0x7465646279746573);
+}
+
 static inline void lictor_sip_absorb(uint64_t v[4], const uint8_t *key, uint64_t variant,
                                      const uint8_t *bytes, size_t length)
 {
         uint64_t last = (uint64_t)length << 56;
 
-        v[0] = lictor_load_le64(key) ^ UINT64_C(0x736f6d6570736575);
-        v[1] = lictor_load_le64(key + 8) ^ UINT64_C(0x646f72616e646f6d) ^ variant;
-        v[2] = lictor_load_le64(key) ^ UINT64_C(0x6c7967656e657261);
-        v[3] = lictor_load_le64(key + 8) ^ UINT64_C(0x7465646279746573);
+        lictor_sip_start(v, key, variant);
         for (; length >= 8; length -= 8, bytes += 8)
                 lictor_sip_compress(v, lictor_load_le64(bytes));
         for (size_t i = 0; i < length; i++)

@@ -3,6 +3,7 @@
 
 #include <criterion/criterion.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "dataplane/dns/dns_answer.h"
 #include "dataplane/worker/burst.h"
@@ -16,6 +17,7 @@ enum { NAMES = 11000, SERVICES = 10000 };
 static struct world w;
 static uint64_t state = 11;
 static char names[NAMES][64];
+static struct guard *guard; // NULL: none
 
 static unsigned below(size_t n)
 {
@@ -30,7 +32,8 @@ static void add_services(void)
         for (unsigned i = 0; i < NAMES; i++) {
                 struct lictor_instance instances[5];
                 char node[64] = {0}, address[16];
-                const size_t count = below(4) == 0 ? 1 + below(5) : 1;
+                // A guard changes the order of a burst, and with it the choice among instances.
+                const size_t count = guard == NULL && below(4) == 0 ? 1 + below(5) : 1;
 
                 memset(names[i], 0, sizeof(names[i]));
                 for (unsigned k = 0, n = 1 + below(below(4) == 0 ? 63 : 32); k < n; k++)
@@ -48,6 +51,22 @@ static void add_services(void)
         }
 }
 
+// A client's cookie alone, or with ours of any age for one of its addresses. returns  the length.
+static uint16_t random_cookie(uint8_t *option)
+{
+        const uint16_t size = below(2) == 0 ? COOKIE_CLIENT_SIZE : COOKIE_SIZE;
+        const bool is_ipv4 = below(8) != 0;
+        const uint64_t own = random_next(&state);
+
+        store_be16(option, COOKIE_OPTION);
+        store_be16(option + 2, size);
+        cookie_check(&guard->rules->settings,
+                     flat_address_of(is_ipv4 ? CLIENT_IP : CLIENT_IP6, is_ipv4),
+                     guard->now_s + 600 - below(5000), (const uint8_t *)&own, sizeof(own),
+                     option + DNS_OPTION_HEADER);
+        return DNS_OPTION_HEADER + size;
+}
+
 static size_t random_message(const struct lictor_zone *zone, uint8_t message[512])
 {
         static const uint16_t types[] = {DNS_TYPE_A, DNS_TYPE_SRV, DNS_TYPE_AAAA, DNS_TYPE_ANY,
@@ -56,6 +75,7 @@ static size_t random_message(const struct lictor_zone *zone, uint8_t message[512
                                                     8, 0,  8, 0, 5, 0, 1, 8, 0, 10};
         const bool has_datacenter = below(4) == 0;
         char text[256];
+        uint8_t option[DNS_OPTION_HEADER + COOKIE_SIZE];
         struct dns_text_query query = {.name = text,
                                        .type = types[below(below(8) == 0 ? ARRAY_LEN(types) : 2)],
                                        .no_rd = below(2)};
@@ -66,7 +86,11 @@ static size_t random_message(const struct lictor_zone *zone, uint8_t message[512
         for (char *c = text; *c != '\0'; c++)
                 if (*c >= 'a' && *c <= 'z' && below(8) == 0)
                         *c = (char)(*c - 'a' + 'A');
-        if (below(3) == 0) {
+        if (guard != NULL && below(2) == 0) {
+                query.edns = (uint16_t)(1 + below(1024));
+                query.options = option;
+                query.option_length = random_cookie(option);
+        } else if (below(3) == 0) {
                 static const uint16_t pieces[][2] = {{0, 0}, {0, 12}, {12, 9}, {0, 21}};
                 const uint16_t *piece = pieces[below(ARRAY_LEN(pieces))];
 
@@ -106,6 +130,7 @@ static uint16_t answer_generally(const struct frame_host *host, struct build *fr
             host, frame->bytes, frame->length, capacity, (struct frame_checksums){0}, &info);
         struct dns_message message;
         struct dns_query query;
+        struct guard_ticket ticket;
 
         counters->frames[verdict]++;
         if (verdict != FRAME_DNS)
@@ -113,8 +138,13 @@ static uint16_t answer_generally(const struct frame_host *host, struct build *fr
         message = (struct dns_message){.data = frame->bytes + info.message_offset,
                                        .length = info.message_length,
                                        .capacity = info.message_max};
-        dns_parse(w.zone, &message, &query);
-        dns_respond(&w.env, &message, &query);
+        if (guard == NULL || guard_admit(guard, &message, port_frame_source(frame->bytes, &info),
+                                         DNS_UDP, &ticket)) {
+                dns_parse(w.zone, &message, &query);
+                dns_respond(&w.env, &message, &query);
+        }
+        if (guard != NULL)
+                counters->guard_truncated += guard_release(guard, &message, &ticket, 0);
         burst_count_message(&message, counters);
         if (message.verdict != DNS_ANSWERED)
                 return 0;
@@ -138,7 +168,7 @@ static void compare(const struct lictor_zone *zone, unsigned frame_count)
                         b.packets[i] = random_frame(zone, &frames[i]);
                         copies[i] = frames[i];
                 }
-                burst_answer_frames(&b, &host, &w.env, false, &got);
+                burst_serve_frames(&b, &host, &w.env, false, NULL, guard, &got);
                 w.random = random;
                 for (unsigned i = 0; i < b.count; i++) {
                         const uint16_t capacity = b.packets[i].capacity;
@@ -155,6 +185,7 @@ static void compare(const struct lictor_zone *zone, unsigned frame_count)
         }
         cr_expect_arr_eq(&got, &wanted, sizeof(got));
         cr_expect_gt(got.answered_by_rcode[DNS_NOERROR], frame_count / 4);
+        cr_expect_eq(got.guard_truncated > 0, guard != NULL);
         world_close(&w);
 }
 
@@ -163,6 +194,20 @@ Test(dns_frames, a_million_get_the_general_answers_and_counts)
         const struct lictor_zone zone = world_defaults();
 
         compare(&zone, 1000000);
+}
+
+Test(dns_frames, so_do_those_with_cookies_behind_a_guard)
+{
+        static struct guard limits = {.now_s = WORLD_NOW_S};
+        const struct guard_settings settings = {.amplification = 2, .cookies = true};
+        const struct lictor_zone zone = world_defaults();
+        struct guard_rules *rules =
+            guard_rules_compile(&settings, &(struct guard_seed){.secret = "a secret"});
+
+        limits.rules = rules;
+        guard = &limits;
+        compare(&zone, 200000);
+        free(rules);
 }
 
 Test(dns_frames, so_do_those_of_unusual_zones)

@@ -185,6 +185,29 @@ static uint64_t answer_with(struct dns_message *message, uint8_t size, uint64_t 
         return name;
 }
 
+Test(guard, forged_queries_do_not_use_up_the_rate_of_those_with_a_valid_cookie)
+{
+        const struct flat_address client = address("10.0.0.1");
+        uint8_t data[512], signed_query[512];
+        struct dns_message message = query_in(data, true);
+        struct guard_tickets tickets;
+        uint16_t length;
+
+        start((struct guard_settings){.client_rate = 2, .cookies = true});
+        cr_assert_eq(guard_admit_burst(&g, &message, &client, &tickets, 1), 0);
+        // An answer without records is, with its cookie, a query again.
+        guard_release_burst(&g, &message, &tickets, (uint64_t[]){0}, 1);
+        length = message.length;
+        memcpy(signed_query, data, length);
+        while (ask(client, "web", 1, DNS_UDP) == 'A')
+                continue;
+        for (unsigned i = 0; i < 3; i++) {
+                message = (struct dns_message){
+                    .data = memcpy(data, signed_query, length), .length = length, .capacity = 512};
+                cr_expect_eq(guard_admit_burst(&g, &message, &client, &tickets, 1), i == 2);
+        }
+}
+
 Test(guard, bursts_and_single_queries_end_alike)
 {
         static const char *const sources[] = {"10.0.0.1", "10.0.1.1", "10.66.0.1", "10.99.0.1",
@@ -287,5 +310,15 @@ Test(cookie, is_checked_and_renewed_as_rfc_9018_says)
                                           length, reply),
                              rows[i].verdict, "%zu", i);
                 cr_expect_eq(memcmp(reply, wanted, unhex(rows[i].reply, wanted)), 0, "%zu", i);
+
+                uint8_t alike[COOKIE_SIZE] = {0};
+                struct cookie_job job = {.client = address(rows[i].client),
+                                         .given = given,
+                                         .reply = alike,
+                                         .length = (uint16_t)length};
+
+                cookie_check_burst(&settings, rows[i].now_s, &job, 1);
+                cr_expect_eq(job.verdict, rows[i].verdict, "%zu", i);
+                cr_expect_arr_eq(alike, reply, COOKIE_SIZE, "%zu", i);
         }
 }

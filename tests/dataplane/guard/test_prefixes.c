@@ -40,6 +40,14 @@ static bool model_allows(const struct guard_settings *settings, struct flat_addr
         return best < 0 ? !has_allow : best % 2 == 0;
 }
 
+static bool is_in_span(struct guard_span span, struct flat_address around,
+                       struct flat_address address)
+{
+        if (flat_address_is_ipv4(around))
+                return address.high == 0 && address.low - span.first < span.count;
+        return address.high - span.first < span.count;
+}
+
 Test(prefixes, the_longest_decides_as_in_a_naive_model)
 {
         static const uint8_t lengths[] = {0, 1, 63, 64, 65, 96, 97, 127, 128};
@@ -64,7 +72,7 @@ Test(prefixes, the_longest_decides_as_in_a_naive_model)
                         const bool allows = model_allows(&settings, address);
 
                         if (guard_rules_allow(rules, address) != allows ||
-                            (!allows && address.high == 0 && address.low - span.first < span.count))
+                            (!allows && is_in_span(span, spread(seed % 20), address)))
                                 cr_assert_fail("seed %u, address %u", seed, bits);
                 }
                 free(rules);

@@ -1,0 +1,67 @@
+#ifndef LICTOR_GUARD_INTERNAL_H
+#define LICTOR_GUARD_INTERNAL_H
+
+/** What admit.c and release.c share. Sets of a burst's messages are bits of a word. */
+
+#include "dataplane/guard/envelope.h"
+#include "dataplane/guard/guard.h"
+#include "dataplane/packet/checksum.h"
+
+#define COOKIE_ROOM (DNS_OPTION_HEADER + COOKIE_SIZE)
+
+#define UNLIKELY(condition) __builtin_expect((condition), 0)
+
+/* A loop over a burst, with the registers to itself. */
+#define STAGE __attribute__((flatten, noinline)) static
+
+/* Only the upper half of the result is good. The secret factor keeps collisions from being chosen.
+ */
+static inline uint64_t guard_mix(uint64_t word, uint64_t factor)
+{
+        return (word ^ word >> 32) * factor;
+}
+
+static inline uint32_t upper_half(uint64_t word)
+{
+        return (uint32_t)(word >> 32);
+}
+
+static inline uint32_t set_of_all(size_t n)
+{
+        return (uint32_t)((UINT64_C(1) << n) - 1);
+}
+
+/*
+ * Take a token for each key of a set. Apart from the loops that prefetch the buckets, which are
+ * rarely in the cache. returns  those that get none.
+ */
+static inline uint32_t take_tokens(struct buckets *restrict table, const uint32_t keys[],
+                                   uint32_t set, struct bucket_clock clock)
+{
+        uint32_t refused = 0;
+
+        if (clock.cost == 0)
+                return 0;
+        for (; set != 0; set &= set - 1)
+                if (UNLIKELY(!buckets_take(table, keys[__builtin_ctz(set)], clock)))
+                        refused |= set & -set;
+        return refused;
+}
+
+/*
+ * What an OPT record's only option, a cookie, adds to a message's checksum.
+ * @opt  the record's offset.  @size  COOKIE_CLIENT_SIZE or COOKIE_SIZE.
+ */
+static inline uint64_t sum_of_cookie(unsigned opt, const uint8_t *cookie, uint16_t size)
+{
+        uint64_t sum = checksum_word(DNS_OPTION_HEADER + size) + checksum_word(COOKIE_OPTION) +
+                       (uint64_t)checksum_word(size);
+
+        sum = checksum_add_word(sum, load_u64(cookie));
+        if (size == COOKIE_SIZE)
+                sum = checksum_add_word(checksum_add_word(sum, load_u64(cookie + 8)),
+                                        load_u64(cookie + 16));
+        return checksum_move(sum, opt + DNS_OPT_LENGTH);
+}
+
+#endif
