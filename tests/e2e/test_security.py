@@ -142,7 +142,7 @@ class Secured(TokenCase):
                 self.assertEqual(send(agent, "GET", "/v1/kv/a", headers)[0], 403)
 
     def use_urls(self, agent):
-        user, query = f"u:{self.secret('password')}{'x' * 200}", f"token={self.secret('query')}"
+        user, query = f"u:{self.secret('password')}{'x' * 200}", f'filter=a == "b"&token={self.secret("query")}'
         closed, served = (f"http://{user}@127.0.0.1:{port}/none?{query}" for port in (free_port(), agent.http_port))
         for name, url in (("closed", closed), ("served", served)):
             put(agent, "agent/check/register", {"Name": name, "HTTP": url, "Interval": "1s", "Status": "passing"})

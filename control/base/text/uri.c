@@ -240,7 +240,8 @@ static const char *find_user_end(const char *authority, const char *url_end)
         const char *colon = memchr(authority, ':', (size_t)(end - authority));
         // What is no port may be a password with a slash that should have been escaped.
         const bool goes_on =
-            colon != NULL && *authority != '[' && colon + 1 + strspn(colon + 1, "0123456789") < end;
+            colon != NULL && *authority != '[' &&
+            (colon + 1 == end || colon + 1 + strspn(colon + 1, "0123456789") < end);
 
         for (const char *at = authority; at < (goes_on && found == NULL ? url_end : end); at++)
                 if (*at == '@')

@@ -65,6 +65,8 @@ const char *uri_unescape(char *text);
 #define URI_FORM     URI_WORD " " // the same where a blank becomes '+', as url.QueryEscape() has it
 #define URI_PATH     URI_WORD "/" // in a path
 #define URI_LOCATION URI_PATH "$&+,:;=@" // in a decoded path that goes into a header
+#define URI_QUOTED                                                                                 \
+        URI_LOCATION "?#[]%!'()*<>\\^`{|}" // in a whole URL whose end uri_hide() is to find
 
 /**
  * Percent-encode a text. uri_put_escaped() writes at most 3 bytes for each of the text's, no NUL,

@@ -5,6 +5,7 @@
 #include <strings.h>
 
 #include "control/base/late/late.h"
+#include "control/base/text/uri.h"
 #include "control/local/ask/route.h"
 #include "control/local/ask/transfer.h"
 #include "control/local/checks/http_request.h"
@@ -162,11 +163,14 @@ static void on_done(void *arg, CURLcode result)
                 health = CHECK_CRITICAL;
         } else {
                 char *body = check_tail_text(&probe->body);
+                char *url = uri_escape(spec->target, URI_QUOTED);
 
-                if (body == NULL || asprintf(&output, "HTTP %s %s: %s Output: %s",
-                                             spec->method[0] != '\0' ? spec->method : "GET",
-                                             spec->target, probe->status.text, body) < 0)
+                if (body == NULL || url == NULL ||
+                    asprintf(&output, "HTTP %s %s: %s Output: %s",
+                             spec->method[0] != '\0' ? spec->method : "GET", url,
+                             probe->status.text, body) < 0)
                         output = NULL;
+                free(url);
                 free(body);
                 health = http_status_health(probe->status.code);
         }

@@ -135,15 +135,29 @@ static char *address_of(const char *url)
         return text != NULL ? text : strdup(url);
 }
 
+static char *without_password(const char *url)
+{
+        char *quoted = uri_escape(url, URI_QUOTED), *shown;
+        size_t size;
+
+        if (quoted == NULL)
+                return NULL;
+        size = strlen(quoted) + sizeof("***");
+        shown = malloc(size);
+        if (shown != NULL)
+                uri_hide(quoted, URI_PASSWORD, shown, size);
+        free(quoted);
+        return shown;
+}
+
 char *http_failure_text(CURL *easy, const char *method, const char *url, CURLcode result,
                         const char *detail)
 {
-        const size_t size = strlen(url) + sizeof("***");
-        char *shown = malloc(size), *address, *why = NULL, *text = NULL, verb[32];
+        char *shown = without_password(url), *address, *why = NULL, *text = NULL, verb[32];
 
         if (shown == NULL)
                 return NULL;
-        address = address_of(uri_hide(url, URI_PASSWORD, shown, size));
+        address = address_of(shown);
         snprintf(verb, sizeof(verb), "%s", method[0] != '\0' ? method : "GET");
         for (size_t i = 1; verb[0] != '\0' && verb[i] != '\0'; i++) {
                 if (verb[i] >= 'A' && verb[i] <= 'Z')

@@ -9,6 +9,7 @@
 #include "control/base/bytes/ascii.h"
 #include "control/base/text/duration.h"
 #include "control/base/text/json_text.h"
+#include "control/base/text/uri.h"
 #include "lictor/bytes.h"
 
 static char *copy_text(const char *text)
@@ -151,10 +152,11 @@ static int read_http(const json_t *config, struct watch_handler *out, char *erro
                                  method);
         out->kind = WATCH_HANDLER_HTTP;
         out->url = copy_text(path);
+        out->logged_url = out->url != NULL ? uri_escape(out->url, URI_QUOTED) : NULL;
         out->method = copy_text(*method != '\0' ? method : "POST");
         out->headers = json_array();
         out->tls_skip_verify = json_is_true(json_object_get(config, "tls_skip_verify"));
-        if (out->url == NULL || out->method == NULL || out->headers == NULL)
+        if (out->logged_url == NULL || out->method == NULL || out->headers == NULL)
                 return -ENOMEM;
         ret = read_timeout(config, out, error, error_size);
         return ret < 0 ? ret
@@ -271,6 +273,7 @@ void watch_handler_fini(struct watch_handler *handler)
         json_decref(handler->headers);
         free(handler->script);
         free(handler->url);
+        free(handler->logged_url);
         free(handler->method);
         *handler = (struct watch_handler){0};
 }

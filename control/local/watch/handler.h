@@ -21,6 +21,7 @@ struct watch_handler {
         json_t *args;       /* ARGS: strings; owned, like all below */
         char *script;       /* SHELL */
         char *url, *method; /* HTTP */
+        char *logged_url;   /* HTTP: without blanks and quotes, so that the log finds its secrets */
         json_t *headers;    /* lines "Name: value" */
         uint64_t timeout_ms;
         bool tls_skip_verify;

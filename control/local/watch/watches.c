@@ -80,7 +80,7 @@ static const char *handler_name(const struct watched *watched)
         const struct watch_handler *handler = &watched->handler;
 
         if (handler->kind == WATCH_HANDLER_HTTP)
-                return handler->url;
+                return handler->logged_url;
         return handler->kind == WATCH_HANDLER_SHELL
                    ? handler->script
                    : json_string_value(json_array_get(handler->args, 0));

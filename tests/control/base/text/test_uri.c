@@ -201,6 +201,7 @@ Test(uri, secrets_of_urls_are_hidden_before_the_text_is_cut)
             {URI_PASSWORD, "http://u:p@ss@h:1/a@b?c", "http://u:***@h:1/a@b?c"},
             {URI_PASSWORD, "http://u@h:1 http://u:@h", "http://u@h:1 http://u:***@h"},
             {URI_PASSWORD, "http://u:a/b?c@h/", "http://u:***@h/"},
+            {URI_PASSWORD, "http://u:/ab@h/", "http://u:***@h/"},
             {URI_USER_AND_QUERY, "GET http://t@h?a=b: 404", "GET http://***@h?***: 404"},
             {URI_USER_AND_QUERY, "\"a://h/?b\" c? ://", "\"a://h/?***\" c? ://"},
             {URI_USER_AND_QUERY, "a://[::1]:2/b@c a://h:2/b@c", "a://[::1]:2/b@c a://h:2/b@c"},
