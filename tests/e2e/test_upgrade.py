@@ -185,6 +185,17 @@ class LoneServer(TestCase):
             agent.write("agent.json", {**agent.config, "encrypt": configured})
             upgrade(agent)
             self.assertEqual([ring["Keys"] for ring in agent.get("/v1/operator/keyring")[1]], [{used: 1}] * 2)
+        self.assertLogged("not among the gossip keys in use", agent)
+
+    def test_a_removed_gossip_key_does_not_return_when_the_keyring_file_is_turned_off_and_on(self):
+        first, second = (base64.b64encode(os.urandom(32)).decode() for _ in range(2))
+        agent = self.start(encrypt=first)
+        for method, key in (("POST", second), ("PUT", second), ("DELETE", first)):
+            self.assertEqual(agent.request(method, "/v1/operator/keyring", {"Key": key})[0], 200)
+        for disabled in (True, False):
+            agent.write("agent.json", {**agent.config, "disable_keyring_file": disabled})
+            upgrade(agent)
+            self.assertEqual([ring["Keys"] for ring in agent.get("/v1/operator/keyring")[1]], [{second: 1}] * 2)
 
     def test_cookies_and_the_status_of_checks_are_kept_and_ttls_expire_afterwards(self):
         agent = self.start(dataplane={"limits": {"cookies": True}})

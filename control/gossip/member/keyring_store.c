@@ -47,24 +47,21 @@ int member_group_store_keys(void *arg, const struct keyring *ring)
         return -EINPROGRESS;
 }
 
-/* ---- Without a file, rings pass from process to process ---- */
+/* ---- In an upgrade rings pass from process to process, unless both use files ---- */
 
 static const char *const pool_names[] = {[MEMBER_LAN] = "LAN", [MEMBER_WAN] = "WAN"};
 
-json_t *members_keys_in_memory(const struct members *members)
+json_t *members_hand_over_keys(const struct members *members)
 {
         json_t *keys;
 
         if (members == NULL)
                 return NULL;
-        keys = json_pack("{s:s}", "Encrypt", members->options.config->gossip.key);
+        keys = json_pack("{s:s,s:b}", "Encrypt", members->options.config->gossip.key, "InFiles",
+                         members->groups[MEMBER_LAN].keyring_path[0] != '\0');
         for (enum member_pool pool = 0; pool < MEMBER_POOL_COUNT; pool++) {
                 const struct member_group *group = &members->groups[pool];
-                char *text;
-
-                if (group->keyring_path[0] != '\0')
-                        continue;
-                text = keyring_to_json(&group->keyring);
+                char *text = keyring_to_json(&group->keyring);
                 json_object_set_new(keys, pool_names[pool], json_string(text));
                 free(text);
         }
@@ -79,11 +76,20 @@ bool member_group_inherit_keys(struct member_group *group)
         struct keyring_key key;
         char why[128];
 
+        if (group->keyring_path[0] != '\0' &&
+            json_is_true(json_object_get(options->inherited_keys, "InFiles")))
+                return false;
         if (keyring_from_json(text, strlen(text), &group->keyring, why, sizeof(why)) < 0)
                 return false;
         if (strcmp(configured, json_text(options->inherited_keys, "Encrypt")) == 0)
                 return true;
         // A changed `encrypt` counts as at a restart, but a rotation under way keeps its keys.
-        return keyring_key_from_text(configured, strlen(configured), &key) == 0 &&
-               keyring_use(&group->keyring, &key) == 0;
+        if (keyring_key_from_text(configured, strlen(configured), &key) == 0 &&
+            keyring_use(&group->keyring, &key) == 0)
+                return true;
+        log_warn(options->log, "agent",
+                 "the changed encrypt key is not among the gossip keys in use, which are dropped: "
+                 "pool=%s",
+                 pool_names[group->which]);
+        return false;
 }

@@ -27,7 +27,7 @@ struct members_options {
         const struct log *log;
         const struct config *config;
         const char *node_id;
-        const json_t *inherited_keys; /* members_keys_in_memory() or NULL; only read at the start */
+        const json_t *inherited_keys; /* members_hand_over_keys() or NULL; only read at the start */
         void *arg;
         /* Members of a pool came, changed or went. */
         void (*changed)(void *arg, enum member_pool pool);
@@ -64,8 +64,8 @@ bool members_encrypted(const struct members *members, enum member_pool pool);
 /** The key that the LAN pool encrypts with now; NULL without encryption. */
 const struct keyring_key *members_primary_key(const struct members *members);
 
-/** The rings that no file holds, for a successor. returns  a new reference; NULL for NULL. */
-json_t *members_keys_in_memory(const struct members *members);
+/** The rings, for a successor. returns  a new reference; NULL for NULL. */
+json_t *members_hand_over_keys(const struct members *members);
 
 #define MEMBER_DATACENTERS_MAX 256u
 

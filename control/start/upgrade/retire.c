@@ -75,7 +75,7 @@ static void stop_control_plane(struct upgrade *upgrade)
                       "Pools", upgrade_joined_pools(agent), "Checks",
                       local_check_states(agent->local), "Tokens", tokens_given(agent->tokens),
                       "DrainKeys", health_answers_drain_keys(agent->health_answers), "GossipKeys",
-                      members_keys_in_memory(agent->members));
+                      members_hand_over_keys(agent->members));
         heritage_give_sockets(&(struct heritage_sink){keep_socket, r});
         heritage_set_shared(true);
         deputy_start(&upgrade->deputy, agent->dns_resolver);
