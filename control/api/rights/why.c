@@ -47,6 +47,12 @@ static bool is_local_elsewhere(const struct agent *agent, const json_t *answer)
                !text_equal_fold(json_text(answer, "SourceDatacenter"), agent->config->datacenter);
 }
 
+// "index error" is how servers refuse an accessor ID that is no UUID.
+static bool is_unknown(const char *error)
+{
+        return strstr(error, ACL_NOT_FOUND_TEXT) != NULL || strstr(error, "index error") != NULL;
+}
+
 static void on_token(void *take_inquiry, json_t *answer, const char *error)
 {
         struct inquiry *inquiry = take_inquiry;
@@ -56,8 +62,7 @@ static void on_token(void *take_inquiry, json_t *answer, const char *error)
         http_request_on_cancel(request, NULL, NULL);
         if (*api_param(request, "accessor") == '\0') {
                 reply(inquiry, api_identity(request), grant);
-        } else if (error != NULL && strstr(error, ACL_NOT_FOUND_TEXT) == NULL &&
-                   strstr(error, "index error") == NULL) {
+        } else if (error != NULL && !is_unknown(error)) {
                 api_reply_refusal(request, error);
         } else if (grant == NULL || is_local_elsewhere(inquiry->agent, answer)) {
                 http_reply_text(request, 404,

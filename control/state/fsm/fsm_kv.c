@@ -3,6 +3,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "control/base/text/strconv.h"
+
 // A key quoted as by Go's %q, cut to fit into an error.
 struct quoted {
         char text[220];
@@ -10,25 +12,9 @@ struct quoted {
 
 static struct quoted quote(const char *key)
 {
-        static const char plain[] = "\a\b\f\n\r\t\v\"\\";
-        static const char letters[] = "abfnrtv\"\\";
-        struct quoted q = {"\""};
-        size_t len = 1;
+        struct quoted q;
 
-        for (const char *c = key; *c && len + 6 < sizeof(q.text); c++) {
-                const char *found = strchr(plain, *c);
-
-                if (found != NULL) {
-                        q.text[len++] = '\\';
-                        q.text[len++] = letters[found - plain];
-                } else if ((unsigned char)*c < 0x20 || *c == 0x7f) {
-                        len += (size_t)snprintf(q.text + len, 5, "\\x%02x", (unsigned char)*c);
-                } else {
-                        q.text[len++] = *c;
-                }
-        }
-        q.text[len++] = '"';
-        q.text[len] = 0;
+        go_quote(key, q.text, sizeof(q.text));
         return q;
 }
 

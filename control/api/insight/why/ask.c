@@ -208,9 +208,12 @@ static bool is_permitted(const struct why *why, struct http_request *request)
         struct acl_error error;
 
         if (why->has_subject && !why_reads_subject(why, why->identity)) {
-                // The stored spelling would show that the name exists.
+                // The right may be missing for the stored spelling alone, which is not to be shown.
+                const bool reads_typed =
+                    acl_allows(why->identity, resource_of(why), ACL_READ, why->typed_name);
+
                 acl_refuse(why->identity, resource_of(why), ACL_READ, why->typed_name, &error);
-                api_reply_refusal(request, error.text);
+                api_reply_refusal(request, reads_typed ? ACL_DENIED_TEXT : error.text);
                 return false;
         }
         return (why->has_subject && !why->has_client) ||

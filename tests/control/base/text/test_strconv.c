@@ -99,3 +99,17 @@ Test(strconv, numbers_are_refused_with_the_reason)
                                  rows[i].text);
         }
 }
+
+Test(strconv, texts_are_quoted_as_by_go_and_cut_between_escapes)
+{
+        static const char *const rows[][2] = {
+            {"", "\"\""},
+            {"a\"b\\", "\"a\\\"b\\\\\""},
+            {"\n\x01\xc3\xa9", "\"\\n\\x01\xc3\xa9\""},
+            {"123456789\x7f\x7f", "\"123456789\\x7f\""},
+        };
+        char out[16];
+
+        for (size_t i = 0; i < ARRAY_LEN(rows); i++)
+                cr_expect_str_eq(go_quote(rows[i][0], out, sizeof(out)), rows[i][1]);
+}
