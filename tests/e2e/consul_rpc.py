@@ -34,8 +34,8 @@ class Closed(Exception):
 class Connection:
     """A TCP connection to the server port."""
 
-    def __init__(self, port, first=b"", timeout=PATIENCE_S, host="127.0.0.1"):
-        self.socket = socket.create_connection((host, port), timeout=timeout)
+    def __init__(self, port, first=b"", timeout=PATIENCE_S, host="127.0.0.1", source=None):
+        self.socket = socket.create_connection((host, port), timeout, source and (source, 0))
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         self.send(first)
 

@@ -72,6 +72,23 @@ class Services(TestCase):
                 answer = self.call(DNS, texts((1, QUESTION)) + protocol, channel=channel)
                 self.assertIn(b"\0\4\x7f\0\0\1", first(answer, 1))
 
+    def test_the_limits_of_dns_hold_but_not_on_a_unix_socket(self):
+        def reload(**dataplane):
+            self.agent.write("agent.json", {**self.agent.config, "dataplane": dataplane})
+            self.assertEqual(self.agent.request("PUT", "/v1/agent/reload")[0], 200)
+
+        if self.program is Consul:
+            self.skipTest("Consul has none")
+        query = texts((1, QUESTION)) + b"\x10\2"
+        self.addCleanup(reload)
+        reload(allow=["10.0.0.0/8"])
+        self.assertEqual(self.call(DNS, query), "PERMISSION_DENIED")
+        with grpc.insecure_channel(f"unix://{self.agent.folder}/grpc") as local:
+            self.assertIsInstance(self.call(DNS, query, channel=local), bytes)
+        reload(limits={"client_rate": 1})
+        self.assertIsInstance(self.call(DNS, query), bytes)
+        self.assertTrue(eventually(lambda: self.call(DNS, query) == "RESOURCE_EXHAUSTED"))
+
     def test_bad_requests_get_their_status(self):
         for method, message, token, status in (
                 (DNS, texts((1, QUESTION)), "", "INVALID_ARGUMENT"),

@@ -1,14 +1,16 @@
 #!/usr/bin/env python3
-"""The block `limits` at every door of a server, and the bound on gRPC streams that are reset."""
+"""The block `limits` at every door of a server, and the fixed bounds on connections and gRPC streams."""
 import contextlib
 import http.client
+import resource
 import signal
 import struct
 
-from consul_rpc import Connection, Plain
-from lictor_e2e import PATIENCE_S, Agent, TestCase, eventually, main
+from certificates import SERVER, SecureAgent, context
+from consul_rpc import Connection, Plain, call
+from lictor_e2e import PATIENCE_S, Agent, TestCase, eventually, free_port, main
 
-HEADERS, RST_STREAM, SETTINGS, WINDOW_UPDATE = 1, 3, 4, 8
+HEADERS, RST_STREAM, SETTINGS, PING, WINDOW_UPDATE = 1, 3, 4, 6, 8
 END_STREAM, END_HEADERS = 1, 4
 PATH = b"/subscribe.StateChangeSubscription/Subscribe"
 # HPACK: POST, http, then the authority, the path and the content type as literals.
@@ -20,6 +22,15 @@ def frame(kind, flags, stream, data=b""):
 
 
 GRPC = b"\10PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + frame(SETTINGS, 0, 0)
+
+
+def next_frame(connection, *kinds):
+    """The kind and the data of the next frame of one of these kinds."""
+    while True:
+        head = connection.receive(9)
+        data = connection.receive(int.from_bytes(head[:3], "big"))
+        if head[3] in kinds:
+            return head[3], data
 
 
 def limit(agent, **limits):
@@ -56,9 +67,7 @@ class Limits(TestCase):
             self.assertNotIn("rate limit", str(rpc.ask("Status.Leader", {})))
         with Connection(self.port, GRPC) as grpc:
             grpc.send(frame(HEADERS, END_HEADERS, 1, FIELDS) + frame(0, END_STREAM, 1, bytes(5)))
-            while (head := grpc.receive(9))[3] != HEADERS:
-                grpc.receive(head[2])
-            self.assertIn(b"\x018", grpc.receive(head[2]), "RESOURCE_EXHAUSTED")
+            self.assertIn(b"\x018", next_frame(grpc, HEADERS)[1], "RESOURCE_EXHAUSTED")
         self.assertLogged("RPC exceeded allowed rate limit", self.server)
 
     def test_one_address_does_not_use_up_the_rate_of_another(self):
@@ -101,6 +110,49 @@ class Limits(TestCase):
                         if kind == WINDOW_UPDATE:
                             grpc.socket.recv(1 << 20)
                 self.assertTrue(grpc.is_closed())
+
+
+class Pools(TestCase):
+    """Without a token or a certificate, nobody can take all of what others need."""
+
+    def setUp(self):
+        self.agent = SecureAgent({"tls": SERVER.strict()})
+        self.grpc = self.agent.ports["grpc"] = free_port()
+        self.enterContext(self.agent)
+
+    def connect(self, source):
+        return self.enterContext(Connection(self.grpc, GRPC[1:], source=source))
+
+    def is_answered(self, connection):
+        connection.send(frame(HEADERS, END_HEADERS | END_STREAM, 1, FIELDS))
+        return next_frame(connection, HEADERS, RST_STREAM)[0] == HEADERS
+
+    def test_one_address_gets_half_of_the_grpc_connections(self):
+        most = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
+        resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
+        for _ in range(4096):
+            next_frame(self.connect("127.0.0.2"), SETTINGS)
+        self.assertTrue(self.connect("127.0.0.2").is_closed())
+        self.assertTrue(self.is_answered(self.connect("127.0.0.3")))
+
+    def test_one_address_gets_half_of_the_grpc_calls(self):
+        unfinished = b"".join(frame(HEADERS, END_HEADERS, 2 * i + 1, FIELDS) for i in range(8192))
+        greedy = [self.connect("127.0.0.2") for _ in range(16)]
+        for connection in greedy:
+            connection.send(unfinished + frame(PING, 0, 0, bytes(8)))
+            self.assertEqual(next_frame(connection, PING, RST_STREAM)[0], PING)
+        self.assertFalse(self.is_answered(self.connect("127.0.0.2")))
+        self.assertTrue(self.is_answered(self.connect("127.0.0.3")))
+        greedy[0].close()
+        self.assertTrue(eventually(lambda: self.is_answered(self.connect("127.0.0.2"))))
+
+    def test_idle_connections_without_a_certificate_give_way_to_an_enrollment(self):
+        tls = context(None)
+        for i in range(520):
+            plain = Connection(self.agent.ports["server"], b"\7", source=f"127.0.0.{2 + i % 8}")
+            secure = self.enterContext(tls.wrap_socket(plain.socket, server_hostname="localhost"))
+            secure.sendall(call("AutoEncrypt.Sign", 1, {"Datacenter": "dc1"}))
+            self.assertIn(b"AllowTLS must be enabled", secure.recv(4096))
 
 
 if __name__ == "__main__":

@@ -94,8 +94,16 @@ class Snapshots(TestCase):
                 raw.send(data)
                 raw.socket.shutdown(1)
                 self.assertTrue(raw.is_closed())
-        held = [Connection(self.port, BYTE_SNAPSHOT) for _i in range(20)]
-        self.assertTrue(eventually(lambda: "too many snapshots" in self.agent.log()))
+
+    def test_silent_connections_give_way(self):
+        held = [self.enterContext(Connection(self.port, BYTE_SNAPSHOT)) for _i in range(20)]
+        self.assertTrue(held[0].is_closed())
+        self.assertTrue(self.saves())
+
+    def test_restores_under_way_do_not_give_way(self):
+        request = msgpack.packb({"Datacenter": "dc1", "Op": RESTORE}, use_bin_type=False)
+        held = [Connection(self.port, BYTE_SNAPSHOT + request) for _i in range(20)]
+        self.assertTrue(eventually(lambda: not self.saves() and "too many snapshots" in self.agent.log()))
         for connection in held:
             connection.socket.close()
         self.assertTrue(eventually(lambda: self.saves()))

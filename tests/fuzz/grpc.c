@@ -118,7 +118,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
                                                      .method_count = 1,
                                                      .wake = on_wake,
                                                      .calls_open = &calls_open,
-                                                     .calls_max = 64};
+                                                     .calls_max = 64,
+                                                     .source = &(struct grpc_source){0}};
         struct subscriptions *subscriptions;
         struct grpc_session *session;
         struct store *store = store_create();

@@ -409,11 +409,27 @@ static void free_handle(uv_handle_t *handle)
         free(handle);
 }
 
+// Anybody may connect and stay: the oldest that has not asked, or has its answer, gives way.
+static bool make_room(struct consul_service *service)
+{
+        struct snapshot_link *link, *oldest = NULL;
+
+        if (service->snapshot_count < CONNECTIONS_MAX)
+                return true;
+        LIST_FOREACH(link, &service->snapshots, entry)
+        {
+                if (!link->is_asked || link->is_answered)
+                        oldest = link;
+        }
+        if (oldest != NULL)
+                close_link(oldest);
+        return oldest != NULL;
+}
+
 static void on_connection(void *arg, uv_tcp_t *take_connection, const char *peer)
 {
         struct consul_service *service = arg;
-        struct snapshot_link *link =
-            service->snapshot_count < CONNECTIONS_MAX ? calloc(1, sizeof(*link)) : NULL;
+        struct snapshot_link *link = make_room(service) ? calloc(1, sizeof(*link)) : NULL;
 
         if (link == NULL) {
                 log_warn(service->agent->log, "agent.server.snapshot",

@@ -6,6 +6,9 @@
 #include "control/api/grpc/services.h"
 #include "control/base/bytes/memory.h"
 #include "control/dns/resolver.h"
+#include "dataplane/guard/guard.h"
+#include "dataplane/port/port.h"
+#include "dataplane/runtime/runtime.h"
 
 enum { QUERY_MESSAGE = 1, QUERY_PROTOCOL = 2, ANSWER_MESSAGE = 1 };
 enum { PROTOCOL_TCP = 1, PROTOCOL_UDP = 2 };
@@ -45,6 +48,25 @@ static void answer(struct task *task)
         grpc_answer(task, &message);
 }
 
+// Source lists and the client's rate hold as over TCP. A cookie is between a proxy's own client
+// and the proxy, so the guard does not see the message. returns  false when the task has ended.
+static bool pass_guard(struct task *task, const struct sockaddr *peer)
+{
+        struct guard *guard = runtime_guard(task->agent->runtime);
+        struct dns_message unseen = {0};
+        struct guard_ticket ticket;
+
+        if (guard == NULL || peer->sa_family == AF_UNIX ||
+            guard_admit(guard, &unseen, port_socket_source(peer), DNS_TCP, &ticket))
+                return true;
+        if (unseen.verdict == DNS_DROP_DENIED)
+                grpc_refuse(task, GRPC_PERMISSION_DENIED, "this address may not ask DNS questions");
+        else
+                grpc_refuse(task, GRPC_RESOURCE_EXHAUSTED,
+                            "too many DNS questions from this network");
+        return false;
+}
+
 void grpc_dns_query(struct task *task)
 {
         const struct pb_field message = grpc_field(task, QUERY_MESSAGE, PB_BYTES);
@@ -58,6 +80,8 @@ void grpc_dns_query(struct task *task)
                             "error protocol type not set: PROTOCOL_UNSET_UNSPECIFIED");
                 return;
         }
+        if (!pass_guard(task, grpc_call_peer(job->call)))
+                return;
         job->failure = GRPC_INTERNAL;
         resolving = memory_get(sizeof(*resolving));
         resolving->task = task;

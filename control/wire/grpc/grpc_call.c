@@ -86,6 +86,7 @@ void grpc_call_free(struct grpc_call *take_call)
 {
         LIST_REMOVE(take_call, entry);
         (*take_call->session->options.calls_open)--;
+        take_call->session->options.source->calls--;
         take_call->session->kept -= take_call->request.len + take_call->metadata.len;
         while (!STAILQ_EMPTY(&take_call->queue))
                 drop_first(take_call);
@@ -97,6 +98,11 @@ void grpc_call_free(struct grpc_call *take_call)
 }
 
 // --- Functions for methods.
+
+const struct sockaddr *grpc_call_peer(const struct grpc_call *call)
+{
+        return (const struct sockaddr *)&call->session->options.source->address;
+}
 
 void grpc_call_send(struct grpc_call *call, struct grpc_message *message)
 {

@@ -50,6 +50,9 @@ void grpc_call_send_one(struct grpc_call *call, const struct byte_buffer *messag
 /** A header of the request, "" when it is missing; borrowed until the method returns. */
 const char *grpc_call_metadata(const struct grpc_call *call, const char *name);
 
+/** The caller's address, whose port means nothing; borrowed while the call lasts. */
+const struct sockaddr *grpc_call_peer(const struct grpc_call *call);
+
 /** Give the answer one header, before anything is sent. Both texts are static. */
 void grpc_call_set_metadata(struct grpc_call *call, const char *name, const char *value);
 

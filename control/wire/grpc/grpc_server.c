@@ -11,7 +11,7 @@
 #include "control/wire/tls/context.h"
 #include "lictor/address.h"
 
-#define CONNECTIONS_MAX 4096u
+#define CONNECTIONS_MAX 8192u
 #define PER_SOURCE_MAX  100u
 #define CALLS_MAX       262144u
 #define PATIENCE_MS     60000u
@@ -19,6 +19,7 @@
 #define LOG_INTERVAL_MS 10000u
 #define CHUNK_SIZE      65536u
 #define TCP_KEEPALIVE_S 60u
+#define NO_MEMORY_TEXT  "came when there was no memory"
 
 // A connection.
 struct grpc_link {
@@ -32,7 +33,7 @@ struct grpc_link {
         const char *broken; // why it will be closed, "" without a complaint; NULL: open
         bool is_dirty;
         bool is_open; // it is read and written: any handshake is over
-        struct sockaddr_storage source;
+        struct grpc_source *source;
         char source_text[ADDRESS_TEXT_MAX];
 };
 
@@ -41,6 +42,7 @@ TAILQ_HEAD(grpc_links, grpc_link);
 struct grpc_server {
         struct grpc_server_options options;
         LIST_HEAD(grpc_link_list, grpc_link) links;
+        struct grpc_sources sources;
         struct grpc_links dirty;
         unsigned dirty_count;
         uv_timer_t timer;
@@ -117,6 +119,7 @@ static void close_link(struct grpc_link *take_link)
         LIST_REMOVE(take_link, entry);
         server->stats.connections_open--;
         grpc_session_destroy(take_link->session);
+        grpc_source_leave(take_link->source);
         take_link->server = NULL;
         tls_stream_close((uv_handle_t *)take_link->tcp, on_closed);
 }
@@ -248,18 +251,30 @@ static void on_wake(void *arg)
         touch(arg);
 }
 
-static const char *over_limit(const struct grpc_server *server,
-                              const struct sockaddr_storage *source)
+// Give a link its source and session. returns  NULL, or why it is refused.
+static const char *admit(struct grpc_server *server, struct grpc_link *link, uv_tcp_t *tcp)
 {
-        const struct grpc_link *link;
-        unsigned count = 0;
+        struct grpc_session_options options = {.methods = server->options.methods,
+                                               .method_count = server->options.method_count,
+                                               .wake = on_wake,
+                                               .calls_open = &server->stats.calls_open,
+                                               .calls_max = CALLS_MAX,
+                                               .limit =
+                                                   server->options.limit != NULL ? ask_limit : NULL,
+                                               .arg = link};
+        struct sockaddr_storage address = {0};
+        int length = sizeof(address);
 
-        LIST_FOREACH(link, &server->links, entry)
-        count += address_same_host(&link->source, source);
-        if (count >= server->options.per_source_max)
+        uv_tcp_getpeername(tcp, (struct sockaddr *)&address, &length);
+        options.source = link->source = grpc_source_enter(&server->sources, &address);
+        if (link->source == NULL)
+                return NO_MEMORY_TEXT;
+        if (link->source->connections > server->options.per_source_max)
                 return "is one too many of its address";
-        return server->stats.connections_open >= server->options.connections_max ? "is one too many"
-                                                                                 : NULL;
+        if (!grpc_is_fair_share(link->source->connections - 1, server->stats.connections_open,
+                                server->options.connections_max))
+                return "is one too many";
+        return grpc_session_create(&options, &link->session) < 0 ? NO_MEMORY_TEXT : NULL;
 }
 
 static void keep_alive(uv_tcp_t *tcp, const struct grpc_server_options *options)
@@ -279,26 +294,12 @@ static struct grpc_link *add_link(struct grpc_server *server, uv_tcp_t *take_con
                                   const char *peer)
 {
         struct grpc_link *link = calloc(1, sizeof(*link));
-        struct grpc_session_options options = {.methods = server->options.methods,
-                                               .method_count = server->options.method_count,
-                                               .wake = on_wake,
-                                               .calls_open = &server->stats.calls_open,
-                                               .calls_max = CALLS_MAX,
-                                               .limit =
-                                                   server->options.limit != NULL ? ask_limit : NULL,
-                                               .arg = link};
-        int length = sizeof(link->source);
-        const char *why = "came when there was no memory";
+        const char *why = link != NULL ? admit(server, link, take_connection) : NO_MEMORY_TEXT;
 
-        if (link != NULL) {
-                uv_tcp_getpeername(take_connection, (struct sockaddr *)&link->source, &length);
-                why = over_limit(server, &link->source);
-                if (why == NULL && grpc_session_create(&options, &link->session) < 0)
-                        why = "came when there was no memory";
-        }
         if (why != NULL) {
                 server->stats.refused++;
                 complain(server, peer, why);
+                grpc_source_leave(link != NULL ? link->source : NULL);
                 free(link);
                 tls_stream_close((uv_handle_t *)take_connection, free_handle);
                 return NULL;
@@ -359,7 +360,7 @@ void grpc_server_accept_tls(void *arg, uv_tcp_t *take_connection, const char *pe
         terms.timeout_ms = server->handshake_timeout_ms;
         if (!terms.verifies &&
             tls_context_tolerate_grpc(server->options.tls, (uv_stream_t *)link->tcp) < 0)
-                break_link(link, "came when there was no memory");
+                break_link(link, NO_MEMORY_TEXT);
         else if (tls_stream_secure((uv_stream_t *)link->tcp,
                                    tls_context_handshaker(server->options.tls), &terms, open_link,
                                    link) < 0)
@@ -388,6 +389,7 @@ int grpc_server_create(const struct grpc_server_options *options, struct grpc_se
                 server->options.patience_ms = PATIENCE_MS;
         server->log_limit.interval_ms = LOG_INTERVAL_MS;
         LIST_INIT(&server->links);
+        LIST_INIT(&server->sources);
         TAILQ_INIT(&server->dirty);
         uv_timer_init(options->loop, &server->timer);
         uv_idle_init(options->loop, &server->idle);

@@ -24,7 +24,7 @@ struct grpc_server_options {
         const struct log *log;             /* may be NULL */
         const struct grpc_method *methods; /* with their owners */
         size_t method_count;
-        unsigned connections_max;     /* in all; 0: 4096 */
+        unsigned connections_max;     /* in all, shared as grpc_source.h says; 0: 8192 */
         unsigned per_source_max;      /* connections of one address; 0: 100 */
         unsigned keepalive_s;         /* of silence before TCP probes a connection; 0: 60 */
         unsigned keepalive_timeout_s; /* for an answer to its probes; 0: the system's */

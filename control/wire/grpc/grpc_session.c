@@ -189,12 +189,13 @@ static void serve(struct grpc_call *call)
 static int on_begin_headers(nghttp2_session *http, const nghttp2_frame *frame, void *arg)
 {
         struct grpc_session *session = arg;
-        struct grpc_call *call;
+        const struct grpc_session_options *options = &session->options;
+        struct grpc_call *call = NULL;
 
         if (frame->hd.type != NGHTTP2_HEADERS || frame->headers.cat != NGHTTP2_HCAT_REQUEST)
                 return 0;
-        call = *session->options.calls_open < session->options.calls_max ? calloc(1, sizeof(*call))
-                                                                         : NULL;
+        if (grpc_is_fair_share(options->source->calls, *options->calls_open, options->calls_max))
+                call = calloc(1, sizeof(*call));
         if (call == NULL)
                 return nghttp2_submit_rst_stream(http, NGHTTP2_FLAG_NONE, frame->hd.stream_id,
                                                  NGHTTP2_REFUSED_STREAM);
@@ -202,7 +203,8 @@ static int on_begin_headers(nghttp2_session *http, const nghttp2_frame *frame, v
         call->stream = frame->hd.stream_id;
         STAILQ_INIT(&call->queue);
         LIST_INSERT_HEAD(&session->calls, call, entry);
-        (*session->options.calls_open)++;
+        (*options->calls_open)++;
+        options->source->calls++;
         nghttp2_session_set_stream_user_data(http, call->stream, call);
         return 0;
 }

@@ -12,6 +12,7 @@
 #include <stdbool.h>
 
 #include "control/wire/grpc/grpc_call.h"
+#include "control/wire/grpc/grpc_source.h"
 
 struct grpc_session;
 
@@ -24,8 +25,9 @@ struct grpc_session_options {
         size_t method_count;
         /* A call has something to send; called from within grpc_call_*. */
         void (*wake)(void *arg);
-        unsigned *calls_open; /* of all sessions; borrowed */
-        unsigned calls_max;   /* of them; more are refused */
+        unsigned *calls_open;       /* of all sessions; borrowed */
+        unsigned calls_max;         /* of them; those beyond a source's fair share are refused */
+        struct grpc_source *source; /* borrowed; counts the calls too */
         void *arg;
         /* As in grpc_server_options. */
         const char *(*limit)(void *arg, const char *path);

@@ -130,15 +130,33 @@ static void free_tcp(uv_handle_t *tcp)
         free(tcp);
 }
 
+// Anybody may connect and stay: the oldest that waits for no answer gives way.
+static bool displace_anonymous(struct consul_rpc *rpc)
+{
+        struct consul_link *link, *oldest = NULL;
+
+        if (!rpc->options.is_anonymous)
+                return false;
+        LIST_FOREACH(link, &rpc->links, entry)
+        {
+                if (link->call_count == 0)
+                        oldest = link;
+        }
+        if (oldest != NULL)
+                consul_link_close(oldest);
+        return oldest != NULL;
+}
+
 static void take_connection(struct consul_rpc *rpc, uv_tcp_t *take_tcp, const char *peer,
                             bool is_multiplexed)
 {
         const char *refusal = NULL;
 
-        if (rpc->counters.connections_open >= rpc->options.connections_max)
-                refusal = "was one too many";
-        else if (count_of_source(rpc, take_tcp) >= rpc->options.per_source_max)
+        if (count_of_source(rpc, take_tcp) >= rpc->options.per_source_max)
                 refusal = "was more than limits.rpc_max_conns_per_client allows";
+        else if (rpc->counters.connections_open >= rpc->options.connections_max &&
+                 !displace_anonymous(rpc))
+                refusal = "was one too many";
         if (refusal != NULL) {
                 rpc->counters.refused++;
                 consul_complain(rpc, peer, refusal);
