@@ -19,7 +19,8 @@ def openssl(*arguments, given=None):
 class Certificate:
     """Self-signed, and an authority, without an issuer."""
 
-    def __init__(self, name, issuer=None, names=None, days=2, key=EC, usage="serverAuth,clientAuth"):
+    def __init__(self, name, issuer=None, names=None, days=2, key=EC, usage="serverAuth,clientAuth",
+                 key_usage=None, digest="sha256"):
         folder = tempfile.mkdtemp(dir=FOLDER.name)
         self.issuer = issuer or self
         self.cert, self.key = os.path.join(folder, "cert.pem"), os.path.join(folder, "key.pem")
@@ -28,8 +29,9 @@ class Certificate:
             openssl(*request, "-x509", "-out", self.cert)
             return
         names = names or f"DNS:{name},DNS:localhost,IP:127.0.0.1"
+        request += ["-addext", f"keyUsage=critical,{key_usage}"] if key_usage else []
         openssl("x509", "-req", "-CA", issuer.cert, "-CAkey", issuer.key, "-days", str(days), "-out", self.cert,
-                "-copy_extensions", "copy",
+                "-copy_extensions", "copy", f"-{digest}",
                 given=openssl(*request, "-addext", f"subjectAltName={names}", "-addext", f"extendedKeyUsage={usage}"))
 
     def settings(self, **more):

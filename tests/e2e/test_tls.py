@@ -80,6 +80,19 @@ class Strict(TestCase):
             for name, certificate in bad.items():
                 self.assertEqual(self.served(context(certificate, version)), NONE, name)
 
+    def test_the_key_usage_of_a_certificate_is_ignored_as_in_go(self):
+        odd = Certificate("server.dc1.consul", CA, key=("rsa:2048",), key_usage="keyEncipherment")
+        self.agent.reload(tls=odd.strict())
+        self.assertLogged("lacks digitalSignature", self.agent)
+        for version in (V1_2, V1_3):
+            self.assertEqual(self.served(context(odd, version)), ALL)
+        foreign = Certificate("c", OTHER_CA, key_usage="keyEncipherment")
+        self.assertEqual(self.served(context(foreign)), NONE)
+        client = SecureAgent({"tls": odd.strict(), "server": False, "bootstrap": False, "node_name": "odd",
+                              "retry_join": [f"127.0.0.1:{self.agent.ports['serf_lan']}"]})
+        with client:
+            self.assertTrue(eventually(lambda: client.request("PUT", "/v1/kv/odd", 1)[0] == 200))
+
     def test_the_expiry_of_the_certificate_is_a_metric(self):
         gauges = self.agent.get("/v1/agent/metrics")[1]["Gauges"]
         self.assertEqual([round(row["Value"] / 86400) for row in gauges if row["Name"].endswith("tls.cert.expiry")], [2])
@@ -263,10 +276,21 @@ class Settings(TestCase):
         with SecureAgent({"tls": CLIENT.strict()}) as agent:
             self.assertLogged("it lacks the name", agent)
             agent.reload(tls=SERVER.strict())
-            for fault, text in (({"days": -1}, "it has expired"), ({"key": ("rsa:1024",)}, "fewer than 2048")):
-                agent.reload(tls=Certificate("server.dc1.consul", CA, **fault).strict())
+            faults = (({"days": -1}, "it has expired"), ({"key": ("rsa:1024",)}, "fewer than 2048"),
+                      ({"digest": "sha1"}, "SHA-1"), ({"usage": "serverAuth"}, "lacks clientAuth"),
+                      ({"usage": "clientAuth"}, "lacks serverAuth"), ({"issuer": OTHER_CA}, "do not vouch"))
+            # HTTPS often has a certificate of another authority than its clients'.
+            public = Certificate("web", OTHER_CA, usage="serverAuth")
+            agent.reload(tls={"https": public.settings(ca_file=CA.cert, verify_incoming=True)})
+            for fault, text in faults:
+                tls = Certificate("server.dc1.consul", **{"issuer": CA, **fault}).strict()
+                tls["defaults"]["ca_file"] = CA.cert
+                agent.reload(tls=tls)
                 self.assertLogged(text, agent)
-            self.assertEqual(agent.log().count("Peers will refuse"), 3)
+            agent.reload(tls={"defaults": SERVER.settings(tls_cipher_suites="TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256")})
+            agent.reload(tls={"defaults": CLIENT.settings(tls_cipher_suites="TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256")})
+            self.assertLogged(f'{CLIENT.cert} reason="none of tls_cipher_suites fits', agent)
+            self.assertEqual(agent.log().count("will refuse"), len(faults) + 2)
 
     def test_validate_warns_of_what_stops_the_start(self):
         agent = SecureAgent({"verify_incoming": True})

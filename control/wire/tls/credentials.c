@@ -9,9 +9,10 @@
 #define PRIORITY_MAX 1024
 // Elliptic curves only: a client could choose finite-field groups that take far longer. The
 // server's order counts, as in Go: most clients put AES-256 before the cheaper AES-128.
+// Like Go, sign whatever the key usage of the own certificate says.
 #define PRIORITY_BASE                                                                              \
         "NORMAL:%SERVER_PRECEDENCE:-VERS-ALL:-CIPHER-ALL:-KX-ALL:-GROUP-ALL:+GROUP-X25519:"        \
-        "+GROUP-SECP256R1:+GROUP-SECP384R1:+GROUP-SECP521R1"
+        "+GROUP-SECP256R1:+GROUP-SECP384R1:+GROUP-SECP521R1:%DEBUG_ALLOW_KEY_USAGE_VIOLATIONS"
 
 static gnutls_datum_t datum_of(const char *text)
 {
@@ -167,6 +168,11 @@ int64_t tls_credentials_expiry_s(const struct tls_credentials *credentials)
                 expiry_s = gnutls_x509_crt_get_expiration_time(leaf);
         gnutls_x509_crt_deinit(leaf);
         return expiry_s;
+}
+
+bool tls_credentials_lack_suites(const struct tls_credentials *credentials)
+{
+        return credentials->suites != 0 && credentials->priority_below_1_3 == NULL;
 }
 
 struct tls_credentials *tls_credentials_hold(struct tls_credentials *credentials)

@@ -9,6 +9,7 @@
  * context  any thread.
  */
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -35,13 +36,22 @@ int tls_credentials_create(const struct tls_material *material, struct tls_crede
 /** When its certificate expires, in seconds since 1970. returns  -1 without one. */
 int64_t tls_credentials_expiry_s(const struct tls_credentials *credentials);
 
-/**
- * Why peers will refuse its certificate, whichever authorities they trust.
- * @server_name  that they require; NULL: none.
- * returns       a static text, or NULL.
- */
+/* What an own certificate is used for. */
+struct tls_uses {
+        bool as_server, as_client;
+        bool among_agents;       /* whose authorities are presumably these credentials' */
+        const char *server_name; /* that peers require; NULL: none */
+};
+
+/** Why peers will refuse its certificate. returns  a static text, or NULL. */
 const char *tls_credentials_fault(const struct tls_credentials *credentials,
-                                  const char *server_name, int64_t now_s);
+                                  const struct tls_uses *uses, int64_t now_s);
+
+/** Whether its certificate's key usage forbids signing: agents do not mind, other peers may. */
+bool tls_credentials_may_not_sign(const struct tls_credentials *credentials);
+
+/** Whether none of its cipher suites fits its key, so that it serves TLS 1.3 alone. */
+bool tls_credentials_lack_suites(const struct tls_credentials *credentials);
 
 /** Take another reference. returns  the argument. */
 struct tls_credentials *tls_credentials_hold(struct tls_credentials *credentials);

@@ -99,8 +99,7 @@ static int on_extension(void *arg, unsigned type, const unsigned char *data, uns
         return 0;
 }
 
-static int on_client_hello(gnutls_session_t gnutls, unsigned type, unsigned when, unsigned incoming,
-                           const gnutls_datum_t *hello)
+static int on_client_hello(gnutls_session_t gnutls, const gnutls_datum_t *hello)
 {
         struct tls_session *session = gnutls_transport_get_ptr(gnutls);
         gnutls_priority_t below_1_3 = session->terms.credentials->priority_below_1_3;
@@ -108,9 +107,24 @@ static int on_client_hello(gnutls_session_t gnutls, unsigned type, unsigned when
         const int ret = gnutls_ext_raw_parse(&wishes, on_extension, hello,
                                              GNUTLS_EXT_RAW_FLAG_TLS_CLIENT_HELLO);
 
-        (void)type, (void)when, (void)incoming;
         session->client_takes_full_records = ret == 0 && !wishes.limits_records;
         return wishes.offers_1_3 || below_1_3 == NULL ? 0 : gnutls_priority_set(gnutls, below_1_3);
+}
+
+static int on_message(gnutls_session_t gnutls, unsigned type, unsigned when, unsigned incoming,
+                      const gnutls_datum_t *message)
+{
+        struct tls_session *session = gnutls_transport_get_ptr(gnutls);
+
+        (void)when;
+        if (!incoming)
+                return 0;
+        if (type == GNUTLS_HANDSHAKE_CERTIFICATE_VERIFY ||
+            type == GNUTLS_HANDSHAKE_SERVER_KEY_EXCHANGE)
+                tls_tolerate_key_usage(session);
+        if (type == GNUTLS_HANDSHAKE_CLIENT_HELLO && !session->terms.is_client)
+                return on_client_hello(gnutls, message);
+        return 0;
 }
 
 static int begin_server(struct tls_session *session)
@@ -119,8 +133,6 @@ static int begin_server(struct tls_session *session)
 
         if (session->terms.verifies)
                 gnutls_certificate_server_set_request(session->gnutls, GNUTLS_CERT_REQUIRE);
-        gnutls_handshake_set_hook_function(session->gnutls, GNUTLS_HANDSHAKE_CLIENT_HELLO,
-                                           GNUTLS_HOOK_PRE, on_client_hello);
         return gnutls_session_ticket_enable_server(session->gnutls, &credentials->ticket_key);
 }
 
@@ -150,6 +162,8 @@ static int begin(struct tls_session *session)
         gnutls_transport_set_push_function(gnutls, push);
         gnutls_handshake_set_timeout(gnutls, 0);
         gnutls_handshake_set_max_packet_length(gnutls, HANDSHAKE_BYTES_MAX);
+        gnutls_handshake_set_hook_function(gnutls, GNUTLS_HANDSHAKE_ANY, GNUTLS_HOOK_PRE,
+                                           on_message);
         gnutls_session_set_verify_function(gnutls, on_certificate);
         ret = gnutls_priority_set(gnutls, terms->credentials->priority);
         if (ret == 0)

@@ -37,6 +37,9 @@ bool tls_verify_peer(struct tls_session *session);
 /** Likewise for the negotiated suite. */
 bool tls_verify_suite(struct tls_session *session);
 
+/** Before the peer's signature is checked: ignore its certificate's key usage, as Go does. */
+void tls_tolerate_key_usage(struct tls_session *session);
+
 /** GnuTLS returns after each warning and each message of its own, with input left. */
 static inline bool tls_should_repeat(const struct tls_session *session, long ret)
 {

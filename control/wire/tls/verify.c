@@ -11,6 +11,21 @@ struct chain {
         unsigned count;
 };
 
+static bool add_to_chain(struct chain *chain, const gnutls_datum_t *bytes)
+{
+        if (chain->count == CHAIN_MAX ||
+            gnutls_x509_crt_init(&chain->certificates[chain->count]) < 0)
+                return false;
+        return gnutls_x509_crt_import(chain->certificates[chain->count++], bytes,
+                                      GNUTLS_X509_FMT_DER) == 0;
+}
+
+static void free_chain(struct chain *chain)
+{
+        for (unsigned i = 0; i < chain->count; i++)
+                gnutls_x509_crt_deinit(chain->certificates[i]);
+}
+
 static bool read_chain(const struct tls_session *session, struct chain *chain)
 {
         unsigned count = 0;
@@ -19,14 +34,22 @@ static bool read_chain(const struct tls_session *session, struct chain *chain)
         if (shown == NULL || count == 0 || count > CHAIN_MAX)
                 return false;
         for (unsigned i = 0; i < count; i++) {
-                if (gnutls_x509_crt_init(&chain->certificates[i]) < 0)
-                        return false;
-                chain->count++;
-                if (gnutls_x509_crt_import(chain->certificates[i], &shown[i], GNUTLS_X509_FMT_DER) <
-                    0)
+                if (!add_to_chain(chain, &shown[i]))
                         return false;
         }
         return true;
+}
+
+static bool read_own_chain(const struct tls_credentials *credentials, struct chain *chain)
+{
+        gnutls_datum_t bytes;
+
+        while (gnutls_certificate_get_crt_raw(credentials->certificates, 0, chain->count, &bytes) ==
+               0) {
+                if (!add_to_chain(chain, &bytes))
+                        return false;
+        }
+        return chain->count > 0;
 }
 
 // returns  NULL, or why the authorities do not vouch for the chain, in Go's words.
@@ -66,7 +89,31 @@ static bool has_name(gnutls_x509_crt_t leaf, const char *name)
         return type >= 0 && gnutls_x509_crt_check_hostname(leaf, name) != 0;
 }
 
-static const char *leaf_fault(gnutls_x509_crt_t leaf, const char *server_name, int64_t now_s)
+// A certificate without extended key usages is for all purposes.
+static bool has_purpose(gnutls_x509_crt_t leaf, const char *purpose)
+{
+        for (unsigned i = 0;; i++) {
+                char oid[128];
+                size_t size = sizeof(oid);
+
+                if (gnutls_x509_crt_get_key_purpose_oid(leaf, i, oid, &size, NULL) < 0)
+                        return i == 0;
+                if (strcmp(oid, purpose) == 0 || strcmp(oid, GNUTLS_KP_ANY) == 0)
+                        return true;
+        }
+}
+
+// Nobody checks the signature of a certificate that is trusted itself.
+static bool has_weak_signature(gnutls_x509_crt_t leaf)
+{
+        const gnutls_digest_algorithm_t digest =
+            gnutls_sign_get_hash_algorithm(gnutls_x509_crt_get_signature_algorithm(leaf));
+
+        return (digest == GNUTLS_DIG_SHA1 || digest == GNUTLS_DIG_MD5) &&
+               gnutls_x509_crt_check_issuer(leaf, leaf) == 0;
+}
+
+static const char *leaf_fault(gnutls_x509_crt_t leaf, const struct tls_uses *uses, int64_t now_s)
 {
         unsigned bits = 0;
 
@@ -76,25 +123,64 @@ static const char *leaf_fault(gnutls_x509_crt_t leaf, const char *server_name, i
                 return "it is not yet valid";
         if (gnutls_x509_crt_get_pk_algorithm(leaf, &bits) == GNUTLS_PK_RSA && bits < RSA_BITS_MIN)
                 return "its RSA key has fewer than 2048 bits";
-        if (server_name != NULL && !has_name(leaf, server_name))
+        if (has_weak_signature(leaf))
+                return "it is signed with SHA-1 or MD5";
+        if (uses->as_server && !has_purpose(leaf, GNUTLS_KP_TLS_WWW_SERVER))
+                return "its extended key usage lacks serverAuth";
+        if (uses->as_client && !has_purpose(leaf, GNUTLS_KP_TLS_WWW_CLIENT))
+                return "its extended key usage lacks clientAuth, which verify_incoming demands";
+        if (uses->server_name != NULL && !has_name(leaf, uses->server_name))
                 return "it lacks the name server.<datacenter>.<domain>";
         return NULL;
 }
 
 const char *tls_credentials_fault(const struct tls_credentials *credentials,
-                                  const char *server_name, int64_t now_s)
+                                  const struct tls_uses *uses, int64_t now_s)
 {
+        struct chain chain = {.count = 0};
+        gnutls_x509_trust_list_t all;
         const char *fault = NULL;
-        gnutls_x509_crt_t leaf;
+
+        gnutls_certificate_get_trust_list(credentials->certificates, &all);
+        if (read_own_chain(credentials, &chain)) {
+                fault = leaf_fault(chain.certificates[0], uses, now_s);
+                if (fault == NULL && uses->among_agents && (uses->as_server || uses->as_client) &&
+                    objection(all, &chain, uses->as_server) != NULL)
+                        fault = "the authorities of ca_file or ca_path do not vouch for it";
+        }
+        free_chain(&chain);
+        return fault;
+}
+
+static bool may_not_sign(const gnutls_datum_t *certificate)
+{
+        struct chain chain = {.count = 0};
+        unsigned usage = 0;
+        const bool has_usage =
+            add_to_chain(&chain, certificate) &&
+            gnutls_x509_crt_get_key_usage(chain.certificates[0], &usage, NULL) >= 0;
+
+        free_chain(&chain);
+        return has_usage && usage != 0 && (usage & GNUTLS_KEY_DIGITAL_SIGNATURE) == 0;
+}
+
+bool tls_credentials_may_not_sign(const struct tls_credentials *credentials)
+{
         gnutls_datum_t bytes;
 
-        if (gnutls_certificate_get_crt_raw(credentials->certificates, 0, 0, &bytes) < 0 ||
-            gnutls_x509_crt_init(&leaf) < 0)
-                return NULL;
-        if (gnutls_x509_crt_import(leaf, &bytes, GNUTLS_X509_FMT_DER) == 0)
-                fault = leaf_fault(leaf, server_name, now_s);
-        gnutls_x509_crt_deinit(leaf);
-        return fault;
+        return gnutls_certificate_get_crt_raw(credentials->certificates, 0, 0, &bytes) == 0 &&
+               may_not_sign(&bytes);
+}
+
+// GnuTLS has no switch for this alone. The mode would also turn extensions off, but the hellos
+// have been exchanged by now.
+void tls_tolerate_key_usage(struct tls_session *session)
+{
+        unsigned count = 0;
+        const gnutls_datum_t *shown = gnutls_certificate_get_peers(session->gnutls, &count);
+
+        if (shown != NULL && count > 0 && may_not_sign(shown))
+                gnutls_session_enable_compatibility_mode(session->gnutls);
 }
 
 static bool judge(struct tls_session *session, struct chain *chain)
@@ -134,8 +220,7 @@ bool tls_verify_peer(struct tls_session *session)
         else
                 snprintf(session->error, sizeof(session->error),
                          "tls: peer didn't provide a certificate");
-        for (unsigned i = 0; i < chain.count; i++)
-                gnutls_x509_crt_deinit(chain.certificates[i]);
+        free_chain(&chain);
         return session->is_verified;
 }
 
