@@ -62,6 +62,10 @@ int build_automatic(struct build *build)
                 fault = server_fault(build->config);
         if (fault == NULL && setting_bool(merged, "auto_config.enabled", false))
                 fault = client_fault(build->config, merged);
+        if (fault == NULL && setting_bool(merged, "auto_encrypt.allow_tls", false) &&
+            build->config->tls.listeners[TLS_RPC].cert_file == NULL)
+                fault = "auto_encrypt.allow_tls cannot be set without providing a TLS certificate "
+                        "for the server";
         if (fault != NULL)
                 return lines_add(&build->errors, "%s", fault);
         if (!setting_bool(merged, "auto_config.authorization.static.allow_reuse", true))

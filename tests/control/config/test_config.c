@@ -46,6 +46,8 @@ static const struct {
     {"{\"connect\": {\"ca_provider\": \"x\"}}", "x is not a valid CA provider"},
     {"{\"auto_encrypt\": {\"allow_tls\": true}}",
      "auto_encrypt.allow_tls can only be used on a server."},
+    {"{\"server\": true, \"auto_encrypt\": {\"allow_tls\": true}}",
+     "auto_encrypt.allow_tls cannot be set without providing a TLS certificate"},
     {"{\"gossip_lan\": {\"probe_timeout\": \"1\"}}",
      "gossip_lan..probe_timeout: invalid duration: \"1\": time: missing unit"},
     {"{\"dns_config\": {\"recursor_timeout\": \"x\"}}",
