@@ -3,6 +3,8 @@
 #include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <gnutls/gnutls.h>
+#include <gnutls/x509.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -237,6 +239,24 @@ static int make_headers(struct exchange *x, const struct client_options *options
         return 0;
 }
 
+// libcurl has verified the certificate, but not that it is one for servers.
+static int check_purpose(void *curl, char *peer, char *own, int peer_port, int own_port)
+{
+        gnutls_typed_vdata_st purpose = {GNUTLS_DT_KEY_PURPOSE_OID,
+                                         (unsigned char *)(uintptr_t)GNUTLS_KP_TLS_WWW_SERVER, 0};
+        const struct curl_tlssessioninfo *tls = NULL;
+        unsigned status = 0;
+
+        (void)peer, (void)own, (void)peer_port, (void)own_port;
+        curl_easy_getinfo(curl, CURLINFO_TLS_SSL_PTR, &tls);
+        if (tls == NULL || tls->backend != CURLSSLBACKEND_GNUTLS || tls->internals == NULL)
+                return CURL_PREREQFUNC_OK;
+        return gnutls_certificate_verify_peers(tls->internals, &purpose, 1, &status) < 0 ||
+                       (status & GNUTLS_CERT_PURPOSE_MISMATCH) != 0
+                   ? CURL_PREREQFUNC_ABORT
+                   : CURL_PREREQFUNC_OK;
+}
+
 static int set_tls(CURL *curl, const struct client_options *options, char *error, size_t error_size)
 {
         const struct {
@@ -270,6 +290,9 @@ static int set_tls(CURL *curl, const struct client_options *options, char *error
         if (!environment_flag("HTTP_SSL_VERIFY", true)) {
                 curl_easy_setopt(curl, CURLOPT_SSL_VERIFYPEER, 0L);
                 curl_easy_setopt(curl, CURLOPT_SSL_VERIFYHOST, 0L);
+        } else {
+                curl_easy_setopt(curl, CURLOPT_PREREQFUNCTION, check_purpose);
+                curl_easy_setopt(curl, CURLOPT_PREREQDATA, curl);
         }
         return 0;
 }
@@ -346,9 +369,26 @@ static void describe_failure(const struct exchange *x, CURLcode code, char *out,
                 snprintf(out, size, "dial %s: connect: connection refused", x->target);
         else if (code == CURLE_COULDNT_CONNECT && os_error != 0)
                 snprintf(out, size, "dial %s: connect: %s", x->target, why_unread((int)-os_error));
+        else if (code == CURLE_ABORTED_BY_CALLBACK)
+                snprintf(out, size,
+                         "tls: failed to verify certificate: x509: certificate specifies an "
+                         "incompatible key usage");
         else
                 snprintf(out, size, "%s",
                          x->reason[0] != '\0' ? x->reason : curl_easy_strerror(code));
+}
+
+// Commands that run for long write their errors to a log.
+static void hide_login(const struct exchange *x, char *text)
+{
+        const char *login = x->target + strlen("tcp "), *end = strrchr(x->target, '@');
+
+        if (end == NULL || end <= login)
+                return;
+        while ((text = memmem(text, strlen(text), login, (size_t)(end - login) + 1)) != NULL) {
+                memset(text, '*', (size_t)(end - login));
+                text += end - login;
+        }
 }
 
 int exchange_result(struct exchange *x, CURLcode code, char *error, size_t error_size)
@@ -363,6 +403,7 @@ int exchange_result(struct exchange *x, CURLcode code, char *error, size_t error
         for (char *c = method + 1; method[0] != '\0' && *c != '\0'; c++)
                 *c = (char)tolower((unsigned char)*c);
         snprintf(error, error_size, "%s \"%s\": %s", method, x->url, reason);
+        hide_login(x, error);
         return -ECOMM;
 }
 

@@ -93,6 +93,18 @@ class Strict(TestCase):
         with client:
             self.assertTrue(eventually(lambda: client.request("PUT", "/v1/kv/odd", 1)[0] == 200))
 
+    def test_commands_refuse_a_certificate_that_is_not_for_servers(self):
+        def info(**environment):
+            return subprocess.run([BINARY, "info", f"-http-addr=https://u:hunter2@localhost:{self.https}", f"-ca-file={CA.cert}"],
+                                  env={**os.environ, **environment}, capture_output=True, text=True, timeout=PATIENCE_S)
+        self.agent.reload(tls={"defaults": SERVER.settings()})
+        self.assertEqual(info().returncode, 0)
+        self.agent.reload(tls={"https": Certificate("c", CA, usage="clientAuth").settings()})
+        said = info().stderr
+        self.assertIn("incompatible key usage", said)
+        self.assertNotIn("hunter2", said)
+        self.assertEqual(info(CONSUL_HTTP_SSL_VERIFY="false").returncode, 0)
+
     def test_the_expiry_of_the_certificate_is_a_metric(self):
         gauges = self.agent.get("/v1/agent/metrics")[1]["Gauges"]
         self.assertEqual([round(row["Value"] / 86400) for row in gauges if row["Name"].endswith("tls.cert.expiry")], [2])
