@@ -44,6 +44,16 @@ static void hide(char *text)
                 memset(text, '*', strlen(text));
 }
 
+// The user and password of a URL, or of an address that needs no scheme.
+static void hide_login(char *argument, bool is_address)
+{
+        char *scheme_end = strstr(argument, "://"), *end = strrchr(argument, '@');
+        char *start = scheme_end != NULL ? scheme_end + 3 : argument;
+
+        if (end != NULL && end > start && (scheme_end != NULL || is_address))
+                memset(start, '*', (size_t)(end - start));
+}
+
 char **secret_arguments_hide(int argc, char *argv[])
 {
         char **copy = copy_arguments((size_t)argc, argv);
@@ -53,6 +63,8 @@ char **secret_arguments_hide(int argc, char *argv[])
 
                 if (is_secret_flag(copy[i]))
                         hide(copy[i][name] == '=' ? argv[i] + name + 1 : argv[i + 1]);
+                hide_login(argv[i], strstr(copy[i], "-http-addr=") != NULL ||
+                                        strstr(copy[i - 1], "-http-addr") != NULL);
                 // A cloud provider's address for -retry-join may hold credentials.
                 if (strstr(copy[i], "provider=") != NULL)
                         hide(argv[i] + name + 1);

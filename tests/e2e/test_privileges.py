@@ -64,6 +64,14 @@ class Privileges(TestCase):
             self.assertEqual(int((process / "coredump_filter").read_text(), 16), 0)
             self.assertRegex((process / "limits").read_text(), r"core file size +[01] +[01] ")
 
+    def test_ps_does_not_show_the_password_of_an_address(self):
+        with Agent({"leave_on_terminate": False}) as agent:
+            address = f"u:hunter2@127.0.0.1:{agent.http_port}"
+            for flags in ([f"-http-addr=http://{address}"], [f"-http-addr={address}"], ["-http-addr", address]):
+                shown = subprocess.check_output([BINARY, "lock", *flags, "key", "cat /proc/$PPID/cmdline"], text=True)
+                self.assertIn("*@127.0.0.1", shown)
+                self.assertNotIn("hunter2", shown)
+
     def test_a_reload_without_enable_debug_ends_core_dumps(self):
         with Agent({"enable_debug": True}) as agent:
             agent.write("agent.json", {**agent.config, "enable_debug": False})
