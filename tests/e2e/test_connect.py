@@ -295,6 +295,33 @@ class Enrollment(TestCase):
             self.assertTrue(verifies(client, client.get(LEAF + "web")[1], active_root(client)))
             self.assertEqual(client.get(CONFIGURATION)[1]["Provider"], "consul")
 
+    def set_leaf_ttl(self, ttl):
+        """A minute of it lies in the past."""
+        if (self.SERVER, self.CLIENT) != (Agent, Agent):
+            self.skipTest("Consul's leaves live an hour or more")
+        path = f"{CONFIGURATION}?token={self.SECRET}"
+        before = self.server.get(path)[1]
+        self.addCleanup(self.server.put, path, before)
+        self.server.put(path, {**before, "Config": {**before["Config"], "LeafCertTTL": ttl, "SkipValidate": True}})
+
+    def encrypted(self, name, **auto_encrypt):
+        client = client_of(self.server, name, **self.trust, encrypt=self.gossip_key, auto_encrypt={"tls": True, **auto_encrypt},
+                           acl={"enabled": True, "tokens": {"agent": self.SECRET}})
+        client.config["ports"]["server"] = self.server.config["ports"]["server"]
+        return client
+
+    def tokens_of(self, node):
+        return sum(f'"{node}"' in token["Description"] for token in self.server.get(f"/v1/acl/tokens?token={self.SECRET}")[1])
+
+    def test_a_certificate_that_is_due_on_arrival_is_not_replaced_at_once(self):
+        for name, ttl in (("late", "20s"), ("due", "62s")):
+            self.set_leaf_ttl(ttl)
+            client = self.introduced(name, self.jwt(name))
+            client.is_ready = lambda: "retry_in=2s" in client.log()
+            with client:
+                pass
+            self.assertIn(self.tokens_of(name), range(1, 10))
+
     def test_auto_encrypt_waits_for_a_token_that_may_write_the_node(self):
         client = client_of(self.server, "encrypted", **self.trust, encrypt=self.gossip_key, auto_encrypt={"tls": True},
                            acl={"enabled": True, "tokens": {"agent_recovery": "recovery"}})

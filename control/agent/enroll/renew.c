@@ -1,27 +1,58 @@
+#include <time.h>
+
 #include "control/agent/enroll/enroll_internal.h"
+
+// Up to four minutes, far longer than after a failure: each enrollment may leave a token behind.
+#define PAUSE_MS        UINT64_C(1000)
+#define PAUSE_DOUBLINGS 8
 
 static json_t *enrolled(const struct task *task, const char *member)
 {
         return json_object_get(task_var(task, "Enrollment"), member);
 }
 
-static void on_changed(struct task *task)
+static void apply(struct task *task, task_step_fn next)
 {
         json_object_del(task->vars, "Failures");
         enroll_apply(task->agent, task_var(task, "Enrollment"));
-        enroll_save(task, enroll_renew);
+        enroll_save(task, next);
+}
+
+// Asking again at once would bring another certificate of the same kind.
+static void pause_renewal(struct task *task)
+{
+        const json_int_t pauses = json_schema_int(task->vars, "Pauses");
+        const uint64_t delay_ms = PAUSE_MS << (pauses < PAUSE_DOUBLINGS ? pauses : PAUSE_DOUBLINGS);
+
+        log_warn(task->agent->log, ENROLL_LOG,
+                 "the new certificate is expired or due for renewal already, check the clocks and "
+                 "leaf_cert_ttl: retry_in=%us",
+                 (unsigned)(delay_ms / 1000));
+        json_object_set_new(task->vars, "Pauses", json_integer(pauses + 1));
+        task_sleep(task, delay_ms * 3 / 4, delay_ms / 2, enroll_renew);
+}
+
+static void on_new_leaf(struct task *task)
+{
+        const json_t *leaf = enrolled(task, "Leaf");
+        // No leaf is made with less than a second until its renewal.
+        const bool is_due = leaf != NULL && json_schema_int(leaf, "RenewAt") <= time(NULL) + 1;
+
+        if (!is_due)
+                json_object_del(task->vars, "Pauses");
+        apply(task, is_due ? pause_renewal : enroll_renew);
 }
 
 static void on_enrolled(struct task *task)
 {
         task_keep(task, "Enrollment");
-        on_changed(task);
+        on_new_leaf(task);
 }
 
 static void on_roots(struct task *task)
 {
         json_object_set(task_var(task, "Enrollment"), "Roots", task->result);
-        on_changed(task);
+        apply(task, enroll_renew);
 }
 
 static void on_signed(struct task *task)
@@ -31,7 +62,7 @@ static void on_signed(struct task *task)
         if (json_object_set_new(task_var(task, "Enrollment"), "Leaf", leaf) < 0)
                 task_resume(task, "the server's certificate cannot be read", NULL);
         else
-                on_changed(task);
+                on_new_leaf(task);
 }
 
 static void on_requested(struct task *task)
