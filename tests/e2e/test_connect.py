@@ -313,6 +313,27 @@ class Enrollment(TestCase):
     def tokens_of(self, node):
         return sum(f'"{node}"' in token["Description"] for token in self.server.get(f"/v1/acl/tokens?token={self.SECRET}")[1])
 
+    def test_certificates_have_the_configured_names_and_are_renewed_in_time(self):
+        self.set_leaf_ttl("65s")
+        encrypted = self.encrypted("timely", dns_san=["a.example"], ip_san=["192.0.2.7"])
+        encrypted.config["tls"] = {"grpc": {"use_auto_cert": True}}
+        configured = self.introduced("punctual", "")
+        configured.config["auto_config"].update(intro_token_file=configured.write("jwt", self.jwt("punctual") + "\n"),
+                                                dns_sans=["a.example"], ip_sans=["192.0.2.7"])
+        for client in (encrypted, configured):
+            client.config["ports"].update(https=free_port(), grpc_tls=free_port())
+
+        def shown(client, port):
+            return ssl.get_server_certificate(("127.0.0.1", client.config["ports"][port]), timeout=PATIENCE_S)
+        with encrypted, configured:
+            self.assertRaises(OSError, shown, configured, "grpc_tls")
+            ports = ((encrypted, "grpc_tls"), (configured, "https"))
+            for port, first in [(port, shown(*port)) for port in ports]:
+                for pem in (first, eventually(lambda: (now := shown(*port)) != first and now, pause_s=0.1)):
+                    self.assertTrue(pem, "not renewed")
+                    names = run("openssl", "x509", "-noout", "-ext", "subjectAltName", stdin=pem.encode())
+                    self.assertRegex(names, rb"DNS:a\.example.*IP Address:192\.0\.2\.7")
+
     def test_a_certificate_that_is_due_on_arrival_is_not_replaced_at_once(self):
         for name, ttl in (("late", "20s"), ("due", "62s")):
             self.set_leaf_ttl(ttl)

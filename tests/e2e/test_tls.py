@@ -93,6 +93,17 @@ class Strict(TestCase):
         with client:
             self.assertTrue(eventually(lambda: client.request("PUT", "/v1/kv/odd", 1)[0] == 200))
 
+    def test_a_folder_of_authorities_is_read_with_its_subfolders(self):
+        self.agent.write("authorities/a.pem", Path(CA.cert).read_text())
+        other = self.agent.write("authorities/more/b.pem", Path(OTHER_CA.cert).read_text())
+        tls = {"defaults": SERVER.settings(ca_file="", ca_path=f"{self.agent.folder}/authorities", verify_incoming=True)}
+        clients = [context(CLIENT), context(Certificate("c", OTHER_CA))]
+        self.agent.reload(tls=tls)
+        self.assertEqual([self.served(client) for client in clients], [ALL, ALL])
+        os.unlink(other)
+        self.agent.reload(tls=tls)
+        self.assertEqual([self.served(client) for client in clients], [ALL, NONE])
+
     def test_commands_refuse_a_certificate_that_is_not_for_servers(self):
         def info(**environment):
             return subprocess.run([BINARY, "info", f"-http-addr=https://u:hunter2@localhost:{self.https}", f"-ca-file={CA.cert}"],
