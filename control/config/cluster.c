@@ -63,6 +63,25 @@ static void set_autopilot(struct config_autopilot *autopilot, const json_t *merg
             duration_ms(merged, "autopilot.server_stabilization_time", 10 * NS_PER_S);
 }
 
+static int warn_of_idle_limits(struct build *build, bool has_mode)
+{
+        const struct config_request_limits *limits = &build->config->request_limits;
+        const bool has_rate = limits->read_rate >= 0 || limits->write_rate >= 0 ||
+                              limits->read_rate_per_client >= 0 ||
+                              limits->write_rate_per_client >= 0;
+
+        if (!build->config->server &&
+            (has_mode ? limits->mode != CONFIG_LIMITS_DISABLED : has_rate))
+                return lines_add(
+                    &build->warnings,
+                    "limits.request_limits has no effect when not running in server mode");
+        if (has_rate && !has_mode)
+                return lines_add(&build->warnings,
+                                 "limits.request_limits: rates have no effect without a mode, "
+                                 "\"permissive\" or \"enforcing\"");
+        return 0;
+}
+
 static int set_request_limits(struct build *build)
 {
         static const char *const modes[] = {[CONFIG_LIMITS_DISABLED] = "disabled",
@@ -79,7 +98,7 @@ static int set_request_limits(struct build *build)
         for (unsigned i = 0; i < ARRAY_LEN(modes); i++) {
                 if (mode[0] == '\0' || strcmp(mode, modes[i]) == 0) {
                         limits->mode = i;
-                        return 0;
+                        return warn_of_idle_limits(build, mode[0] != '\0');
                 }
         }
         build->gathered = true;

@@ -32,6 +32,20 @@ static bool is_one_word(const char *text)
         return *text == '\0';
 }
 
+static bool wants_tls(const json_t *merged)
+{
+        static const char *const keys[] = {
+            "verify_outgoing",           "tls.defaults.verify_outgoing",
+            "tls.https.verify_outgoing", "tls.internal_rpc.verify_outgoing",
+            "verify_server_hostname",    "tls.internal_rpc.verify_server_hostname"};
+
+        for (size_t i = 0; i < ARRAY_LEN(keys); i++) {
+                if (setting_bool(merged, keys[i], false))
+                        return true;
+        }
+        return false;
+}
+
 static int set_url(struct build *build, json_t *block)
 {
         const char *url = json_text(block, "url");
@@ -46,6 +60,10 @@ static int set_url(struct build *build, json_t *block)
         if (!is_https && (*json_text(block, "ca_file") | *json_text(block, "cert_file") |
                           *json_text(block, "tls_server_name")) != '\0')
                 return lines_add(&build->errors, "follow: settings of TLS need an https:// URL");
+        if (!is_https && wants_tls(build->merged) &&
+            lines_add(&build->warnings, "verify_outgoing has no effect on follow.url: with http:// "
+                                        "the token and the catalog travel in plain text") < 0)
+                return -ENOMEM;
         while (url[len - 1] == '/')
                 len--;
         return json_object_set_new(block, "url", json_stringn(url, len)) < 0 ? -ENOMEM : 0;

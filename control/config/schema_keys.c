@@ -181,8 +181,8 @@ static const struct schema_field telemetry_fields[] = {
 
 static const struct schema_field unix_socket_fields[] = {STRING("group"), STRING("mode"),
                                                          STRING("user"), END};
-static const struct schema_field cache_fields[] = {INT("entry_fetch_max_burst"),
-                                                   FLOAT("entry_fetch_rate"), END};
+static const struct schema_field cache_fields[] = {LATER("entry_fetch_max_burst", INT),
+                                                   LATER("entry_fetch_rate", FLOAT), END};
 static const struct schema_field rpc_fields[] = {BOOL("enable_streaming"), END};
 static const struct schema_field ui_fields[] = {
     BOOL("enabled"),
@@ -335,7 +335,7 @@ const struct schema_field config_schema[] = {
     BOOL("disable_remote_exec"),
     BOOL("disable_update_check"),
     BOOL("discard_check_output"),
-    DURATION("discovery_max_stale"),
+    LATER("discovery_max_stale", DURATION),
     OBJECT("dns_config", dns_fields),
     STRING("domain"),
     BOOL("enable_acl_replication"),

@@ -9,7 +9,7 @@ import socket
 import subprocess
 import tempfile
 
-from lictor_e2e import BINARY, PATIENCE_S, TestCase, free_port, main
+from lictor_e2e import BINARY, PATIENCE_S, Agent, TestCase, eventually, free_port, main
 
 PORT = {"device": "net_null0", "addresses": ["10.99.0.2/24"]}
 BOUND = {"address": "10.99.0.80", "service": "web"}
@@ -114,6 +114,24 @@ class ConfigErrors(TestCase):
         config = dpdk(eal=["--no-pci", "-m", "100000000"])
         result = self.run_agent(config)
         self.check(result, ["huge"])
+
+    def test_keys_without_effect_draw_one_warning_each(self):
+        def limits(**block):
+            return {"limits": {"request_limits": block}}
+        for config, word in (({"cache": {"entry_fetch_rate": 1}}, "cache.entry_fetch_rate"),
+                             ({"cache": {"entry_fetch_max_burst": 1}}, "cache.entry_fetch_max_burst"),
+                             ({"discovery_max_stale": "1s"}, "discovery_max_stale"),
+                             (limits(mode="enforcing", read_rate=1), "server mode"), (limits(read_rate=1), "server mode"),
+                             ({"server": True, **limits(write_rate_per_client=1)}, "without a mode"),
+                             ({"server": True, **limits(mode="disabled", read_rate=1)}, None),
+                             ({"server": True, **limits(mode="enforcing", read_rate=1)}, None),
+                             ({"follow": {"url": "http://127.0.0.1:1"}, "verify_outgoing": True}, "follow.url"),
+                             ({"follow": {"url": "https://127.0.0.1:1"}, "verify_outgoing": True}, None)):
+            with self.subTest(config), tempfile.NamedTemporaryFile("w", suffix=".json") as file:
+                json.dump({"data_dir": "/nonexistent/data", "bind_addr": "127.0.0.1", **config}, file)
+                file.flush()
+                said = subprocess.check_output([BINARY, "validate", file.name], stderr=subprocess.STDOUT, text=True)
+                self.assertEqual([word in line for line in said.splitlines() if "no effect" in line], [True] if word else [])
 
 
 if __name__ == "__main__":
