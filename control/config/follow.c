@@ -105,6 +105,9 @@ static int check_files(struct build *build, json_t *block)
         for (size_t i = 0; i < ARRAY_LEN(keys); i++) {
                 const char *path = json_text(block, keys[i]);
 
+                if (strstr(path, "-----BEGIN") != NULL)
+                        return lines_add(&build->errors, "follow.%s must be a path, not PEM text",
+                                         keys[i]);
                 if (*path != '\0' && access(path, R_OK) < 0)
                         return lines_add(&build->errors, "follow.%s: %s: %s", keys[i], path,
                                          strerror(errno));

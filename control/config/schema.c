@@ -135,6 +135,15 @@ static bool plain_fits(enum schema_kind kind, const json_t *value)
         }
 }
 
+// Without its '=', a secret becomes the label of the next block, and so part of a wrong value.
+static bool holds_secret(const char *path)
+{
+        const size_t length = strlen(path);
+
+        return strcmp(path, "encrypt") == 0 || strstr(path, "tokens.") != NULL ||
+               (length >= strlen("token") && strcmp(path + length - strlen("token"), "token") == 0);
+}
+
 static int refuse_plain(struct walk *walk, enum schema_kind kind, const json_t *value,
                         const char *path)
 {
@@ -145,7 +154,8 @@ static int refuse_plain(struct walk *walk, enum schema_kind kind, const json_t *
                 return -ENOMEM;
         ret = lines_add(walk->types,
                         "'%s' expected type '%s', got unconvertible type '%s', value: '%.100s'",
-                        path, kind_names[kind], type_name(value, walk->hcl), text);
+                        path, kind_names[kind], type_name(value, walk->hcl),
+                        holds_secret(path) ? "hidden" : text);
         free(text);
         return ret;
 }

@@ -137,6 +137,14 @@ enum config_format source_format(const char *path, enum config_format forced)
         return ends_with(path, ".json") ? CONFIG_FORMAT_JSON : CONFIG_FORMAT_BY_NAME;
 }
 
+// jansson quotes what it has found, which may be a secret.
+static int discreet_length(const char *error)
+{
+        const char *quote = strstr(error, " near '");
+
+        return (int)(quote != NULL ? (size_t)(quote - error) : strlen(error));
+}
+
 static json_t *parse_json(char *text, size_t length, char **error)
 {
         json_error_t where;
@@ -161,7 +169,8 @@ static json_t *parse_json(char *text, size_t length, char **error)
                                : json_is_boolean(value) ? "bool"
                                                         : "number");
         else
-                ret = asprintf(error, "%d:%d: %s", where.line, where.column, where.text);
+                ret = asprintf(error, "%d:%d: %.*s", where.line, where.column,
+                               discreet_length(where.text), where.text);
         if (ret < 0)
                 *error = NULL;
         json_decref(value);
@@ -182,8 +191,8 @@ static json_t *parse_text(char *text, size_t length, enum config_format format, 
         if (format == CONFIG_FORMAT_JSON || text[blanks] == '{')
                 return parse_json(text, length, error);
         value = hcl_read(text, length, &where);
-        if (value == NULL &&
-            asprintf(error, "At %u:%u: %s", where.line, where.column, where.text) < 0)
+        if (value == NULL && asprintf(error, "At %u:%u: %s", where.line, where.column,
+                                      where.discreet != NULL ? where.discreet : where.text) < 0)
                 *error = NULL;
         return value;
 }

@@ -133,6 +133,21 @@ class ConfigErrors(TestCase):
                 said = subprocess.check_output([BINARY, "validate", file.name], stderr=subprocess.STDOUT, text=True)
                 self.assertEqual([word in line for line in said.splitlines() if "no effect" in line], [True] if word else [])
 
+    def test_a_mistake_beside_a_secret_does_not_put_it_into_the_log(self):
+        secret = "5318008"
+        pem = f"-----BEGIN EC PRIVATE KEY-----\\n{secret}"
+        texts = [f"acl {{ tokens {{ agent = e{secret} }} }}", f'encrypt "{secret}"', f'encrypt "{secret}"\nports {{ dns = 1 }}',
+                 f"encrypt = {secret}e999", f"encrypt = 1x{secret}", f'{{"encrypt" "{secret}"}}',
+                 f'acl {{ tokens {{ agent = {secret} }} }}', f'cert_file = "agent.json"\nkey_file = "{pem}"',
+                 f'follow {{ url = "https://127.0.0.1:1"\nkey_file = "{pem}" }}']
+        with Agent({"leave_on_terminate": False}, ["-config-file", "more.hcl"], {"more.hcl": ""}) as agent:
+            for text in texts:
+                agent.write("more.hcl", text)
+                status, said, _ = agent.request("PUT", "/v1/agent/reload")
+                self.assertEqual((status, secret in said), (500, False), said)
+            self.assertTrue(eventually(lambda: agent.log().count("status=500") == len(texts)))
+            self.assertNotIn(secret, agent.log())
+
 
 if __name__ == "__main__":
     main()

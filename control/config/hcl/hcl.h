@@ -22,6 +22,7 @@ struct hcl_error {
         unsigned line;
         unsigned column; /* in characters */
         char text[200];
+        const char *discreet; /* static: for logs, if @text quotes what may be a secret; or NULL */
 };
 
 /**

@@ -137,6 +137,7 @@ static json_t *number_value(const struct hcl_token *token, struct hcl_error *err
                 value = json_integer(strtoll(text, &end, 0));
         if (errno == ERANGE || value == NULL) {
                 json_decref(value);
+                error->discreet = "number is out of range";
                 hcl_fail(error, token->line, token->column, "number is out of range: %s", text);
                 return NULL;
         }

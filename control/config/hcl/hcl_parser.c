@@ -187,6 +187,7 @@ static int fail_keys(struct parser *parser, const struct hcl_token *first,
         for (size_t i = 0; i < length; i++)
                 joined[i] = keys->text[i] == '\0' ? ' ' : keys->text[i];
         joined[length] = '\0';
+        parser->error->discreet = "key expected start of object ('{') or assignment ('=')";
         return hcl_fail(parser->error, first->line, first->column,
                         "key '%s' expected start of object ('{') or assignment ('=')", joined);
 }
@@ -256,6 +257,8 @@ static int read_value(struct parser *parser, char *take_keys, size_t key_count)
         }
         if (!is_literal(parser->token.kind)) {
                 free(take_keys);
+                if (parser->token.kind == HCL_IDENT)
+                        parser->error->discreet = "Unknown token: IDENT (a string needs quotes)";
                 return hcl_fail(parser->error, parser->token.line, parser->token.column,
                                 "Unknown token: %s %.*s", hcl_kind_name(parser->token.kind),
                                 (int)(parser->token.length < 60 ? parser->token.length : 60),

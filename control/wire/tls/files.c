@@ -55,6 +55,10 @@ static int refuse_file(struct complaint error, const char *what, const char *sub
 {
         const char *why = strerror(-ret);
 
+        // It may be a private key, which must not reach the log.
+        if (strstr(path, "-----BEGIN") != NULL)
+                return refuse(error,
+                              "Failed to load a TLS file: PEM text is given in place of its path");
         snprintf(error.text, error.size, "%s %s: open %s: %c%s", what, subject, path,
                  tolower((unsigned char)why[0]), why + 1);
         return ret;

@@ -70,7 +70,7 @@ static const struct {
      "'ports.http' expected type 'int', got unconvertible type 'string', value: 'x'"},
     {"retry_join = \"x\"", "'retry_join': source data must be an array or slice, got string"},
     {"x = 1\ny = \"caf\xe9\"", "At 4:9: illegal UTF-8 encoding: byte 0xe9; save the file as UTF-8"},
-    {"x y", "failed to parse flags-0.hcl: At 3:1: key 'x y' expected start of object"},
+    {"x y", "failed to parse flags-0.hcl: At 3:1: key expected start of object"},
     {"service { name = \"a\"\n check { id = \"c\"\n ttl = \"abc\" } }",
      "1 error occurred:\n\t* check[c].ttl: invalid duration: \"abc\": time: invalid duration "
      "\"abc\"\n\n"},
