@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <gnutls/crypto.h>
+#include <gnutls/gnutls.h>
 #include <string.h>
 
 #define TAG_BYTES   16u
@@ -18,7 +19,7 @@ int keyring_key_make(const uint8_t *bytes, size_t length, struct keyring_key *ou
 
 static bool same_key(const struct keyring_key *a, const struct keyring_key *b)
 {
-        return a->length == b->length && memcmp(a->bytes, b->bytes, a->length) == 0;
+        return a->length == b->length && gnutls_memcmp(a->bytes, b->bytes, a->length) == 0;
 }
 
 static unsigned find_key(const struct keyring *ring, const struct keyring_key *key)

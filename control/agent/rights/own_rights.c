@@ -8,6 +8,7 @@
 #include "control/base/bytes/memory.h"
 #include "control/cluster/follow/follower.h"
 #include "control/dns/publisher/publisher.h"
+#include "control/state/tokens/model.h"
 
 // No request makes these tokens resolve again when a cached answer expires or servers come back.
 #define REFRESH_MS 1000u
@@ -40,7 +41,7 @@ static bool has_query_with(const struct store *store, const char *secret)
 
         store_queries(store, &it);
         while ((record = store_next_query(&it)) != NULL) {
-                if (strcmp(record->query.token, secret) == 0)
+                if (acl_secrets_equal(record->query.token, secret))
                         return true;
         }
         return false;
@@ -81,7 +82,7 @@ static const struct acl_identity *identity_of_query(void *arg, const char *secre
         if (own->is_stopped || own->agent->server == NULL)
                 return acl_nobody();
         for (token = own->query_tokens; token != NULL; token = token->next) {
-                if (strcmp(token->hold.secret, secret) == 0)
+                if (acl_secrets_equal(token->hold.secret, secret))
                         return token->hold.identity;
         }
         token = memory_get(sizeof(*token));
@@ -147,7 +148,7 @@ static bool take_secret(struct own_rights *own, enum own_token which)
 {
         const char *secret = rights_own_secret(own->agent, which);
 
-        if (own->secrets[which] != NULL && strcmp(own->secrets[which], secret) == 0)
+        if (own->secrets[which] != NULL && acl_secrets_equal(own->secrets[which], secret))
                 return false;
         free(own->secrets[which]);
         own->secrets[which] = rights_copy_secret(secret);

@@ -4,6 +4,7 @@
 
 #include "control/api/consul/consul_internal.h"
 #include "control/state/acl/visible.h"
+#include "control/state/tokens/model.h"
 
 // The members of any method's arguments that admission depends on.
 struct credentials {
@@ -76,7 +77,7 @@ void consul_serve_checked(struct consul_call *call)
 bool consul_assume_token(struct consul_call *call, const char *secret,
                          void (*again)(struct consul_call *call))
 {
-        if (call->identity == NULL || *secret == '\0' || strcmp(secret, call->secret) == 0)
+        if (call->identity == NULL || *secret == '\0' || acl_secrets_equal(secret, call->secret))
                 return true;
         free(call->secret);
         call->secret = rights_copy_secret(secret);

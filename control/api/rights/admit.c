@@ -8,6 +8,7 @@
 #include "control/api/rights/rights_internal.h"
 #include "control/api/routes.h"
 #include "control/base/bytes/memory.h"
+#include "control/state/tokens/model.h"
 
 static void release_caller(void *take_caller)
 {
@@ -126,7 +127,7 @@ bool api_assume_token(struct api *api, struct http_request *request, const char 
 {
         struct api_caller *caller = http_request_attached(request);
 
-        if (caller == NULL || *secret == '\0' || strcmp(secret, caller->secret) == 0)
+        if (caller == NULL || *secret == '\0' || acl_secrets_equal(secret, caller->secret))
                 return true;
         free(caller->secret);
         caller->secret = rights_copy_secret(secret);

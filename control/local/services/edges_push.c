@@ -4,6 +4,7 @@
 
 #include "control/base/bytes/memory.h"
 #include "control/local/services/local_internal.h"
+#include "control/state/tokens/model.h"
 
 // A batch is one ordinary registration with many checks, which servers of any version apply,
 // Consul's too. It ends early when its texts reach this size.
@@ -118,7 +119,7 @@ static bool has_token(const struct local_state *local, const struct check_edge *
                       const char *token)
 {
         return !local->options.has_acls ||
-               strcmp(local_token_of_check(local, edge->entry), token) == 0;
+               acl_secrets_equal(local_token_of_check(local, edge->entry), token);
 }
 
 // A command has one token, so a batch ends where another begins.
