@@ -3,8 +3,6 @@
 #include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <gnutls/gnutls.h>
-#include <gnutls/x509.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -12,6 +10,7 @@
 #include "control/base/late/late.h"
 #include "control/base/text/uri.h"
 #include "control/cli/environment.h"
+#include "control/local/ask/trust.h"
 #include "lictor/bytes.h"
 
 #define DEFAULT_ADDRESS "127.0.0.1:8500"
@@ -242,19 +241,13 @@ static int make_headers(struct exchange *x, const struct client_options *options
 // libcurl has verified the certificate, but not that it is one for servers.
 static int check_purpose(void *curl, char *peer, char *own, int peer_port, int own_port)
 {
-        gnutls_typed_vdata_st purpose = {GNUTLS_DT_KEY_PURPOSE_OID,
-                                         (unsigned char *)(uintptr_t)GNUTLS_KP_TLS_WWW_SERVER, 0};
         const struct curl_tlssessioninfo *tls = NULL;
-        unsigned status = 0;
 
         (void)peer, (void)own, (void)peer_port, (void)own_port;
         curl_easy_getinfo(curl, CURLINFO_TLS_SSL_PTR, &tls);
         if (tls == NULL || tls->backend != CURLSSLBACKEND_GNUTLS || tls->internals == NULL)
                 return CURL_PREREQFUNC_OK;
-        return gnutls_certificate_verify_peers(tls->internals, &purpose, 1, &status) < 0 ||
-                       (status & GNUTLS_CERT_PURPOSE_MISMATCH) != 0
-                   ? CURL_PREREQFUNC_ABORT
-                   : CURL_PREREQFUNC_OK;
+        return trust_is_for_servers(tls->internals) ? CURL_PREREQFUNC_OK : CURL_PREREQFUNC_ABORT;
 }
 
 static int set_tls(CURL *curl, const struct client_options *options, char *error, size_t error_size)

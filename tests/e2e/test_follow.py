@@ -9,6 +9,7 @@ import ssl
 import subprocess
 import threading
 
+from certificates import CA, Certificate
 from followed import Front, Proxy, exchange, put_instance, url_of
 from lictor_e2e import BINARY, Agent, TestCase, eventually, main
 
@@ -220,6 +221,13 @@ class Follow(TestCase):
         self.expect_error(self.front(**own, ca_file=ca, tls_server_name="other.test"), "certificate")
         self.assertEqual(self.proxy.requests, [])
         self.expect(self.front(**own, ca_file=ca, tls_server_name="server.dc1.consul"), "web.service.consul", "10.0.0.1")
+
+    def test_a_certificate_for_clients_is_refused(self):
+        shown, tls = Certificate("c", CA, usage="clientAuth"), ssl.create_default_context(ssl.Purpose.CLIENT_AUTH)
+        tls.load_cert_chain(shown.cert, shown.key)
+        self.proxy = self.enterContext(Proxy(self.server, tls))
+        self.expect_error(self.front(ca_file=CA.cert), "incompatible key usage")
+        self.assertEqual(self.proxy.requests, [])
 
     def test_bad_settings_are_refused(self):
         url = url_of(self.server)

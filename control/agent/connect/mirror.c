@@ -1,5 +1,6 @@
 #include "control/agent/connect/mirror.h"
 
+#include <gnutls/crypto.h>
 #include <search.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,7 +16,7 @@
 struct mirror {
         struct connect *connect;
         const struct mirror_kind *kind;
-        char *key_text;
+        uint8_t digest[32]; // of the key, whose token must not decide how long a search takes
         json_t *key, *value;
         struct task *keeper;
         uint64_t used_ms;
@@ -28,7 +29,7 @@ static int compare(const void *left, const void *right)
         const struct mirror *a = left, *b = right;
 
         return a->kind != b->kind ? strcmp(a->kind->name, b->kind->name)
-                                  : strcmp(a->key_text, b->key_text);
+                                  : memcmp(a->digest, b->digest, sizeof(a->digest));
 }
 
 static void free_mirror(void *take_mirror)
@@ -37,7 +38,6 @@ static void free_mirror(void *take_mirror)
 
         json_decref(mirror->key);
         json_decref(mirror->value);
-        free(mirror->key_text);
         free(mirror);
 }
 
@@ -142,14 +142,23 @@ static void restart(struct mirror *mirror)
 
 // --- Readers.
 
+static bool digest_key(struct mirror *mirror, const json_t *key)
+{
+        char *text = json_dumps(key, JSON_COMPACT);
+        const bool is_done = text != NULL && gnutls_hash_fast(GNUTLS_DIG_SHA256, text, strlen(text),
+                                                              mirror->digest) == 0;
+
+        free(text);
+        return is_done;
+}
+
 static struct mirror *find(struct connect *connect, const struct mirror_kind *kind,
                            const json_t *key)
 {
-        struct mirror wanted = {.kind = kind, .key_text = json_dumps(key, JSON_COMPACT)};
+        struct mirror wanted = {.kind = kind};
         struct mirror **found =
-            wanted.key_text != NULL ? tfind(&wanted, &connect->mirrors_by_key, compare) : NULL;
+            digest_key(&wanted, key) ? tfind(&wanted, &connect->mirrors_by_key, compare) : NULL;
 
-        free(wanted.key_text);
         return found != NULL ? *found : NULL;
 }
 
@@ -173,11 +182,8 @@ static struct mirror *create(struct connect *connect, const struct mirror_kind *
 
         if (mirror == NULL)
                 return NULL;
-        *mirror = (struct mirror){.connect = connect,
-                                  .kind = kind,
-                                  .key = json_incref(key),
-                                  .key_text = json_dumps(key, JSON_COMPACT)};
-        if (mirror->key_text == NULL ||
+        *mirror = (struct mirror){.connect = connect, .kind = kind, .key = json_incref(key)};
+        if (!digest_key(mirror, key) ||
             tsearch(mirror, &connect->mirrors_by_key, compare) == NULL) {
                 free_mirror(mirror);
                 return NULL;

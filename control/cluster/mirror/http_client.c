@@ -122,14 +122,8 @@ static void set_tls(struct transfer *transfer, const struct config_follow *setti
 {
         CURL *easy = transfer_handle(transfer);
 
-        if (*settings->ca_file != '\0') {
-                // libcurl verifies by this file, in place of the transfer by the host's
-                // authorities.
-                transfer_trust_any(transfer);
-                curl_easy_setopt(easy, CURLOPT_CAINFO, settings->ca_file);
-                curl_easy_setopt(easy, CURLOPT_SSL_VERIFYPEER, 1L);
-                curl_easy_setopt(easy, CURLOPT_SSL_VERIFYHOST, 2L);
-        }
+        if (*settings->ca_file != '\0')
+                transfer_trust_file(transfer, settings->ca_file);
         if (*settings->cert_file != '\0') {
                 curl_easy_setopt(easy, CURLOPT_SSLCERT, settings->cert_file);
                 curl_easy_setopt(easy, CURLOPT_SSLKEY, settings->key_file);

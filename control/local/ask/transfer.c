@@ -64,12 +64,15 @@ static int on_connected(void *arg, char *peer, char *own, int peer_port, int own
         if (transfer->is_trusting || !server.is_https)
                 return CURL_PREREQFUNC_OK;
         curl_easy_getinfo(transfer->easy, CURLINFO_TLS_SSL_PTR, &tls);
-        if (transfer->store == NULL || tls == NULL || tls->backend != CURLSSLBACKEND_GNUTLS ||
-            tls->internals == NULL)
+        if ((transfer->store == NULL && !transfer->has_ca_file) || tls == NULL ||
+            tls->backend != CURLSSLBACKEND_GNUTLS || tls->internals == NULL)
                 snprintf(transfer->refusal, sizeof(transfer->refusal), "certificate not seen");
-        else
+        else if (!transfer->has_ca_file)
                 trust_verify(transfer->store, tls->internals, server.host, transfer->refusal,
                              sizeof(transfer->refusal));
+        else if (!trust_is_for_servers(tls->internals))
+                snprintf(transfer->refusal, sizeof(transfer->refusal),
+                         "certificate specifies an incompatible key usage");
         return transfer->refusal[0] == '\0' ? CURL_PREREQFUNC_OK : CURL_PREREQFUNC_ABORT;
 }
 
@@ -83,7 +86,7 @@ struct transfer *transfer_create(struct transfers *transfers, transfer_done_fn d
         transfer->arg = arg;
         transfer->error[0] = '\0';
         transfer->is_tunnel = false;
-        transfer->is_trusting = false;
+        transfer->is_trusting = transfer->has_ca_file = false;
         transfer->ca_pem = NULL;
         curl_easy_setopt(transfer->easy, CURLOPT_PRIVATE, transfer);
         curl_easy_setopt(transfer->easy, CURLOPT_ERRORBUFFER, transfer->error);
@@ -111,6 +114,14 @@ CURL *transfer_handle(struct transfer *transfer)
 void transfer_trust_any(struct transfer *transfer)
 {
         transfer->is_trusting = true;
+}
+
+void transfer_trust_file(struct transfer *transfer, const char *path)
+{
+        transfer->has_ca_file = true;
+        curl_easy_setopt(transfer->easy, CURLOPT_CAINFO, path);
+        curl_easy_setopt(transfer->easy, CURLOPT_SSL_VERIFYPEER, 1L);
+        curl_easy_setopt(transfer->easy, CURLOPT_SSL_VERIFYHOST, 2L);
 }
 
 void transfer_trust_only(struct transfer *transfer, const char *pem)
@@ -150,7 +161,7 @@ static void on_trust(void *arg, struct trust_store *store)
 
 static int begin(struct transfer *transfer)
 {
-        if (transfer->is_trusting || !transfer->route.is_https)
+        if (transfer->is_trusting || transfer->has_ca_file || !transfer->route.is_https)
                 return send_request(transfer);
         if (transfer->ca_pem != NULL) {
                 transfer->store = trust_of_pem(transfer->ca_pem);

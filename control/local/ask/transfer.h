@@ -48,6 +48,8 @@ void transfer_set_multiplexed(struct transfer *transfer, unsigned streams_max);
 
 /** Accept any certificate of the server. */
 void transfer_trust_any(struct transfer *transfer);
+/** Accept only servers' certificates of the authorities in a file. */
+void transfer_trust_file(struct transfer *transfer, const char *path);
 /** Accept only certificates of these authorities. @pem  borrowed until the transfer ends. */
 void transfer_trust_only(struct transfer *transfer, const char *pem);
 

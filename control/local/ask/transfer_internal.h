@@ -20,6 +20,7 @@ struct transfer {
         const char *ca_pem;           // NULL: the host's authorities
         uint64_t until_ms;            // 0: the caller ends it
         bool is_under_way, is_tunnel, is_trusting;
+        bool has_ca_file; // by which libcurl verifies
         char error[CURL_ERROR_SIZE];
         char refusal[CURL_ERROR_SIZE]; // of the server's certificate
 };
