@@ -82,8 +82,9 @@ static void serve_proposal(struct remote_serving *remote, struct relay_incoming 
         int ret = -ENOMEM;
 
         if (serving != NULL && refusal == NULL)
-                ret = checked_log_propose(remote->agent, call->token, call->bytes, call->len,
-                                          on_proposed, serving);
+                ret =
+                    checked_log_propose(remote->agent, request_limits_proposer(remote->agent),
+                                        call->token, call->bytes, call->len, on_proposed, serving);
         if (ret == 0)
                 return;
         fsm_result_init(&result);

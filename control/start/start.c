@@ -11,6 +11,7 @@
 #include "control/agent/connect/connect.h"
 #include "control/agent/consul_servers.h"
 #include "control/agent/health/health_answers.h"
+#include "control/agent/limits/request_limits.h"
 #include "control/agent/mesh/mesh.h"
 #include "control/agent/remote.h"
 #include "control/agent/rights/own_rights.h"
@@ -106,6 +107,7 @@ static int start_log(struct agent *agent, char *error, size_t error_size)
             .renew_session = on_renew_session,
             .failed = agent_on_failed,
             .tls = agent->tls,
+            .limit = request_limits_take_forwarded,
         };
         int ret;
 

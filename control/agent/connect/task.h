@@ -82,6 +82,9 @@ void task_call(struct task *task, const char *method, json_t *take_args, task_st
 void task_catch_up(struct task *task, task_step_fn next);
 /** Wait for a change of documents. The result is its index, 0 if a condition did not hold. */
 void task_propose(struct task *task, struct document_op ops[], uint32_t count, task_step_fn next);
+/** Likewise through a proposer other than the agent's. */
+void task_propose_by(struct task *task, struct log_proposer *proposer, struct document_op ops[],
+                     uint32_t count, task_step_fn next);
 
 /** Begin a wait. @abandon  NULL: it cannot be given up, and the task's memory outlasts it. */
 void task_suspend(struct task *task, task_step_fn abandon, task_step_fn next);

@@ -129,8 +129,14 @@ static void on_applied(void *arg, const struct fsm_result *result)
 
 void task_propose(struct task *task, struct document_op ops[], uint32_t count, task_step_fn next)
 {
+        task_propose_by(task, task->agent->proposer, ops, count, next);
+}
+
+void task_propose_by(struct task *task, struct log_proposer *proposer, struct document_op ops[],
+                     uint32_t count, task_step_fn next)
+{
         struct command command = {.type = COMMAND_DOCUMENTS, .documents = {ops, count}};
 
         task_suspend(task, NULL, next);
-        propose_command(task->agent->proposer, &command, on_applied, task);
+        propose_command(proposer, &command, on_applied, task);
 }

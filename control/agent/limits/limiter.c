@@ -59,7 +59,8 @@ static struct rate_limit *bucket_of(struct limiter *limiter, const char *source,
 // The source's first: what it sends beyond its own rate must not use up everybody's.
 enum limiter_verdict limiter_take(struct limiter *limiter, const char *source, uint64_t now_ms)
 {
-        if (limiter->source_rate >= 0 && !take(bucket_of(limiter, source, now_ms), now_ms))
+        if (source != NULL && limiter->source_rate >= 0 &&
+            !take(bucket_of(limiter, source, now_ms), now_ms))
                 return LIMITER_OVER_SOURCE;
         if (now_ms < limiter->closed_until_ms || !take(&limiter->global, now_ms))
                 return LIMITER_OVER_GLOBAL;

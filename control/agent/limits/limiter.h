@@ -34,7 +34,7 @@ void limiter_init(struct limiter *limiter, uint64_t seed);
  */
 void limiter_set(struct limiter *limiter, double rate, double source_rate, uint64_t now_ms);
 
-/** Count a request. @source  "ip:port"; the port does not matter. */
+/** Count a request. @source  "ip:port"; the port does not matter. NULL: only the global rate. */
 enum limiter_verdict limiter_take(struct limiter *limiter, const char *source, uint64_t now_ms);
 
 #endif

@@ -56,8 +56,8 @@ int request_limits_configure(struct agent *agent, char *error, size_t error_size
         return 0;
 }
 
-const char *request_limits_take(const struct agent *agent, enum request_class kind,
-                                const char *name, const char *source)
+static const char *take(const struct agent *agent, enum request_class kind, const char *name,
+                        const char *source, bool by_source)
 {
         const bool enforces = agent->config->request_limits.mode == CONFIG_LIMITS_ENFORCING;
         struct request_limiter *limiter = agent->limiter;
@@ -67,7 +67,8 @@ const char *request_limits_take(const struct agent *agent, enum request_class ki
 
         if (limiter == NULL || kind == REQUEST_EXEMPT)
                 return NULL;
-        verdict = limiter_take(&limiter->classes[kind], source, uv_now(&agent->loop));
+        verdict =
+            limiter_take(&limiter->classes[kind], by_source ? source : NULL, uv_now(&agent->loop));
         if (verdict == LIMITER_ALLOWS)
                 return NULL;
         limit = verdict == LIMITER_OVER_SOURCE ? REQUEST_EXEMPT + kind : kind;
@@ -81,6 +82,23 @@ const char *request_limits_take(const struct agent *agent, enum request_class ki
         if (!enforces)
                 return NULL;
         return kind == REQUEST_WRITE && server_leads(agent->server) ? LATER_TEXT : ELSEWHERE_TEXT;
+}
+
+const char *request_limits_take(const struct agent *agent, enum request_class kind,
+                                const char *name, const char *source)
+{
+        return take(agent, kind, name, source, true);
+}
+
+// The source is a server, which speaks for many and has held each to its own rate.
+const char *request_limits_take_forwarded(void *agent, const char *source)
+{
+        return take(agent, REQUEST_WRITE, "propose", source, false);
+}
+
+struct log_proposer *request_limits_proposer(const struct agent *agent)
+{
+        return agent->server != NULL ? server_counted_proposer(agent->server) : agent->proposer;
 }
 
 // Operators must be able to see and mend a cluster that is overloaded.

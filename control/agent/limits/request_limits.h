@@ -37,6 +37,12 @@ const char *request_limits_take(const struct agent *agent, enum request_class ki
 /** The same for a method of Consul's RPC or a path of gRPC, whose name tells the class. */
 const char *request_limits_take_call(void *agent, const char *method, const char *source);
 
+/** The same at the leader, for a change that another server has counted and forwarded. */
+const char *request_limits_take_forwarded(void *agent, const char *source);
+
+/** The proposer for users' changes; agent->proposer, which no rate refuses, is for its own work. */
+struct log_proposer *request_limits_proposer(const struct agent *agent);
+
 /** The HTTP status for an error that tells of a rate limit, here or elsewhere; else @otherwise. */
 unsigned request_limits_status(const char *error, unsigned otherwise);
 

@@ -3,6 +3,7 @@
 #include <sys/random.h>
 
 #include "control/agent/connect/authority.h"
+#include "control/agent/limits/request_limits.h"
 #include "control/agent/mesh/mesh.h"
 #include "control/agent/remote.h"
 #include "control/agent/rights/rights.h"
@@ -110,10 +111,13 @@ static void on_proposed(struct task *task)
 
 static void propose(struct task *task, const struct mesh_view *view)
 {
+        const struct mesh_call *call = task->data;
+        struct log_proposer *proposer =
+            call->as_server ? task->agent->proposer : request_limits_proposer(task->agent);
         struct arena arena = ARENA_INIT;
         struct command_documents command = mesh_view_command(view, &arena);
 
-        task_propose(task, command.ops, command.op_count, on_proposed);
+        task_propose_by(task, proposer, command.ops, command.op_count, on_proposed);
         arena_fini(&arena);
 }
 

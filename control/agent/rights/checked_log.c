@@ -17,6 +17,7 @@
 
 struct proposal {
         const struct agent *agent;
+        struct log_proposer *proposer;
         char *secret;
         struct rights_lookup lookup;
         propose_done_fn done;
@@ -67,8 +68,8 @@ static void on_proposer_known(void *arg, const struct acl_identity *identity, co
         if (error != NULL)
                 refuse(proposal, error);
         else
-                acl_propose(identity, proposal->agent->store, proposal->agent->proposer, &command,
-                            finish, proposal);
+                acl_propose(identity, proposal->agent->store, proposal->proposer, &command, finish,
+                            proposal);
         arena_fini(&arena);
         free(bytes);
 }
@@ -84,19 +85,21 @@ static void on_readable(void *arg, const char *error)
                                on_proposer_known, proposal);
 }
 
-int checked_log_propose(const struct agent *agent, const char *secret, const uint8_t *bytes,
-                        size_t len, propose_done_fn done, void *arg)
+int checked_log_propose(const struct agent *agent, struct log_proposer *proposer,
+                        const char *secret, const uint8_t *bytes, size_t len, propose_done_fn done,
+                        void *arg)
 {
         struct proposal *proposal;
 
         if (!rights_enforced(agent))
-                return agent->proposer->propose(agent->proposer, bytes, len, done, arg);
+                return proposer->propose(proposer, bytes, len, done, arg);
         if (!command_is_known(bytes, len))
                 return -ENOTSUP;
         if (len > COMMAND_BYTES_MAX)
                 return -E2BIG;
         proposal = memory_get(sizeof(*proposal));
         *proposal = (struct proposal){.agent = agent,
+                                      .proposer = proposer,
                                       .secret = rights_copy_secret(secret),
                                       .done = done,
                                       .arg = arg,
@@ -109,11 +112,12 @@ int checked_log_propose(const struct agent *agent, const char *secret, const uin
 static int take(struct log_proposer *self, const struct command *command, propose_done_fn done,
                 void *arg)
 {
+        const struct agent *agent = LOG_OF(self, proposer)->agent;
         struct byte_buffer bytes = BYTE_BUFFER_INIT;
         int ret = command_encode(command, &bytes);
 
         if (ret == 0)
-                ret = checked_log_propose(LOG_OF(self, proposer)->agent,
+                ret = checked_log_propose(agent, agent->proposer,
                                           command->token != NULL ? command->token : "", bytes.bytes,
                                           bytes.len, done, arg);
         byte_buffer_fini(&bytes);

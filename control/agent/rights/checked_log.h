@@ -11,8 +11,9 @@
  * Propose an encoded command in the name of a token. Everything is borrowed until return.
  * returns  as log_proposer.propose.
  */
-int checked_log_propose(const struct agent *agent, const char *secret, const uint8_t *bytes,
-                        size_t len, propose_done_fn done, void *arg);
+int checked_log_propose(const struct agent *agent, struct log_proposer *proposer,
+                        const char *secret, const uint8_t *bytes, size_t len, propose_done_fn done,
+                        void *arg);
 
 struct checked_log {
         struct agent *agent;

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "control/agent/limits/request_limits.h"
 #include "control/agent/tokens/login.h"
 #include "control/agent/tokens/tokens_internal.h"
 #include "control/config/query_time.h"
@@ -135,7 +136,7 @@ static void propose(struct acl_call *call, const struct acl_request *request, js
         json_decref(call->answer);
         call->answer = json_incref(answer);
         call->is_held = true;
-        propose_command(call->tokens->agent->proposer, &command, on_applied, call);
+        propose_command(request_limits_proposer(call->tokens->agent), &command, on_applied, call);
 }
 
 // --- Running.

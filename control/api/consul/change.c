@@ -1,6 +1,7 @@
 #include <errno.h>
 #include <stdlib.h>
 
+#include "control/agent/limits/request_limits.h"
 #include "control/api/consul/consul_internal.h"
 #include "control/cluster/leader/leader.h"
 #include "control/state/acl/command_check.h"
@@ -48,8 +49,8 @@ void consul_propose(struct consul_call *call, struct command *command, consul_pu
         call->refusal_prefix = command->type == COMMAND_QUERY_SET ? QUERY_APPLY_TEXT : "";
         consul_call_hold(call);
         acl_propose(acl_is_checked_by_endpoint(command) ? NULL : call->identity,
-                    call->service->agent->store, call->service->agent->proposer, command,
-                    on_applied, call);
+                    call->service->agent->store, request_limits_proposer(call->service->agent),
+                    command, on_applied, call);
         free(args);
 }
 

@@ -193,6 +193,11 @@ void forward_accept(struct forward *forward, uv_tcp_t *take_tcp, const char *pee
         relay_server_accept(forward->server, take_tcp, peer);
 }
 
+const char *forward_incoming_source(const struct forward_incoming *incoming)
+{
+        return relay_incoming_source(incoming->incoming);
+}
+
 void forward_answer(struct forward_incoming *take_incoming, enum forward_status status,
                     const void *payload, size_t len)
 {

@@ -61,6 +61,9 @@ void forward_hurry(struct forward *forward, const char *address, uint64_t within
 /** Take over a connection whose first byte, FORWARD_BYTE, has been read. @take_tcp  from malloc. */
 void forward_accept(struct forward *forward, uv_tcp_t *take_tcp, const char *peer);
 
+/** "ip:port" of the server that asks; borrowed, and valid only within the handle callback. */
+const char *forward_incoming_source(const struct forward_incoming *incoming);
+
 /** Answer a request. Nothing is sent when its connection is closed. */
 void forward_answer(struct forward_incoming *take_incoming, enum forward_status status,
                     const void *payload, size_t len);

@@ -19,6 +19,7 @@
  * PROPOSE has an encoded command, answered with an encoded fsm_result; READ_INDEX one byte, 1 when
  * the leader's lease suffices, answered with the index (8 bytes) to wait for; OPERATOR an
  * operator_request, answered with an operator_answer; INTRODUCE an introduction, answered with one.
+ * PROPOSE_COUNTED is a PROPOSE that the leader's write rate may refuse; release 0.1.0 lacks it.
  * An answer whose status is not FORWARD_OK holds a text instead.
  */
 
@@ -40,6 +41,7 @@ enum forward_kind {
         FORWARD_READ_INDEX = 2,
         FORWARD_OPERATOR = 3,
         FORWARD_INTRODUCE = 4,
+        FORWARD_PROPOSE_COUNTED = 5,
 };
 
 enum forward_status {
@@ -48,6 +50,7 @@ enum forward_status {
         FORWARD_REFUSED = 2,       /* nothing was done, and repeating it will not help */
         FORWARD_UNSUPPORTED = 3,   /* of this kind */
         FORWARD_WRONG_CLUSTER = 4, /* the two belong to different clusters */
+        FORWARD_LIMITED = 5,       /* of PROPOSE_COUNTED only; nothing was done: ask again later */
 };
 
 struct forward_head {

@@ -14,6 +14,11 @@
 #define PROPOSE_TIMEOUT_MS  10000u
 #define READ_TIMEOUT_MS     2000u
 #define OPERATOR_TIMEOUT_MS 10000u
+/* The first pause after a refusal by the leader's limit is this part of hold_ms. */
+#define PAUSE_DIVISOR 16
+
+#define CALLS_OF(self, member)                                                                     \
+        ((struct leader_calls *)((char *)(self)-offsetof(struct leader_calls, member)))
 
 static void attempt(struct leader_call *take_call);
 
@@ -94,6 +99,22 @@ static void hold(struct leader_call *take_call)
         }
         list_add(&calls->held, take_call);
         keep_time(calls);
+}
+
+// Pauses double, to spare the leader. Half of the list stays free for the server's own work.
+static void hold_refused(struct leader_call *take_call, const char *text)
+{
+        struct leader_calls *calls = take_call->calls;
+        const uint64_t now_ms = uv_now(calls->options.loop), hold_ms = calls->options.hold_ms;
+        const uint64_t waited_ms = now_ms + hold_ms - take_call->deadline_ms;
+        const uint64_t again_ms = now_ms + waited_ms + hold_ms / PAUSE_DIVISOR;
+
+        if (now_ms >= take_call->deadline_ms || calls->held.count >= HELD_MAX / 2) {
+                fail(take_call, text);
+                return;
+        }
+        take_call->again_ms = again_ms < take_call->deadline_ms ? again_ms : take_call->deadline_ms;
+        hold(take_call);
 }
 
 static raft_index applied_index(const struct leader_calls *calls)
@@ -202,12 +223,18 @@ static void on_answer(void *arg, int error, enum forward_status status, const ui
                 hold(call);
         } else if (error < 0) {
                 fail_remotely(call, error);
+        } else if (status == FORWARD_UNSUPPORTED && call->counted) {
+                // A leader of an older release, which has no limits either.
+                call->counted = false;
+                attempt(call);
         } else if (status != FORWARD_OK) {
                 snprintf(text, sizeof(text), "%.*s", (int)(len < 900 ? len : 900),
                          (const char *)payload);
                 // A leader that does not know a command's version or type says no more than this.
                 if (call->kind == FORWARD_PROPOSE && strcmp(text, strerror(ENOTSUP)) == 0)
                         fail(call, raft_log_refusal(-EPROTONOSUPPORT));
+                else if (status == FORWARD_LIMITED)
+                        hold_refused(call, text);
                 else
                         fail(call, text);
         } else if (call->kind == FORWARD_PROPOSE) {
@@ -290,7 +317,8 @@ static void attempt(struct leader_call *take_call)
                 do_here(take_call);
         else if (status.has_leader && status.cluster_id != 0 && status.leader.id != status.id &&
                  status.leader.address[0])
-                forward_send(options->forward, status.leader.address, take_call->kind,
+                forward_send(options->forward, status.leader.address,
+                             take_call->counted ? FORWARD_PROPOSE_COUNTED : take_call->kind,
                              take_call->payload, take_call->len, timeout_ms, on_answer, take_call);
         else
                 hold(take_call);
@@ -312,7 +340,10 @@ void leader_calls_wake(struct leader_calls *calls)
 
         for (; call != NULL; call = next) {
                 next = call->next;
-                attempt(call);
+                if (calls->closing || call->again_ms <= uv_now(calls->options.loop))
+                        attempt(call);
+                else
+                        list_add(&calls->held, call);
         }
 }
 
@@ -335,11 +366,9 @@ static struct leader_call *make_call(struct leader_calls *calls, enum forward_ki
         return call;
 }
 
-static int propose(struct log_proposer *self, const uint8_t *bytes, size_t len,
-                   propose_done_fn done, void *arg)
+static int start_proposal(struct leader_calls *calls, bool counted, const uint8_t *bytes,
+                          size_t len, propose_done_fn done, void *arg)
 {
-        struct leader_calls *calls =
-            (struct leader_calls *)((char *)self - offsetof(struct leader_calls, proposer));
         struct leader_call *call;
 
         if (!command_is_known(bytes, len))
@@ -350,8 +379,21 @@ static int propose(struct log_proposer *self, const uint8_t *bytes, size_t len,
         if (call == NULL)
                 return -ENOMEM;
         call->done.proposed = done;
+        call->counted = counted;
         attempt(call);
         return 0;
+}
+
+static int propose(struct log_proposer *self, const uint8_t *bytes, size_t len,
+                   propose_done_fn done, void *arg)
+{
+        return start_proposal(CALLS_OF(self, proposer), false, bytes, len, done, arg);
+}
+
+static int propose_counted(struct log_proposer *self, const uint8_t *bytes, size_t len,
+                           propose_done_fn done, void *arg)
+{
+        return start_proposal(CALLS_OF(self, counted_proposer), true, bytes, len, done, arg);
 }
 
 void leader_calls_read(struct leader_calls *calls, bool lease, leader_read_fn done, void *arg)
@@ -399,6 +441,7 @@ struct leader_calls *leader_calls_create(const struct leader_calls_options *opti
         if (calls == NULL)
                 return NULL;
         calls->proposer.propose = propose;
+        calls->counted_proposer.propose = propose_counted;
         calls->options = *options;
         calls->held.last = &calls->held.first;
         calls->unread.last = &calls->unread.first;
@@ -420,7 +463,7 @@ void leader_calls_close(struct leader_calls *take_calls, void (*closed)(void *ar
         uv_close((uv_handle_t *)&take_calls->prepare, on_handle_closed);
 }
 
-struct log_proposer *leader_calls_proposer(struct leader_calls *calls)
+struct log_proposer *leader_calls_proposer(struct leader_calls *calls, bool counted)
 {
-        return &calls->proposer;
+        return counted ? &calls->counted_proposer : &calls->proposer;
 }

@@ -32,6 +32,10 @@ struct leader_calls_options {
         /* Carry out an operator's request; this server leads. @done  called exactly once. */
         void (*operate)(void *arg, const struct operator_request *request, operator_done_fn done,
                         void *done_arg);
+        /* Count a user's change that another server forwarded. returns  NULL, or the static text of
+           its refusal. May be NULL. */
+        const char *(*limit)(void *limit_arg, const char *source);
+        void *limit_arg;
 };
 
 /** returns  NULL without memory. */
@@ -40,8 +44,8 @@ struct leader_calls *leader_calls_create(const struct leader_calls_options *opti
 /** End all calls. @closed  called last; may be NULL. */
 void leader_calls_close(struct leader_calls *take_calls, void (*closed)(void *arg), void *arg);
 
-/** The proposer for all changes. */
-struct log_proposer *leader_calls_proposer(struct leader_calls *calls);
+/** The proposer for all changes. @counted  the leader's limit applies to those forwarded to it. */
+struct log_proposer *leader_calls_proposer(struct leader_calls *calls, bool counted);
 
 /**
  * Wait until the store shows all changes acknowledged before this call.

@@ -7,7 +7,9 @@ struct leader_call {
         struct leader_call *next;
         struct leader_calls *calls;
         enum forward_kind kind;
+        bool counted; /* a proposal that is forwarded as FORWARD_PROPOSE_COUNTED */
         uint64_t deadline_ms;
+        uint64_t again_ms; /* after a refusal by the leader's limit: not tried before */
         union {
                 propose_done_fn proposed;
                 leader_read_fn read;
@@ -26,7 +28,7 @@ struct call_list {
 };
 
 struct leader_calls {
-        struct log_proposer proposer;
+        struct log_proposer proposer, counted_proposer;
         struct leader_calls_options options;
         struct call_list held;    /* calls waiting for a leader */
         struct call_list unread;  /* reads waiting for their index to be applied */

@@ -99,6 +99,23 @@ static void operate(struct serving *serving, const struct forward_head *head,
                 options->operate(options->arg, &request, on_operated, serving);
 }
 
+static int propose_counted(struct serving *serving, const uint8_t *payload, size_t len)
+{
+        const struct leader_calls_options *options = &serving->calls->options;
+        struct raft_node_status node;
+        const char *refusal = NULL;
+
+        raft_node_status(raft_log_node(options->raft_log), &node);
+        if (node.leading && options->limit != NULL)
+                refusal =
+                    options->limit(options->limit_arg, forward_incoming_source(serving->incoming));
+        if (refusal == NULL)
+                return raft_log_propose(options->raft_log, payload, len, on_applied, serving);
+        forward_answer_text(serving->incoming, FORWARD_LIMITED, refusal);
+        end(serving);
+        return 0;
+}
+
 void leader_calls_serve(struct leader_calls *calls, struct forward_incoming *take_incoming,
                         const struct forward_head *head, const uint8_t *payload)
 {
@@ -111,6 +128,9 @@ void leader_calls_serve(struct leader_calls *calls, struct forward_incoming *tak
         switch (head->kind) {
         case FORWARD_PROPOSE:
                 ret = raft_log_propose(log, payload, head->length, on_applied, serving);
+                break;
+        case FORWARD_PROPOSE_COUNTED:
+                ret = propose_counted(serving, payload, head->length);
                 break;
         case FORWARD_READ_INDEX:
                 if (head->length == 1)

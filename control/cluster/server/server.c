@@ -295,6 +295,8 @@ static int make_parts(struct server *server)
             .hold_ms = cluster->rpc_hold_timeout_ms,
             .arg = server,
             .operate = duties_operate,
+            .limit = options->limit,
+            .limit_arg = options->arg,
         };
         struct introductions_options introducing = {
             .loop = options->loop,
@@ -405,7 +407,12 @@ void server_close(struct server *take_server, void (*closed)(void *arg), void *a
 
 struct log_proposer *server_proposer(struct server *server)
 {
-        return leader_calls_proposer(server->calls);
+        return leader_calls_proposer(server->calls, false);
+}
+
+struct log_proposer *server_counted_proposer(struct server *server)
+{
+        return leader_calls_proposer(server->calls, true);
 }
 
 void server_operate(struct server *server, const struct operator_request *request,

@@ -39,6 +39,8 @@ struct server_options {
         /* The process must end: a disk failed. May be NULL. */
         void (*failed)(void *arg, const char *text);
         struct tls_context *tls; /* NULL: plain text */
+        /* As leader_calls_options has it; called with arg. */
+        const char *(*limit)(void *arg, const char *source);
 };
 
 /**
@@ -64,6 +66,9 @@ size_t server_members_changed(struct server *server);
 
 /** The proposer for all changes, whichever server leads. */
 struct log_proposer *server_proposer(struct server *server);
+
+/** Likewise for changes that users ask for: the leader counts those forwarded to it. */
+struct log_proposer *server_counted_proposer(struct server *server);
 
 enum server_consistency { SERVER_READ_DEFAULT, SERVER_READ_CONSISTENT, SERVER_READ_STALE };
 
