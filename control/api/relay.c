@@ -259,6 +259,14 @@ static void on_done(void *arg, enum relay_error error, const uint8_t *bytes, siz
         free(relaying);
 }
 
+static bool is_refusal(const uint8_t *bytes, size_t len)
+{
+        struct relay_answer answer;
+
+        return relay_answer_decode(bytes, len, &answer) == 0 && answer.status == 429 &&
+               relay_says_elsewhere(answer.body.text, answer.body.len);
+}
+
 static void relay_request(const struct api *api, struct http_request *request,
                           const char *datacenter, bool translate)
 {
@@ -282,9 +290,11 @@ static void relay_request(const struct api *api, struct http_request *request,
                                               .request = request,
                                               .own_datacenter = *datacenter == '\0',
                                               .translate = translate};
-                relaying->call = relay_start(
-                    api->agent->relay, &question,
-                    &(struct relay_events){.arg = relaying, .done = on_done, .item = on_piece});
+                relaying->call = relay_start(api->agent->relay, &question,
+                                             &(struct relay_events){.arg = relaying,
+                                                                    .done = on_done,
+                                                                    .item = on_piece,
+                                                                    .is_refusal = is_refusal});
         }
         byte_buffer_fini(&bytes);
         if (question.len <= RELAY_REQUEST_MAX && relaying != NULL && relaying->call != NULL) {

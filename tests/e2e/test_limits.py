@@ -46,7 +46,7 @@ class Limits(TestCase):
         cls.port = ports["server"]
         cls.client = cls.enterClassContext(Agent(
             {"server": False, "bootstrap": False, "node_name": "client", "leave_on_terminate": False,
-             "retry_join": [f"127.0.0.1:{ports['serf_lan']}"]}))
+             "performance": {"rpc_hold_timeout": "200ms"}, "retry_join": [f"127.0.0.1:{ports['serf_lan']}"]}))
 
     def setUp(self):
         limit(self.server)

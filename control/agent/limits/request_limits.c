@@ -10,7 +10,6 @@
 #include "control/wire/relay/relay.h"
 #include "lictor/bytes.h"
 
-#define ELSEWHERE_TEXT "rate limit exceeded, try again later or against a different server"
 #define LATER_TEXT                                                                                 \
         "rate limit exceeded for operation that can only be performed by the leader, try again "   \
         "later"
@@ -81,7 +80,8 @@ static const char *take(const struct agent *agent, enum request_class kind, cons
                          (unsigned long long)suppressed);
         if (!enforces)
                 return NULL;
-        return kind == REQUEST_WRITE && server_leads(agent->server) ? LATER_TEXT : ELSEWHERE_TEXT;
+        return kind == REQUEST_WRITE && server_leads(agent->server) ? LATER_TEXT
+                                                                    : RELAY_ELSEWHERE_TEXT;
 }
 
 const char *request_limits_take(const struct agent *agent, enum request_class kind,
@@ -135,7 +135,7 @@ const char *request_limits_take_call(void *agent, const char *method, const char
 
 unsigned request_limits_status(const char *error, unsigned otherwise)
 {
-        if (strstr(error, ELSEWHERE_TEXT) != NULL || strstr(error, RELAY_RATE_TEXT) != NULL)
+        if (strstr(error, RELAY_ELSEWHERE_TEXT) != NULL || strstr(error, RELAY_RATE_TEXT) != NULL)
                 return 429;
         return strstr(error, LATER_TEXT) != NULL ? 503 : otherwise;
 }

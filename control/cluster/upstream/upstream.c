@@ -59,6 +59,14 @@ static void on_done(void *arg, enum relay_error error, const uint8_t *bytes, siz
         free(call);
 }
 
+static bool is_refusal(const uint8_t *bytes, size_t len)
+{
+        struct consul_outcome outcome;
+
+        return consul_outcome_get((struct pack_slice){bytes, (uint32_t)len}, &outcome) == 0 &&
+               relay_says_elsewhere(outcome.error.bytes, outcome.error.length);
+}
+
 struct upstream_call *upstream_start(struct upstream *upstream,
                                      const struct upstream_question *question)
 {
@@ -85,8 +93,9 @@ struct upstream_call *upstream_start_by(struct relay *relay, const char *datacen
         asked.len = bytes.len;
         *call = (struct upstream_call){
             .own_datacenter = *datacenter == '\0', .done = question->done, .arg = question->arg};
-        call->call =
-            relay_start(relay, &asked, &(struct relay_events){.arg = call, .done = on_done});
+        call->call = relay_start(
+            relay, &asked,
+            &(struct relay_events){.arg = call, .done = on_done, .is_refusal = is_refusal});
         byte_buffer_fini(&bytes);
         if (call->call != NULL)
                 return call;

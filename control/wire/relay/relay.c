@@ -10,13 +10,10 @@
 #include "control/wire/relay/relay_internal.h"
 #include "lictor/random.h"
 
-#define TICK_MS     50u
 #define PROPOSAL_MS 60000u
 #define SHUFFLE_MS  120000u
 /* How long the list of a datacenter's servers is used before it is read again. */
 #define LOOK_MS 200u
-/* Reads are tried again after a random time, at most this part of hold_ms. */
-#define JITTER_DIVISOR 16
 
 static uint64_t random_below(struct relay *relay, uint64_t bound)
 {
@@ -174,14 +171,13 @@ static void try_call(struct relay_call *call)
         end_soon(call, RELAY_NO_SERVERS);
 }
 
-static void try_later(struct relay_call *call, uint64_t now_ms)
+void relay_call_postpone(struct relay_call *call, uint64_t again_ms)
 {
-        struct relay *relay = call->relay;
-
+        call->link = NULL;
         call->sent = false;
         call->attempts = 0;
-        call->again_ms = now_ms + random_below(relay, relay->options.hold_ms / JITTER_DIVISOR + 1);
-        relay_call_move(call, &relay->waiting);
+        call->again_ms = again_ms;
+        relay_call_move(call, &call->relay->waiting);
 }
 
 void relay_call_failed(struct relay_call *call)
@@ -201,7 +197,9 @@ void relay_call_failed(struct relay_call *call)
         if (call->hold_until_ms == 0)
                 call->hold_until_ms = now_ms + relay->options.hold_ms;
         if (call->repeatable && now_ms < call->hold_until_ms)
-                try_later(call, now_ms);
+                relay_call_postpone(
+                    call, now_ms + random_below(relay,
+                                                relay->options.hold_ms / RELAY_JITTER_DIVISOR + 1));
         else
                 end_soon(call, RELAY_LOST);
 }
@@ -289,7 +287,7 @@ static struct relay_call *start_call(struct relay *relay, const struct relay_que
         area->kept += weight_of(call);
         relay->stats.calls++;
         if (!uv_is_active((uv_handle_t *)&relay->tick))
-                uv_timer_start(&relay->tick, on_tick, TICK_MS, TICK_MS);
+                uv_timer_start(&relay->tick, on_tick, RELAY_TICK_MS, RELAY_TICK_MS);
         if (relay->closing) {
                 end_soon(call, RELAY_STOPPED);
         } else if (area->kept > RELAY_KEPT_MAX ||
@@ -344,11 +342,18 @@ bool relay_take_message(struct relay *relay, enum relay_kind kind, uint64_t id,
         // The call may have been cancelled while the answer was on its way.
         if (call == NULL || call->link == NULL || !call->sent)
                 return true;
+        if (kind == RELAY_ANSWER && call->events.is_refusal != NULL &&
+            call->events.is_refusal(bytes, len)) {
+                if (!relay_call_refused(call, address))
+                        finish(call, RELAY_OK, bytes, len);
+                return true;
+        }
         rotation_succeed(&call->area->rotation, address);
         if (kind == RELAY_ANSWER) {
                 finish(call, RELAY_OK, bytes, len);
         } else if (call->events.item != NULL) {
                 call->repeatable = false;
+                call->events.is_refusal = NULL;
                 deadlines_clear(&relay->deadlines, &call->deadline);
                 call->events.item(call->events.arg, bytes, len);
         }

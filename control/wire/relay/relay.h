@@ -20,6 +20,7 @@
 #define RELAY_NO_SERVERS_TEXT "No known Consul servers"
 #define RELAY_NO_PATH_TEXT    "No path to datacenter"
 #define RELAY_RATE_TEXT       "RPC rate limit exceeded"
+#define RELAY_ELSEWHERE_TEXT  "rate limit exceeded, try again later or against a different server"
 /* Bytes of the calls that wait for the servers of one datacenter; more calls are refused. */
 #define RELAY_KEPT_MAX ((size_t)128 << 20)
 
@@ -48,8 +49,9 @@ struct relay_options {
         uv_loop_t *loop;                         /* borrowed, as all below */
         const struct relay_transport *transport; /* NULL: relay_codec.h's */
         const struct log *log;                   /* NULL: failures are not logged */
-        uint64_t hold_ms; /* how long a read is repeated after its connection broke */
-        double rate;      /* calls a second; 0: no limit */
+        uint64_t
+            hold_ms; /* how long a read is repeated after its connection broke, or a refused call */
+        double rate; /* calls a second; 0: no limit */
         double burst;
         void *arg;
         /* List the servers of a datacenter. @datacenter  "": this agent's own. */
@@ -92,7 +94,13 @@ struct relay_events {
         /* A part of the result sent before the answer, in order; borrowed until return. The call
            is not repeated after it. NULL when the kind has none. */
         void (*item)(void *arg, const uint8_t *bytes, size_t len);
+        /* Whether an answer says that nothing was done and another server may do it. A call to the
+           own datacenter is then repeated for hold_ms; done gets the last answer. May be NULL. */
+        bool (*is_refusal)(const uint8_t *bytes, size_t len);
 };
+
+/** Whether the text of an error ends with RELAY_ELSEWHERE_TEXT. */
+bool relay_says_elsewhere(const void *text, size_t len);
 
 struct relay_question {
         enum relay_kind kind;

@@ -8,6 +8,10 @@
 #include "control/wire/relay/relay.h"
 #include "control/wire/tls/credentials.h"
 
+#define RELAY_TICK_MS 50u
+/* Calls are tried again after a random time, at first at most this part of hold_ms. */
+#define RELAY_JITTER_DIVISOR 16
+
 struct relay_link;
 
 /* The servers of a datacenter. */
@@ -31,6 +35,7 @@ struct relay_call {
         TAILQ_ENTRY(relay_call) entry;
         size_t attempts;        /* to find a server, since it was last sent */
         uint64_t hold_until_ms; /* 0: no connection has broken yet */
+        uint64_t refused_ms;    /* when a server first refused it; 0: none has */
         uint64_t again_ms;      /* in relay->waiting: when it is tried again */
         struct deadline deadline;
         struct relay_events events;
@@ -100,6 +105,10 @@ bool relay_take_message(struct relay *relay, enum relay_kind kind, uint64_t id,
 
 /** Try a call elsewhere or end it: its connection is closed. */
 void relay_call_failed(struct relay_call *call);
+/** Turn from a server that refused a call. returns  whether the call waits to be tried again. */
+bool relay_call_refused(struct relay_call *call, const char *address);
+/** Have a call tried at a later tick. */
+void relay_call_postpone(struct relay_call *call, uint64_t again_ms);
 /** Ask other servers first for a while: this one could not be reached, or its connection broke. */
 void relay_server_failed(struct relay *relay, const char *address);
 

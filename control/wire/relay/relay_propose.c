@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "control/state/fsm/result_codec.h"
 #include "control/state/store/store_write.h"
@@ -32,6 +33,16 @@ static void on_proposed(void *arg, enum relay_error error, const uint8_t *bytes,
         free(proposal);
 }
 
+static bool is_refusal(const uint8_t *bytes, size_t len)
+{
+        struct fsm_result result;
+        const bool refuses = fsm_result_decode(bytes, len, &result) == 0 && result.index == 0 &&
+                             relay_says_elsewhere(result.error.text, strlen(result.error.text));
+
+        fsm_result_fini(&result);
+        return refuses;
+}
+
 static int send_proposal(struct relay *relay, const char *token, const uint8_t *bytes, size_t len,
                          propose_done_fn done, void *arg)
 {
@@ -50,7 +61,9 @@ static int send_proposal(struct relay *relay, const char *token, const uint8_t *
                 return -ENOMEM;
         *proposal = (struct proposal){done, arg};
         if (relay_start(relay, &question,
-                        &(struct relay_events){.arg = proposal, .done = on_proposed}) == NULL) {
+                        &(struct relay_events){.arg = proposal,
+                                               .done = on_proposed,
+                                               .is_refusal = is_refusal}) == NULL) {
                 free(proposal);
                 return -ENOMEM;
         }

@@ -182,7 +182,7 @@ static struct relay_call *ask(struct world *world, enum relay_kind kind, bool re
 {
         const struct relay_question question = {
             .kind = kind, .datacenter = "", .repeatable = repeatable, .bytes = bytes, .len = len};
-        const struct relay_events events = {outcome, on_done, on_item};
+        const struct relay_events events = {.arg = outcome, .done = on_done, .item = on_item};
         struct relay_call *call = relay_start(world->relay, &question, &events);
 
         cr_assert_not_null(call);
