@@ -283,6 +283,10 @@ void api_set_limits(struct api *api)
 
         http_server_set_limits(api->http, config->http_max_connections_per_client,
                                config->https_handshake_timeout_ms);
+        if (config->server && (config->cluster.rpc_rate != api->own_calls.per_s ||
+                               config->cluster.rpc_max_burst != api->own_calls.burst))
+                rate_limit_init(&api->own_calls, config->cluster.rpc_rate,
+                                config->cluster.rpc_max_burst, uv_now(&api->agent->loop));
 }
 
 void api_enforce_tls(struct api *api)

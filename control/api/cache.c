@@ -172,7 +172,7 @@ struct http_answer *api_cache_recall(void *app, const char *target, bool gzip)
         struct kept **set = cache->sets[hash % SET_COUNT];
 
         // Requests that count against a limit must come to api_dispatch().
-        if (api->agent->limiter != NULL)
+        if (api->agent->limiter != NULL || api->own_calls.per_s > 0)
                 return NULL;
         for (size_t way = 0; way < WAYS; way++) {
                 struct kept *kept = set[way];

@@ -4,6 +4,7 @@
 #include <jansson.h>
 
 #include "control/agent/agent.h"
+#include "control/base/bytes/rate_limit.h"
 #include "control/wire/http/http.h"
 
 struct api_cache;
@@ -24,6 +25,7 @@ struct api {
         struct api_request_times *times;
         uint64_t random; // for the jitter of waits
         struct log_limit handshake_complaints;
+        struct rate_limit own_calls; // limits.rpc_rate on a server; a client's is in its relay
 };
 
 #endif

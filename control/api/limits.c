@@ -6,6 +6,7 @@
 #include "control/api/routes.h"
 #include "control/base/text/duration.h"
 #include "control/config/query_time.h"
+#include "control/wire/relay/relay.h"
 #include "lictor/address.h"
 #include "lictor/bytes.h"
 
@@ -16,6 +17,13 @@
 static bool is_below(const struct api_route *route, const char *path)
 {
         return strncmp(route->pattern, path, strlen(path)) == 0;
+}
+
+// Whether Consul's agent would call a server for it.
+static bool needs_call(const struct api_route *route)
+{
+        return !(route->rules & HERE) || is_below(route, "/v1/acl/") ||
+               is_below(route, "/v1/connect/");
 }
 
 // As the call that Consul would make for the request.
@@ -40,8 +48,7 @@ static enum request_class class_of(const struct api *api, const struct http_requ
                 if (is_below(route, exceptions[i].path))
                         return exceptions[i].kind;
         }
-        if ((route->rules & HERE) && !is_below(route, "/v1/acl/") &&
-            !is_below(route, "/v1/connect/"))
+        if (!needs_call(route))
                 return REQUEST_EXEMPT;
         if (http_request_method(request) == HTTP_GET ||
             (route->only_reads != NULL && route->only_reads(api, request)))
@@ -49,12 +56,25 @@ static enum request_class class_of(const struct api *api, const struct http_requ
         return REQUEST_WRITE;
 }
 
-bool api_is_within_limits(const struct api *api, struct http_request *request)
+// A relayed request has no peer, and was counted by the agent that it comes from.
+static bool is_within_rpc_rate(struct api *api, struct http_request *request)
+{
+        if (api->own_calls.per_s <= 0 || http_request_peer(request) == NULL ||
+            !needs_call(api_route_of(request)) ||
+            rate_limit_take(&api->own_calls, uv_now(&api->agent->loop)))
+                return true;
+        http_reply_text(request, 429, RELAY_RATE_TEXT);
+        return false;
+}
+
+bool api_is_within_limits(struct api *api, struct http_request *request)
 {
         const struct sockaddr *peer;
         char text[ADDRESS_TEXT_MAX];
         const char *refusal;
 
+        if (!is_within_rpc_rate(api, request))
+                return false;
         if (api->agent->limiter == NULL)
                 return true;
         peer = http_request_peer(request);
