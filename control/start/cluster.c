@@ -1,4 +1,5 @@
 #include <errno.h>
+#include <string.h>
 
 #include "control/agent/agent_loads.h"
 #include "control/agent/remote.h"
@@ -8,6 +9,7 @@
 #include "control/local/services/local.h"
 #include "control/start/start_internal.h"
 #include "control/start/upgrade/upgrade.h"
+#include "control/wire/rpc/dial.h"
 
 /* How long the agent goes on so that the client that asked it to leave gets its answer. */
 #define ANSWER_MS 50u
@@ -49,6 +51,16 @@ static void on_event_heard(void *arg, const struct event *event)
 
         if (!agent_loads_hear(agent, event) && agent->events != NULL)
                 events_receive(agent->events, event);
+}
+
+// A pool that gossips from another address may have members that bind_addr has no route to.
+void agent_set_source(const struct agent *agent)
+{
+        const struct config *config = agent->config;
+
+        dial_set_source(config->bind_address,
+                        strcmp(config->gossip.lan.bind, config->bind_address) == 0,
+                        strcmp(config->gossip.wan.bind, config->bind_address) == 0);
 }
 
 int agent_start_members(struct agent *agent, char *error, size_t error_size)

@@ -301,6 +301,7 @@ int agent_start(struct agent *agent, void (*settled)(const struct agent *agent),
         // Offline: as the table's only writer it may read without being waited for.
         lictor_reader_register();
         lictor_reader_offline();
+        agent_set_source(agent);
         ret = agent_start_tls(agent, error, error_size);
         if (ret == 0)
                 ret = agent_enroll(agent, error, error_size);

@@ -9,6 +9,8 @@ struct event;
 int agent_leave(struct agent *agent, void (*left)(void *arg), void *arg);
 void agent_reload(struct agent *agent, void (*done)(void *arg, const char *error), void *arg);
 
+/** Have connections to servers come from bind_addr. */
+void agent_set_source(const struct agent *agent);
 /** Begin to gossip. returns 0, or a negative errno with @error for the operator. */
 int agent_start_members(struct agent *agent, char *error, size_t error_size);
 /** Send an event to all agents. @arg  the agent. */

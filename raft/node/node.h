@@ -161,6 +161,9 @@ void raft_node_close(struct raft_node *take_node, void (*closed)(void *arg), voi
  */
 void raft_node_accept(struct raft_node *node, uv_tcp_t *take_connection);
 
+/** Choose the source of the connections opened from now on. @binder  NULL: the kernel does. */
+void raft_node_set_binder(struct raft_node *node, raft_bind_fn binder);
+
 /**
  * Give an empty server its first configuration. Every server given the same one (in any order) may
  * do this by itself; it is the cluster's identity.

@@ -182,3 +182,8 @@ void raft_node_accept(struct raft_node *node, uv_tcp_t *take_connection)
 {
         raft_transport_accept(node->transport, take_connection);
 }
+
+void raft_node_set_binder(struct raft_node *node, raft_bind_fn binder)
+{
+        raft_transport_set_binder(node->transport, binder);
+}

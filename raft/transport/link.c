@@ -316,6 +316,8 @@ static void connect_link(struct link *link)
         link->connection = c;
         link->state = LINK_CONNECTING;
         link->since_ms = now_ms();
+        if (t->binder != NULL)
+                t->binder(&c->tcp, (struct sockaddr *)&address);
         if (uv_tcp_connect(&c->connect, &c->tcp, (struct sockaddr *)&address, on_connected) != 0)
                 fail(link);
 }

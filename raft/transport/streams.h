@@ -6,6 +6,9 @@
 /** @error  NULL, or why the connection cannot be used; borrowed until return. */
 typedef void (*raft_secured_fn)(void *arg, const char *error);
 
+/** Give a handle that has no socket yet a bound one, or leave it; it is connected next. */
+typedef void (*raft_bind_fn)(uv_tcp_t *tcp, const struct sockaddr *to);
+
 /** A layer between Raft and its connections, such as TLS. All zeros: none. */
 struct raft_streams {
         void *arg;

@@ -229,6 +229,11 @@ void raft_transport_close(struct raft_transport *take_transport, void (*closed)(
         uv_close((uv_handle_t *)&t->sweep, on_sweep_closed);
 }
 
+void raft_transport_set_binder(struct raft_transport *transport, raft_bind_fn binder)
+{
+        transport->binder = binder;
+}
+
 void raft_transport_counters(const struct raft_transport *transport,
                              struct raft_transport_counters *out)
 {

@@ -49,6 +49,9 @@ void raft_transport_close(struct raft_transport *take_transport, void (*closed)(
 void raft_transport_set_servers(struct raft_transport *transport,
                                 const struct raft_configuration *configuration);
 
+/** Choose the source of the connections opened from now on. @binder  NULL: the kernel does. */
+void raft_transport_set_binder(struct raft_transport *transport, raft_bind_fn binder);
+
 /** Queue a message, copied, for m->to; raft_transport_flush sends it. It may be dropped. */
 void raft_transport_send(struct raft_transport *transport, const struct raft_message *message);
 void raft_transport_flush(struct raft_transport *transport);

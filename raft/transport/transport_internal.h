@@ -89,6 +89,7 @@ struct inbound {
 struct raft_transport {
         struct raft_transport_options options;
         char address[RAFT_ADDRESS_MAX];
+        raft_bind_fn binder; /* may be NULL */
         uint64_t random_state;
         struct peer *peers;
         unsigned peer_count;

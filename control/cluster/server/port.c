@@ -3,6 +3,7 @@
 
 #include "control/cluster/server/raft_log.h"
 #include "control/cluster/server/server_internal.h"
+#include "control/wire/rpc/dial.h"
 #include "control/wire/tls/context.h"
 
 static void on_raft_connection(void *arg, uv_tcp_t *take_connection, const char *peer)
@@ -52,6 +53,7 @@ static int make_port(struct server *server)
 
         if (ret < 0)
                 return ret;
+        raft_node_set_binder(raft_log_node(server->log), dial_bind);
         demux_register(server->demux, DEMUX_RAFT, on_raft_connection, server);
         demux_register(server->demux, DEMUX_FORWARD, on_forward_connection, server);
         calling.demux = server->demux;

@@ -40,6 +40,16 @@ struct dial_security {
 struct dial *dial_start_secure(uv_loop_t *loop, const char *address,
                                const struct dial_security *security, dial_done_fn done, void *arg);
 
+/**
+ * Have the connections of this process come from an address, where that can reach the server.
+ * @host      numeric; a wildcard leaves the choice to the kernel, as it is at first.
+ * @lan, wan  whether that holds for servers of this datacenter, and for those of others.
+ */
+void dial_set_source(const char *host, bool lan, bool wan);
+
+/** The same for a handle without a socket that another module connects within the datacenter. */
+void dial_bind(uv_tcp_t *tcp, const struct sockaddr *to);
+
 /** Give up; NULL is allowed. */
 void dial_cancel(struct dial *take_dial);
 

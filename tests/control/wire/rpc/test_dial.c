@@ -148,3 +148,40 @@ Test(dial, what_is_no_address_is_not_begun)
         finish(&c);
         cr_expect_eq(c.called, 0);
 }
+
+// Nothing is connected: the destinations are only looked at.
+Test(dial, a_source_is_bound_only_where_it_can_reach_the_server)
+{
+        static const struct {
+                const char *source, *to;
+                bool lan, binds;
+        } cases[] = {
+            {"127.0.0.2", "127.0.0.1:1", true, true},
+            {"127.0.0.2", "127.0.0.1:1", false, false},
+            {"127.0.0.2", "192.0.2.1:1", true, false},
+            {"127.0.0.2", "[::1]:1", true, false},
+            {"::1", "[2001:db8::1]:1", true, false},
+            {"0.0.0.0", "127.0.0.1:1", true, false},
+            {"::", "[::1]:1", true, false},
+        };
+        uv_loop_t loop;
+
+        cr_assert_eq(uv_loop_init(&loop), 0);
+        for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+                struct sockaddr_storage to;
+                struct sockaddr_in from = {0};
+                int length = sizeof(from);
+                uv_tcp_t tcp;
+
+                uv_tcp_init(&loop, &tcp);
+                cr_assert_eq(dial_address_parse(cases[i].to, &to), 0);
+                dial_set_source(cases[i].source, cases[i].lan, true);
+                dial_bind(&tcp, (struct sockaddr *)&to);
+                cr_expect_eq(uv_tcp_getsockname(&tcp, (struct sockaddr *)&from, &length) == 0,
+                             cases[i].binds, "case %zu", i);
+                cr_expect_eq(from.sin_port, 0, "no port is taken before connecting");
+                uv_close((uv_handle_t *)&tcp, NULL);
+                uv_run(&loop, UV_RUN_DEFAULT);
+        }
+        cr_expect_eq(uv_loop_close(&loop), 0);
+}
