@@ -106,11 +106,9 @@ static void encode(const struct forward *forward, struct forward_head *head, con
 
 static void on_done(void *arg, enum relay_error error, const uint8_t *bytes, size_t len)
 {
-        static const int errors[] = {[RELAY_NO_SERVERS] = -ENOTCONN,
-                                     [RELAY_LIMITED] = -ENOBUFS,
-                                     [RELAY_LOST] = -ECONNRESET,
-                                     [RELAY_LATE] = -ETIMEDOUT,
-                                     [RELAY_STOPPED] = -ECANCELED};
+        static const int errors[] = {[RELAY_NO_SERVERS] = -ENOTCONN, [RELAY_LIMITED] = -ENOBUFS,
+                                     [RELAY_LOST] = -ECONNRESET,     [RELAY_SHUT_OUT] = -ECONNRESET,
+                                     [RELAY_LATE] = -ETIMEDOUT,      [RELAY_STOPPED] = -ECANCELED};
         struct request *request = arg;
         struct forward_head head;
 

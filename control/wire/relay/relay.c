@@ -180,7 +180,7 @@ void relay_call_postpone(struct relay_call *call, uint64_t again_ms)
         relay_call_move(call, &call->relay->waiting);
 }
 
-void relay_call_failed(struct relay_call *call)
+void relay_call_failed(struct relay_call *call, enum relay_error error)
 {
         struct relay *relay = call->relay;
         uint64_t now_ms = uv_now(relay->options.loop);
@@ -201,7 +201,7 @@ void relay_call_failed(struct relay_call *call)
                     call, now_ms + random_below(relay,
                                                 relay->options.hold_ms / RELAY_JITTER_DIVISOR + 1));
         else
-                end_soon(call, RELAY_LOST);
+                end_soon(call, error);
 }
 
 static void tell_cancelled(const struct relay_call *call)
@@ -369,6 +369,8 @@ const char *relay_error_text(enum relay_error error, bool own_datacenter)
                 return RELAY_RATE_TEXT;
         case RELAY_LOST:
                 return "rpc error making call: EOF";
+        case RELAY_SHUT_OUT:
+                return "rpc error making call: " RELAY_SHUT_OUT_TEXT;
         case RELAY_LATE:
                 return "rpc error making call: i/o deadline reached";
         case RELAY_STOPPED:

@@ -20,7 +20,10 @@
 #define RELAY_NO_SERVERS_TEXT "No known Consul servers"
 #define RELAY_NO_PATH_TEXT    "No path to datacenter"
 #define RELAY_RATE_TEXT       "RPC rate limit exceeded"
-#define RELAY_ELSEWHERE_TEXT  "rate limit exceeded, try again later or against a different server"
+#define RELAY_SHUT_OUT_TEXT                                                                        \
+        "EOF after the TLS handshake: the server may have refused this agent's certificate; see "  \
+        "its log"
+#define RELAY_ELSEWHERE_TEXT "rate limit exceeded, try again later or against a different server"
 /* Bytes of the calls that wait for the servers of one datacenter; more calls are refused. */
 #define RELAY_KEPT_MAX ((size_t)128 << 20)
 
@@ -82,6 +85,7 @@ enum relay_error {
         RELAY_NO_SERVERS, /* no server could be asked: nothing was done */
         RELAY_LIMITED,    /* over the rate, or too much waits already: nothing was done */
         RELAY_LOST,       /* the connection broke: what was asked may have been done */
+        RELAY_SHUT_OUT,   /* likewise, but a new TLS connection, before any answer */
         RELAY_LATE,       /* not answered in time: likewise */
         RELAY_STOPPED,    /* the relay is closed */
 };

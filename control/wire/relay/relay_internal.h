@@ -57,6 +57,7 @@ struct relay_link {
         uint64_t active_ms;       /* of the last message received, or when it was made */
         uint64_t used_ms;         /* when it last had a call */
         bool pinged;
+        bool is_unproven;          /* it has TLS, and no message has come yet */
         char error[TLS_ERROR_MAX]; /* of its handshake */
         char datacenter[];         /* that the server's certificate is checked for */
 };
@@ -103,8 +104,8 @@ void relay_link_tick(struct relay *relay, uint64_t now_ms);
 bool relay_take_message(struct relay *relay, enum relay_kind kind, uint64_t id,
                         const uint8_t *bytes, size_t len, const char *address);
 
-/** Try a call elsewhere or end it: its connection is closed. */
-void relay_call_failed(struct relay_call *call);
+/** Try a call elsewhere or end it: its connection is closed. @error  to end it with. */
+void relay_call_failed(struct relay_call *call, enum relay_error error);
 /** Turn from a server that refused a call. returns  whether the call waits to be tried again. */
 bool relay_call_refused(struct relay_call *call, const char *address);
 /** Have a call tried at a later tick. */

@@ -14,7 +14,7 @@
 
 // The link is off the list before its calls are tried again: they may need a new one to this
 // server.
-void relay_link_drop(struct relay_link *take_link, const char *what)
+static void drop(struct relay_link *take_link, const char *what, enum relay_error error)
 {
         struct relay *relay = take_link->relay;
         struct relay_link **at = &relay->links;
@@ -37,8 +37,13 @@ void relay_link_drop(struct relay_link *take_link, const char *what)
                                  take_link->address, what, (unsigned long long)suppressed);
         }
         while ((call = TAILQ_FIRST(&take_link->calls)) != NULL)
-                relay_call_failed(call);
+                relay_call_failed(call, error);
         free(take_link);
+}
+
+void relay_link_drop(struct relay_link *take_link, const char *what)
+{
+        drop(take_link, what, RELAY_LOST);
 }
 
 static void on_message(void *arg, enum relay_kind kind, uint64_t id, const uint8_t *bytes,
@@ -47,14 +52,20 @@ static void on_message(void *arg, enum relay_kind kind, uint64_t id, const uint8
         struct relay_link *link = arg;
 
         link->active_ms = link->used_ms = uv_now(link->relay->options.loop);
-        link->pinged = false;
+        link->pinged = link->is_unproven = false;
         if (!relay_take_message(link->relay, kind, id, bytes, len, link->address))
                 relay_link_drop(link, "it violates the protocol");
 }
 
+// In TLS 1.3 the client's handshake is over before the server has judged its certificate.
 static void on_ended(void *arg, const char *what)
 {
-        relay_link_drop(arg, what[0] != '\0' ? what : "EOF");
+        struct relay_link *link = arg;
+
+        if (what[0] == '\0' && link->is_unproven)
+                drop(link, RELAY_SHUT_OUT_TEXT, RELAY_SHUT_OUT);
+        else
+                relay_link_drop(link, what[0] != '\0' ? what : "EOF");
 }
 
 static int send_call(struct relay_link *link, struct relay_call *call)
@@ -76,6 +87,7 @@ static void open_link(struct relay_link *link, uv_tcp_t *take_tcp)
         struct relay_call *call = TAILQ_FIRST(&link->calls);
         int ret = 0;
 
+        link->is_unproven = tls_stream_session((uv_stream_t *)take_tcp) != NULL;
         link->stream = link->relay->options.transport->create(take_tcp, &events);
         if (link->stream == NULL)
                 ret = -ENOMEM;
