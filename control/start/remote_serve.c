@@ -77,14 +77,15 @@ static void serve_proposal(struct remote_serving *remote, struct relay_incoming 
 {
         const char *refusal = request_limits_take(remote->agent, REQUEST_WRITE, "propose",
                                                   relay_incoming_source(incoming));
+        struct log_proposer *proposer =
+            server_counted_proposer(remote->agent->server, LEADER_COUNTED_ONCE);
         struct serving *serving = begin(remote->agent, incoming);
         struct fsm_result result;
         int ret = -ENOMEM;
 
         if (serving != NULL && refusal == NULL)
-                ret =
-                    checked_log_propose(remote->agent, request_limits_proposer(remote->agent),
-                                        call->token, call->bytes, call->len, on_proposed, serving);
+                ret = checked_log_propose(remote->agent, proposer, call->token, call->bytes,
+                                          call->len, on_proposed, serving);
         if (ret == 0)
                 return;
         fsm_result_init(&result);

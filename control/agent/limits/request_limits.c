@@ -98,7 +98,8 @@ const char *request_limits_take_forwarded(void *agent, const char *source)
 
 struct log_proposer *request_limits_proposer(const struct agent *agent)
 {
-        return agent->server != NULL ? server_counted_proposer(agent->server) : agent->proposer;
+        return agent->server != NULL ? server_counted_proposer(agent->server, LEADER_COUNTED)
+                                     : agent->proposer;
 }
 
 // Operators must be able to see and mend a cluster that is overloaded.

@@ -1,7 +1,6 @@
 #include "control/cluster/server/leader_call.h"
 
 #include <errno.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -16,9 +15,6 @@
 #define OPERATOR_TIMEOUT_MS 10000u
 /* The first pause after a refusal by the leader's limit is this part of hold_ms. */
 #define PAUSE_DIVISOR 16
-
-#define CALLS_OF(self, member)                                                                     \
-        ((struct leader_calls *)((char *)(self)-offsetof(struct leader_calls, member)))
 
 static void attempt(struct leader_call *take_call);
 
@@ -223,9 +219,9 @@ static void on_answer(void *arg, int error, enum forward_status status, const ui
                 hold(call);
         } else if (error < 0) {
                 fail_remotely(call, error);
-        } else if (status == FORWARD_UNSUPPORTED && call->counted) {
+        } else if (status == FORWARD_UNSUPPORTED && call->counting != LEADER_UNCOUNTED) {
                 // A leader of an older release, which has no limits either.
-                call->counted = false;
+                call->counting = LEADER_UNCOUNTED;
                 attempt(call);
         } else if (status != FORWARD_OK) {
                 snprintf(text, sizeof(text), "%.*s", (int)(len < 900 ? len : 900),
@@ -233,7 +229,7 @@ static void on_answer(void *arg, int error, enum forward_status status, const ui
                 // A leader that does not know a command's version or type says no more than this.
                 if (call->kind == FORWARD_PROPOSE && strcmp(text, strerror(ENOTSUP)) == 0)
                         fail(call, raft_log_refusal(-EPROTONOSUPPORT));
-                else if (status == FORWARD_LIMITED)
+                else if (status == FORWARD_LIMITED && call->counting == LEADER_COUNTED)
                         hold_refused(call, text);
                 else
                         fail(call, text);
@@ -318,7 +314,8 @@ static void attempt(struct leader_call *take_call)
         else if (status.has_leader && status.cluster_id != 0 && status.leader.id != status.id &&
                  status.leader.address[0])
                 forward_send(options->forward, status.leader.address,
-                             take_call->counted ? FORWARD_PROPOSE_COUNTED : take_call->kind,
+                             take_call->counting != LEADER_UNCOUNTED ? FORWARD_PROPOSE_COUNTED
+                                                                     : take_call->kind,
                              take_call->payload, take_call->len, timeout_ms, on_answer, take_call);
         else
                 hold(take_call);
@@ -366,34 +363,23 @@ static struct leader_call *make_call(struct leader_calls *calls, enum forward_ki
         return call;
 }
 
-static int start_proposal(struct leader_calls *calls, bool counted, const uint8_t *bytes,
-                          size_t len, propose_done_fn done, void *arg)
+static int propose(struct log_proposer *self, const uint8_t *bytes, size_t len,
+                   propose_done_fn done, void *arg)
 {
+        const struct leader_proposer *proposer = (const struct leader_proposer *)self;
         struct leader_call *call;
 
         if (!command_is_known(bytes, len))
                 return -ENOTSUP;
         if (len > COMMAND_BYTES_MAX)
                 return -E2BIG;
-        call = make_call(calls, FORWARD_PROPOSE, bytes, len, arg);
+        call = make_call(proposer->calls, FORWARD_PROPOSE, bytes, len, arg);
         if (call == NULL)
                 return -ENOMEM;
         call->done.proposed = done;
-        call->counted = counted;
+        call->counting = proposer->counting;
         attempt(call);
         return 0;
-}
-
-static int propose(struct log_proposer *self, const uint8_t *bytes, size_t len,
-                   propose_done_fn done, void *arg)
-{
-        return start_proposal(CALLS_OF(self, proposer), false, bytes, len, done, arg);
-}
-
-static int propose_counted(struct log_proposer *self, const uint8_t *bytes, size_t len,
-                           propose_done_fn done, void *arg)
-{
-        return start_proposal(CALLS_OF(self, counted_proposer), true, bytes, len, done, arg);
 }
 
 void leader_calls_read(struct leader_calls *calls, bool lease, leader_read_fn done, void *arg)
@@ -440,8 +426,8 @@ struct leader_calls *leader_calls_create(const struct leader_calls_options *opti
 
         if (calls == NULL)
                 return NULL;
-        calls->proposer.propose = propose;
-        calls->counted_proposer.propose = propose_counted;
+        for (enum leader_counting i = 0; i < LEADER_COUNTING_END; i++)
+                calls->proposers[i] = (struct leader_proposer){{.propose = propose}, calls, i};
         calls->options = *options;
         calls->held.last = &calls->held.first;
         calls->unread.last = &calls->unread.first;
@@ -463,7 +449,8 @@ void leader_calls_close(struct leader_calls *take_calls, void (*closed)(void *ar
         uv_close((uv_handle_t *)&take_calls->prepare, on_handle_closed);
 }
 
-struct log_proposer *leader_calls_proposer(struct leader_calls *calls, bool counted)
+struct log_proposer *leader_calls_proposer(struct leader_calls *calls,
+                                           enum leader_counting counting)
 {
-        return counted ? &calls->counted_proposer : &calls->proposer;
+        return &calls->proposers[counting].proposer;
 }

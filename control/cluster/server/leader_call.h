@@ -44,8 +44,17 @@ struct leader_calls *leader_calls_create(const struct leader_calls_options *opti
 /** End all calls. @closed  called last; may be NULL. */
 void leader_calls_close(struct leader_calls *take_calls, void (*closed)(void *arg), void *arg);
 
-/** The proposer for all changes. @counted  the leader's limit applies to those forwarded to it. */
-struct log_proposer *leader_calls_proposer(struct leader_calls *calls, bool counted);
+/* How the leader's limit treats a change that is forwarded to it. */
+enum leader_counting {
+        LEADER_UNCOUNTED,
+        LEADER_COUNTED,      /* after a refusal it is held back and sent again */
+        LEADER_COUNTED_ONCE, /* a refusal ends it, so that no later change overtakes it */
+        LEADER_COUNTING_END
+};
+
+/** The proposers for all changes. */
+struct log_proposer *leader_calls_proposer(struct leader_calls *calls,
+                                           enum leader_counting counting);
 
 /**
  * Wait until the store shows all changes acknowledged before this call.

@@ -7,7 +7,7 @@ struct leader_call {
         struct leader_call *next;
         struct leader_calls *calls;
         enum forward_kind kind;
-        bool counted; /* a proposal that is forwarded as FORWARD_PROPOSE_COUNTED */
+        enum leader_counting counting; /* of a proposal */
         uint64_t deadline_ms;
         uint64_t again_ms; /* after a refusal by the leader's limit: not tried before */
         union {
@@ -28,7 +28,11 @@ struct call_list {
 };
 
 struct leader_calls {
-        struct log_proposer proposer, counted_proposer;
+        struct leader_proposer {
+                struct log_proposer proposer; /* first */
+                struct leader_calls *calls;
+                enum leader_counting counting;
+        } proposers[LEADER_COUNTING_END];
         struct leader_calls_options options;
         struct call_list held;    /* calls waiting for a leader */
         struct call_list unread;  /* reads waiting for their index to be applied */

@@ -407,12 +407,12 @@ void server_close(struct server *take_server, void (*closed)(void *arg), void *a
 
 struct log_proposer *server_proposer(struct server *server)
 {
-        return leader_calls_proposer(server->calls, false);
+        return leader_calls_proposer(server->calls, LEADER_UNCOUNTED);
 }
 
-struct log_proposer *server_counted_proposer(struct server *server)
+struct log_proposer *server_counted_proposer(struct server *server, enum leader_counting counting)
 {
-        return leader_calls_proposer(server->calls, true);
+        return leader_calls_proposer(server->calls, counting);
 }
 
 void server_operate(struct server *server, const struct operator_request *request,

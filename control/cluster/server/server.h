@@ -68,7 +68,7 @@ size_t server_members_changed(struct server *server);
 struct log_proposer *server_proposer(struct server *server);
 
 /** Likewise for changes that users ask for: the leader counts those forwarded to it. */
-struct log_proposer *server_counted_proposer(struct server *server);
+struct log_proposer *server_counted_proposer(struct server *server, enum leader_counting counting);
 
 enum server_consistency { SERVER_READ_DEFAULT, SERVER_READ_CONSISTENT, SERVER_READ_STALE };
 

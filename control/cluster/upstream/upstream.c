@@ -81,6 +81,7 @@ struct upstream_call *upstream_start_by(struct relay *relay, const char *datacen
         struct relay_question asked = {.kind = RELAY_CALL,
                                        .datacenter = datacenter,
                                        .repeatable = question->repeatable,
+                                       .is_ordered = question->is_ordered,
                                        .unlimited = question->unlimited,
                                        .timeout_ms = question->timeout_ms};
         struct upstream_call *call = malloc(sizeof(*call));
@@ -153,8 +154,10 @@ static int propose(struct log_proposer *self, const struct command *command, pro
         const struct upstream_route *route = (const struct upstream_route *)self;
         struct proposal *proposal = malloc(sizeof(*proposal));
         struct byte_buffer args = BYTE_BUFFER_INIT;
-        struct upstream_question question = {
-            .timeout_ms = relay_timeout_ms(route->relay), .done = on_proposed, .arg = proposal};
+        struct upstream_question question = {.timeout_ms = relay_timeout_ms(route->relay),
+                                             .is_ordered = route->is_ordered,
+                                             .done = on_proposed,
+                                             .arg = proposal};
         int ret = -ENOMEM;
 
         if (proposal == NULL)
@@ -199,8 +202,11 @@ struct upstream *upstream_create(const struct relay_options *options, const char
         own.divert = NULL;
         memcpy(upstream->datacenter, datacenter, size);
         upstream->relay = relay_create(&own);
-        upstream->own = (struct upstream_route){
-            .relay = upstream->relay, .via = "", .datacenter = upstream->datacenter, .secret = ""};
+        upstream->own = (struct upstream_route){.relay = upstream->relay,
+                                                .via = "",
+                                                .datacenter = upstream->datacenter,
+                                                .secret = "",
+                                                .is_ordered = true};
         if (upstream->relay != NULL)
                 return upstream;
         free(upstream);

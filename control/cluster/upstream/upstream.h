@@ -52,6 +52,7 @@ struct upstream_question {
         uint64_t timeout_ms;    /* 0: as long as the server is there */
         upstream_done_fn done;
         void *arg;
+        bool is_ordered; /* as in relay_question */
 };
 
 /**
@@ -82,6 +83,7 @@ struct upstream_route {
         const char *via;        /* the datacenter whose servers are called; "": this agent's */
         const char *datacenter; /* where commands are applied */
         const char *secret;
+        bool is_ordered; /* as in relay_question */
 };
 
 /** The proposer of a route whose other members are set. */

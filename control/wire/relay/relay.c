@@ -277,6 +277,7 @@ static struct relay_call *start_call(struct relay *relay, const struct relay_que
                                     .events = *events,
                                     .kind = (uint8_t)question->kind,
                                     .repeatable = question->repeatable,
+                                    .is_ordered = question->is_ordered,
                                     .len = (uint32_t)question->len};
         put_message(call, question);
         if (question->timeout_ms > 0)

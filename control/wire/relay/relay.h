@@ -52,9 +52,8 @@ struct relay_options {
         uv_loop_t *loop;                         /* borrowed, as all below */
         const struct relay_transport *transport; /* NULL: relay_codec.h's */
         const struct log *log;                   /* NULL: failures are not logged */
-        uint64_t
-            hold_ms; /* how long a read is repeated after its connection broke, or a refused call */
-        double rate; /* calls a second; 0: no limit */
+        uint64_t hold_ms; /* how long a call is repeated after a break or a refusal */
+        double rate;      /* calls a second; 0: no limit */
         double burst;
         void *arg;
         /* List the servers of a datacenter. @datacenter  "": this agent's own. */
@@ -110,6 +109,7 @@ struct relay_question {
         enum relay_kind kind;
         const char *datacenter; /* "": this agent's own */
         bool repeatable;        /* it only reads: repeated when its connection breaks */
+        bool is_ordered;        /* later calls must not overtake it: not repeated after a refusal */
         bool unlimited;         /* the rate limit does not count it */
         uint64_t timeout_ms;    /* until the answer or its first item; 0: none */
         const void *bytes;      /* copied */

@@ -40,7 +40,7 @@ struct relay_call {
         struct deadline deadline;
         struct relay_events events;
         uint8_t kind;
-        bool repeatable, sent;
+        bool repeatable, is_ordered, sent;
         enum relay_error ending; /* in relay->ending */
         uint32_t len;
         uint8_t bytes[];

@@ -48,6 +48,7 @@ static int send_proposal(struct relay *relay, const char *token, const uint8_t *
 {
         const struct relay_question question = {.kind = RELAY_PROPOSE,
                                                 .datacenter = "",
+                                                .is_ordered = true,
                                                 .bytes = bytes,
                                                 .len = len,
                                                 .timeout_ms = relay->timeout_ms,

@@ -24,7 +24,7 @@ bool relay_call_refused(struct relay_call *call, const char *address)
                 call->refused_ms = now_ms;
         waited_ms = now_ms - call->refused_ms;
         // What a server passes on is repeated by the client; both doing so would multiply the load.
-        if (call->area->datacenter[0] != '\0' || waited_ms >= hold_ms)
+        if (call->area->datacenter[0] != '\0' || call->is_ordered || waited_ms >= hold_ms)
                 return false;
         // Pauses grow with the wait, to spare the servers.
         pause_ms = random_next(&relay->random) % (waited_ms + hold_ms / RELAY_JITTER_DIVISOR + 1);
