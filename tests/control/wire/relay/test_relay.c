@@ -432,3 +432,30 @@ Test(relay, calls_for_a_server_that_does_not_read_are_bounded)
         free(bytes);
         end(world);
 }
+
+static bool is_refusal(const uint8_t *bytes, size_t len)
+{
+        return relay_says_elsewhere(bytes, len);
+}
+
+Test(relay, a_refused_call_in_order_is_not_repeated_and_the_next_goes_elsewhere)
+{
+        const struct relay_question question = {.kind = RELAY_REQUEST,
+                                                .datacenter = "",
+                                                .is_ordered = true,
+                                                .bytes = RELAY_ELSEWHERE_TEXT,
+                                                .len = strlen(RELAY_ELSEWHERE_TEXT)};
+        struct world *world = begin(2, 0);
+        struct outcome outcome = {0};
+        const struct relay_events events = {
+            .arg = &outcome, .done = on_done, .is_refusal = is_refusal};
+
+        for (unsigned i = 1; i <= 2; i++) {
+                cr_assert_not_null(relay_start(world->relay, &question, &events));
+                run_until(world, &outcome.count, i);
+                cr_expect_eq(outcome.len, question.len, "the refusal is passed on");
+        }
+        cr_expect_eq(world->servers[0].seen, 1);
+        cr_expect_eq(world->servers[1].seen, 1);
+        end(world);
+}
