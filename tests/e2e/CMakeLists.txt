@@ -66,6 +66,7 @@ if(TARGET lictor)
     edges
     hangs
     limits
+    limits_cluster
     tls
     tls_cluster
     cli)
