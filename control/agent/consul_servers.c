@@ -24,6 +24,7 @@ struct consul_servers {
         struct log_proposer proposer;
         struct local_catalog catalog;
         bool in_use;
+        bool have_acls;
 };
 
 // --- Consul's servers or Lictor's.
@@ -40,7 +41,7 @@ size_t consul_servers_look(struct consul_servers *servers)
         const struct agent *agent = servers->agent;
         const struct serf *serf = members_serf(agent->members, MEMBER_LAN);
         bool was_in_use = servers->in_use;
-        size_t alive = 0, ours = 0, theirs = 0;
+        size_t alive = 0, ours = 0, theirs = 0, with_acls = 0, too_old = 0;
 
         for (size_t i = 0; serf != NULL && i < serf_member_count(serf); i++) {
                 const struct serf_member *member = serf_member_at(serf, i);
@@ -57,10 +58,15 @@ size_t consul_servers_look(struct consul_servers *servers)
                         theirs++;
                 else
                         ours++;
+                with_acls += info.acls;
+                too_old += member_is_ours(&info) && info.command_version == 0;
         }
         // While no server is alive, nothing changes.
-        if (ours + theirs > 0)
+        if (ours + theirs > 0) {
                 servers->in_use = ours == 0;
+                // A server of 0.1.0 refuses calls with a token, and none exists while it is there.
+                servers->have_acls = with_acls > 0 && too_old == 0;
+        }
         if (servers->in_use != was_in_use)
                 log_info(agent->log, "client", "the servers are %s",
                          servers->in_use ? "Consul's: they are asked by its RPC" : "Lictor's");
@@ -72,6 +78,11 @@ size_t consul_servers_look(struct consul_servers *servers)
 bool consul_servers_in_use(const struct consul_servers *servers)
 {
         return servers != NULL && servers->in_use;
+}
+
+bool consul_servers_have_acls(const struct consul_servers *servers)
+{
+        return servers != NULL && servers->have_acls;
 }
 
 struct upstream *consul_servers_upstream(struct consul_servers *servers)

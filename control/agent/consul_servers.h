@@ -40,6 +40,9 @@ size_t consul_servers_look(struct consul_servers *servers);
 /** Whether the servers are Consul's now; false for NULL. */
 bool consul_servers_in_use(const struct consul_servers *servers);
 
+/** Whether the servers, of either kind, were last seen to enforce ACLs; false for NULL. */
+bool consul_servers_have_acls(const struct consul_servers *servers);
+
 /** The calls to Consul's servers. */
 struct upstream *consul_servers_upstream(struct consul_servers *servers);
 

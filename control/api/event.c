@@ -1,5 +1,6 @@
 #include <string.h>
 
+#include "control/agent/consul_servers.h"
 #include "control/api/handlers.h"
 #include "control/api/read.h"
 #include "control/api/relay.h"
@@ -25,9 +26,9 @@ static void write_event(struct json_writer *w, const struct event *event)
         json_writer_end_object(w);
 }
 
-// Consul's servers take an event as gossip carries it.
-static void fire_at_consul(const struct api *api, struct http_request *request,
-                           const struct event *event, struct json_writer *take_answer)
+// Servers take an event as gossip carries it.
+static void fire_at_servers(const struct api *api, struct http_request *request,
+                            const struct event *event, struct json_writer *take_answer)
 {
         struct byte_buffer name = BYTE_BUFFER_INIT, payload = BYTE_BUFFER_INIT;
 
@@ -50,7 +51,9 @@ void api_event_fire(struct http_request *request, void *app)
                               .tag_filter = api_param(request, "tag")};
         char id[37], error[EVENT_ERROR_MAX];
         struct api *api = app;
-        bool is_elsewhere = api_is_elsewhere(api, api_wanted_datacenter(request));
+        // A client's own ACL settings may be laxer than those of its servers.
+        bool is_for_servers = api_is_elsewhere(api, api_wanted_datacenter(request)) ||
+                              consul_servers_have_acls(api->agent->consul_servers);
         struct json_writer w;
 
         if (*event.name == '\0') {
@@ -59,7 +62,8 @@ void api_event_fire(struct http_request *request, void *app)
         }
         if (!api_check_datacenter(api, request))
                 return;
-        if (!is_elsewhere && !acl_allows(api_identity(request), ACL_EVENT, ACL_WRITE, event.name)) {
+        if (!is_for_servers &&
+            !acl_allows(api_identity(request), ACL_EVENT, ACL_WRITE, event.name)) {
                 api_reply_refusal(request, ACL_DENIED_TEXT);
                 return;
         }
@@ -69,15 +73,15 @@ void api_event_fire(struct http_request *request, void *app)
         }
         event.id = id;
         event.payload = (const uint8_t *)http_request_body(request, &event.payload_len);
-        if ((is_elsewhere ? events_check(&event, error)
-                          : events_fire(api->agent->events, &event, error)) < 0) {
+        if ((is_for_servers ? events_check(&event, error)
+                            : events_fire(api->agent->events, &event, error)) < 0) {
                 http_reply_text(request, 500, "%s", error);
                 return;
         }
         json_writer_init(&w, http_request_pretty(request));
         write_event(&w, &event);
-        if (is_elsewhere)
-                fire_at_consul(api, request, &event, &w);
+        if (is_for_servers)
+                fire_at_servers(api, request, &event, &w);
         else
                 http_reply_json(request, 200, &w);
 }

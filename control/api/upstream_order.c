@@ -1,6 +1,7 @@
 // Calls to Consul's servers that are no commands and whose answers carry nothing.
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "control/agent/remote.h"
 #include "control/api/read.h"
@@ -12,6 +13,7 @@
 struct order {
         struct http_request *request;
         struct upstream_call *call;
+        bool is_terse;             // a denial does not name the missing right
         struct json_writer answer; // empty for a reply without a body
 };
 
@@ -32,7 +34,10 @@ static void on_done(void *arg, const char *error, struct pack_slice body)
         http_request_on_cancel(order->request, NULL, NULL);
         if (error != NULL) {
                 json_writer_fini(&order->answer);
-                api_reply_refusal(order->request, error);
+                api_reply_refusal(order->request,
+                                  order->is_terse && strstr(error, ACL_DENIED_TEXT) != NULL
+                                      ? ACL_DENIED_TEXT
+                                      : error);
         } else if (order->answer.len > 0) {
                 http_reply_json(order->request, 200, &order->answer);
         } else {
@@ -49,6 +54,7 @@ void api_order_consul(const struct api *api, struct http_request *request, const
             .method = method, .timeout_ms = UPSTREAM_ANSWER_MS, .done = on_done, .arg = order};
 
         order->request = request;
+        order->is_terse = strcmp(method, "Internal.EventFire") == 0;
         if (take_answer != NULL)
                 order->answer = *take_answer;
         order->call = remote_call_json(api->agent, api_datacenter(api, request),

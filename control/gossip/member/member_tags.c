@@ -147,6 +147,8 @@ static void take_tag(struct pack_slice name, struct pack_slice value, struct mem
                 out->expect = number_of(value, INT32_MAX);
         else if (is_text(name, "rc_tm"))
                 out->reconnect_timeout_ms = duration_ms_of(value);
+        else if (is_text(name, "acls"))
+                out->acls = !is_text(value, "0"); // Consul has further values while they come up
         else if (is_text(name, "bootstrap"))
                 out->bootstrap = true;
         else if (is_text(name, "use_tls"))
