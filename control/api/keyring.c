@@ -14,6 +14,7 @@
 #include "control/base/text/json_text.h"
 #include "control/base/text/strconv.h"
 #include "control/gossip/member/members.h"
+#include "control/state/acl/identity.h"
 #include "control/wire/http/http.h"
 #include "control/wire/relay/relay.h"
 
@@ -218,13 +219,29 @@ static void move_failures(json_t *pool, json_t *lines)
         json_object_del(pool, "Partition");
 }
 
+// A client waits for its servers alone, so their verdict on the token is the whole outcome.
+static void pass_refusal(struct elsewhere *take_elsewhere, const char *error)
+{
+        struct asking *asking = take_elsewhere->asking;
+
+        asking->done(asking->arg, &(struct keyring_outcome){.error = error});
+        json_decref(asking->elsewhere);
+        free(asking);
+        free(take_elsewhere);
+}
+
 static void on_consul(void *arg, const char *error, struct pack_slice body)
 {
         struct msgpack_reader r = wire_reader_of(body);
-        json_t *answer = NULL, *lines = json_array(), *pool;
+        json_t *answer = NULL, *lines, *pool;
         struct elsewhere *elsewhere = arg;
         size_t i;
 
+        if (error != NULL && acl_is_refusal(error) && elsewhere->asking->agent->server == NULL) {
+                pass_refusal(elsewhere, error);
+                return;
+        }
+        lines = json_array();
         if (error != NULL || wire_get_json(&r, &answer) < 0)
                 json_array_append_new(
                     lines, json_sprintf("%s (LAN) error: %s", elsewhere->datacenter,
