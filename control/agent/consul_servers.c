@@ -100,7 +100,7 @@ static int propose(struct log_proposer *self, const struct command *command, pro
         struct log_proposer *to = servers->in_use ? upstream_proposer(servers->upstream)
                                                   : relay_proposer(servers->agent->relay);
 
-        if (!servers->in_use && rights_enforced(servers->agent))
+        if (!servers->in_use && rights_need_tokens(servers->agent))
                 return relay_propose_with_token(servers->agent->relay, command, done, arg);
         return propose_prepared(to, command, done, arg);
 }
@@ -200,7 +200,7 @@ static void read_node_as(struct local_catalog *self, const char *token, const ch
         struct reading *reading;
 
         // With ACLs the copy has only what the DNS token may read.
-        if (!servers->in_use && !rights_enforced(servers->agent)) {
+        if (!servers->in_use && !rights_need_tokens(servers->agent)) {
                 own->read_node(own, node, done, arg);
                 return;
         }

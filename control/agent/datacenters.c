@@ -215,7 +215,7 @@ static bool may_follow(const struct datacenters *all, const char *name)
 
         // With ACLs the other datacenter decides on each question, by the token of the agent that
         // asks.
-        return *name != '\0' && !rights_enforced(agent) &&
+        return *name != '\0' && !rights_need_tokens(agent) &&
                agent->config->dns.datacenter_idle_ms > 0 && agent->config->dns.allow_stale &&
                agent->relay != NULL && strcasecmp(name, agent->config->datacenter) != 0 &&
                !agent_asks_consul(agent, name) &&

@@ -309,6 +309,7 @@ void remote_call_stats(const struct agent *agent, struct relay_stats *out)
 
 size_t remote_members_changed(struct agent *agent)
 {
+        const bool needed_tokens = rights_need_tokens(agent);
         size_t alive;
 
         if (agent->consul_servers == NULL)
@@ -316,6 +317,8 @@ size_t remote_members_changed(struct agent *agent)
         follower_wake(agent->follower);
         alive = consul_servers_look(agent->consul_servers);
         own_rights_refresh(agent->own_rights);
+        if (rights_need_tokens(agent) != needed_tokens)
+                own_rights_follow_servers(agent);
         return alive;
 }
 

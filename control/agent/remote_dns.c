@@ -48,11 +48,11 @@ static void on_done(void *arg, enum relay_error error, const uint8_t *bytes, siz
 static void ask_lictor(struct asking *asking, uint8_t options, const struct dns_message *message)
 {
         const struct agent *agent = asking->agent;
-        struct relay_question question = {.kind = RELAY_DNS,
-                                          .datacenter =
-                                              agent->server != NULL ? asking->datacenter : "",
-                                          .repeatable = true,
-                                          .token = rights_enforced(agent) ? asking->secret : NULL};
+        struct relay_question question = {
+            .kind = RELAY_DNS,
+            .datacenter = agent->server != NULL ? asking->datacenter : "",
+            .repeatable = true,
+            .token = rights_need_tokens(agent) ? asking->secret : NULL};
         struct byte_buffer bytes = BYTE_BUFFER_INIT;
         uint8_t head[HEAD] = {options};
 

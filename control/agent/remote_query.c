@@ -379,7 +379,7 @@ static void *dns_ask(void *arg, const char *name, void (*done)(void *, const jso
                 return NULL;
         *asking = (struct dns_asking){.done = done, .arg = done_arg};
         // With ACLs a client may lack the query, or the instances that the query's token can read.
-        if (agent->server == NULL && rights_enforced(agent) &&
+        if (agent->server == NULL && rights_need_tokens(agent) &&
             (record == NULL || *record->query.token != '\0'))
                 asking->query = ask_own_server(agent, name, asking);
         else if (record != NULL)

@@ -8,6 +8,7 @@
 #include "control/agent/front/front.h"
 #include "control/agent/health/health_answers.h"
 #include "control/agent/remote.h"
+#include "control/agent/rights/own_rights.h"
 #include "control/agent/settings.h"
 #include "control/agent/tokens/tokens.h"
 #include "control/api/api.h"
@@ -187,6 +188,8 @@ static void take_over(struct reloading *reloading)
         reloading->zones = NULL;
         privileges_limit_dumps(agent->config);
         tokens_reload(agent->tokens);
+        if (rights_need_tokens(agent))
+                own_rights_follow_servers(agent);
         agent_judge_certificates(agent);
         config_list_unapplied(agent->config, reloading->fresh, warn_of_fixed_key, agent->log);
         warn_of_fixed_ports(agent, &reloading->fresh->dataplane);

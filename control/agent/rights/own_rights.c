@@ -72,14 +72,20 @@ static void on_query_rights(void *arg, const char *error)
                 publisher_renew_token_queries(own->agent->publisher);
 }
 
+// A client's copy has only what its DNS token may read, so its servers execute such queries.
+static const struct acl_identity *leave_to_servers(void *arg, const char *secret)
+{
+        (void)arg;
+        (void)secret;
+        return acl_nobody();
+}
+
 static const struct acl_identity *identity_of_query(void *arg, const char *secret)
 {
         struct own_rights *own = arg;
         struct query_token *token;
 
-        // A client's copy has only what its DNS token may read, so its servers execute such
-        // queries.
-        if (own->is_stopped || own->agent->server == NULL)
+        if (own->is_stopped)
                 return acl_nobody();
         for (token = own->query_tokens; token != NULL; token = token->next) {
                 if (acl_secrets_equal(token->hold.secret, secret))
@@ -119,10 +125,11 @@ static void on_dns_rights(void *arg, const char *error)
 {
         struct own_rights *own = arg;
         const struct agent *agent = own->agent;
-        const struct publisher_rights rights = {.identity = own->dns.identity,
-                                                .lacks_queries = agent->server == NULL,
-                                                .of_query = identity_of_query,
-                                                .arg = own};
+        const struct publisher_rights rights = {
+            .identity = own->dns.identity,
+            .lacks_queries = agent->server == NULL,
+            .of_query = agent->server != NULL ? identity_of_query : leave_to_servers,
+            .arg = own};
 
         // A flood of invented tokens must not switch DNS off.
         if (rights_is_busy(error))
@@ -189,6 +196,28 @@ static void on_timer(uv_timer_t *timer)
                 rights_hold_refresh(&token->hold);
 }
 
+// --- A client with ACLs off. Its servers filter the copy, and all of that is published.
+
+static void publish_unchecked(const struct agent *agent)
+{
+        const bool is_filtered = rights_need_tokens(agent);
+
+        publisher_set_rights(
+            agent->publisher,
+            &(struct publisher_rights){.lacks_queries = is_filtered,
+                                       .of_query = is_filtered ? leave_to_servers : NULL});
+        publisher_renew_token_queries(agent->publisher);
+}
+
+void own_rights_follow_servers(struct agent *agent)
+{
+        if (rights_enforced(agent) || agent->local == NULL)
+                return;
+        publish_unchecked(agent);
+        follower_restart(agent->follower);
+        local_sync(agent->local);
+}
+
 // --- Start and stop.
 
 static const char *token_for_local(void *agent, enum local_token which)
@@ -198,6 +227,11 @@ static const char *token_for_local(void *agent, enum local_token which)
                                              [LOCAL_TOKEN_CONFIGURED] = OWN_TOKEN_REGISTRATION};
 
         return rights_own_secret(agent, own[which]);
+}
+
+static bool needs_tokens(void *agent)
+{
+        return rights_need_tokens(agent);
 }
 
 static void warn_of_open_ports(const struct agent *agent)
@@ -216,9 +250,12 @@ void own_rights_start(struct agent *agent, struct local_options *options)
 
         options->own_token = token_for_local;
         options->token_arg = agent;
-        options->has_acls = rights_enforced(agent);
-        if (!options->has_acls)
+        options->has_acls = needs_tokens;
+        if (!rights_enforced(agent)) {
+                if (rights_need_tokens(agent))
+                        publish_unchecked(agent);
                 return;
+        }
         own = agent->own_rights = memory_get(sizeof(*own));
         *own =
             (struct own_rights){.agent = agent, .listener = {.changed = apply_secrets, .arg = own}};

@@ -18,6 +18,8 @@ void own_rights_start(struct agent *agent, struct local_options *options);
 void own_rights_stop(struct own_rights *own);
 /** Resolve the DNS token again, because servers may have become known. */
 void own_rights_refresh(struct own_rights *own);
+/** With ACLs off here: the servers have switched theirs, or this agent's tokens may be others. */
+void own_rights_follow_servers(struct agent *agent);
 /** After the loop has ended. */
 void own_rights_free(struct own_rights *take_own);
 

@@ -5,6 +5,7 @@
 // only.
 
 #include "control/agent/agent.h"
+#include "control/agent/consul_servers.h"
 #include "control/agent/tokens/tokens.h"
 #include "control/state/acl/identity.h"
 
@@ -14,6 +15,12 @@ bool rights_is_busy(const char *error);
 static inline bool rights_enforced(const struct agent *agent)
 {
         return tokens_enabled(agent->tokens);
+}
+
+/** Whether this agent is judged by its tokens: ACLs are on here, or at a client's servers. */
+static inline bool rights_need_tokens(const struct agent *agent)
+{
+        return rights_enforced(agent) || consul_servers_have_acls(agent->consul_servers);
 }
 
 /** Whether listing keys needs the right `list`. */
@@ -31,7 +38,7 @@ static inline const char *rights_own_secret(const struct agent *agent, enum own_
 /** A token for relay_question, which only servers with ACLs are sure to understand. */
 static inline const char *rights_relay_secret(const struct agent *agent, enum own_token which)
 {
-        return rights_enforced(agent) ? tokens_own(agent->tokens, which) : "";
+        return rights_need_tokens(agent) ? tokens_own(agent->tokens, which) : "";
 }
 
 // A resolution that may be under way. All zero: none is.

@@ -124,7 +124,8 @@ struct publisher_rights {
         struct acl_identity
             *identity;      /* acl_nobody(): the token does not resolve, and names fail */
         bool lacks_queries; /* the store has only some: unknown ones take the slow path */
-        /* The identity of a query's own token, borrowed; it must not call the publisher. */
+        /* The identity of a query's own token, borrowed; it must not call the publisher.
+           NULL: tokens do not count. */
         const struct acl_identity *(*of_query)(void *arg, const char *token);
         void *arg;
 };

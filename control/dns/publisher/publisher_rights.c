@@ -10,7 +10,7 @@ const struct acl_identity *publisher_identity(const struct publisher *p)
 const struct acl_identity *publisher_reader(const struct publisher *p,
                                             const struct catalog_query *query)
 {
-        if (p->rights.identity == NULL || query == NULL || *query->token == '\0')
+        if (p->rights.of_query == NULL || query == NULL || *query->token == '\0')
                 return p->rights.identity;
         return p->rights.of_query(p->rights.arg, query->token);
 }

@@ -118,7 +118,7 @@ static bool is_doubtful(const struct check_edge *edge)
 static bool has_token(const struct local_state *local, const struct check_edge *edge,
                       const char *token)
 {
-        return !local->options.has_acls ||
+        return !local_has_acls(local) ||
                acl_secrets_equal(local_token_of_check(local, edge->entry), token);
 }
 

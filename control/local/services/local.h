@@ -49,8 +49,8 @@ struct local_options {
         const struct tls_context *check_tls; // these two as in check_engine_options
         const char *check_server_name;
         const char *(*own_token)(void *token_arg, enum local_token which); // may be NULL
+        bool (*has_acls)(void *token_arg); // whether the catalog judges by tokens; may be NULL
         void *token_arg;
-        bool has_acls;
         // A predecessor's local_check_states(), borrowed until the first local_configure(); or
         // NULL.
         const json_t *inherited;

@@ -298,5 +298,6 @@ bool local_files_load_state(const struct local_state *local, const char *id, cha
 // local_push.c: the token in whose name a check is pushed; borrowed until a change.
 const char *local_token_of_check(const struct local_state *local,
                                  const struct local_check_entry *entry);
+bool local_has_acls(const struct local_state *local);
 
 #endif

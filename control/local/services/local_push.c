@@ -28,6 +28,11 @@ static const char *own_token(const struct local_state *local, enum local_token w
         return options->own_token != NULL ? options->own_token(options->token_arg, which) : "";
 }
 
+bool local_has_acls(const struct local_state *local)
+{
+        return local->options.has_acls != NULL && local->options.has_acls(local->options.token_arg);
+}
+
 static const char *token_of(const struct local_state *local, const json_t *definition,
                             bool from_config)
 {
@@ -198,7 +203,7 @@ void local_push_begin_register(const struct local_state *local, struct command *
         // Includes the node until the catalog's row is known to be this agent's.
         // With ACLs it is always pushed by itself, as a service's token may not write it.
         command->reg.skip_node_update =
-            local->node_pushed || (local->options.has_acls && !local->row_is_anothers);
+            local->node_pushed || (local_has_acls(local) && !local->row_is_anothers);
         command->reg.service = (struct catalog_service)CATALOG_SERVICE_INIT;
 }
 
