@@ -31,7 +31,8 @@ struct remote_query {
         struct byte_buffer message;         /* the request, the same for each datacenter */
         char *datacenters[DATACENTERS_MAX]; /* NULL: a peer, which only counts as asked */
         unsigned count, next, asked;
-        json_t *last; /* the latest answer */
+        json_t *last;       /* the latest answer */
+        bool tells_refusal; /* by DNS_FAILOVER_REFUSED */
         remote_query_done_fn done;
         void *arg;
 };
@@ -133,14 +134,22 @@ static void judge_answer(struct remote_query *query, json_t *take_body)
                 finish(query);
 }
 
+static json_t *refusal_for(const struct remote_query *query)
+{
+        return query->tells_refusal ? json_pack("{sb}", DNS_FAILOVER_REFUSED, true) : NULL;
+}
+
 static void on_done(void *arg, enum relay_error error, const uint8_t *bytes, size_t len)
 {
         struct relay_answer message;
         json_t *body = NULL;
 
-        if (error == RELAY_OK && relay_answer_decode(bytes, len, &message) == 0 &&
-            message.status == 200)
+        if (error != RELAY_OK || relay_answer_decode(bytes, len, &message) < 0)
+                message.status = 0;
+        if (message.status == 200)
                 body = json_loadb(message.body.text, message.body.len, 0, NULL);
+        else if (message.status == 403)
+                body = refusal_for(arg);
         judge_answer(arg, body);
 }
 
@@ -166,6 +175,8 @@ static void on_consul_done(void *arg, const char *error, struct pack_slice body)
         query->consul_call = NULL;
         if (error == NULL && query->shape != NULL)
                 answer = query->shape(query->arg, body);
+        else if (error != NULL && acl_is_refusal(error))
+                answer = refusal_for(query);
         else if (error != NULL || wire_get_json(&r, &answer) < 0)
                 answer = NULL;
         judge_answer(query, answer);
@@ -333,6 +344,7 @@ static struct remote_query *ask_own_server(struct agent *agent, const char *name
         query = make(agent, rights_own_secret(agent, OWN_TOKEN_DNS), on_dns_done, arg);
         if (query == NULL)
                 return NULL;
+        query->tells_refusal = true;
         query->datacenters[0] = strdup("");
         query->count = query->datacenters[0] != NULL;
         message.target = (struct relay_text){target, strlen(target)};

@@ -16,6 +16,15 @@
 #include "dataplane/plane/plane.h"
 #include "lictor/bytes.h"
 
+static bool is_refused(const struct dns_job *job)
+{
+        const struct publisher *publisher = job->resolver->config.publisher;
+        struct publisher_name name;
+
+        return publisher != NULL && dns_question_name(&job->query, &name) &&
+               publisher_refuses(publisher, job->identity, &name);
+}
+
 static struct dns_env make_env(const struct dns_job *job, bool answer_all)
 {
         const struct lictor_dataplane *dataplane = job->resolver->config.dataplane;
@@ -26,7 +35,8 @@ static struct dns_env make_env(const struct dns_job *job, bool answer_all)
             .now_s = (uint32_t)time(NULL),
             .transport = job->transport,
             .follow_aliases = true,
-            .mesh_names = job->query.action == DNS_SAY_VIRTUAL,
+            .mesh_names = job->query.action == DNS_SAY_VIRTUAL ||
+                          (job->query.action == DNS_SAY_CONNECT && is_refused(job)),
             .answer_all = answer_all,
             .when_stale = job->when_stale,
             .unreached = job->unreached,
@@ -138,6 +148,14 @@ static void finish_alone(struct dns_job *job)
         dns_job_chase_hosts(job);
 }
 
+static void finish_refused(struct dns_job *job)
+{
+        const struct dns_env env = make_env(job, true);
+
+        dns_answer_failed(&env, &job->message, &job->query);
+        dns_job_finish(job);
+}
+
 // Send on another name server's answer, cut to the client's limit.
 static void pass_on(struct dns_job *job, const uint8_t *answer, size_t len)
 {
@@ -177,6 +195,10 @@ static void on_failover(void *arg, const struct json_t *answer)
         struct svc_entry *entry = NULL;
 
         job->failover = NULL;
+        if (json_object_get(answer, DNS_FAILOVER_REFUSED) != NULL) {
+                finish_refused(job);
+                return;
+        }
         if (answer != NULL && dns_question_name(&job->query, &name))
                 entry =
                     publisher_compile_answer(job->resolver->config.publisher, name.name, answer);
@@ -284,6 +306,10 @@ static void resolve(struct dns_job *job)
         job->when_stale = DNS_STALE_ANSWER;
         if (job->query.action == DNS_SAY_VIRTUAL) {
                 resolve_virtual(job);
+                return;
+        }
+        if (is_refused(job)) {
+                finish_refused(job);
                 return;
         }
         if (dns_question_name(&job->query, &name) && name.kind == PUBLISHER_QUERY) {

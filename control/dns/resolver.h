@@ -32,6 +32,9 @@ struct dns_elsewhere {
         void (*cancel)(void *take_call);
 };
 
+/* The only member of an answer when the servers do not know the query's token. */
+#define DNS_FAILOVER_REFUSED "Refused"
+
 /* Prepared queries that select nothing here and name other datacenters. */
 struct dns_failover {
         void *arg;

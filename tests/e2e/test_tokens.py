@@ -256,6 +256,61 @@ class Outages(TokenCase):
         self.assertEqual(ask(secondary, "PUT", "kv/a", 1, token="invented")[0], 403)
 
 
+class LaxClients(TokenCase):
+    """The server denies; one client has ACLs off, the other allows by default."""
+    server_kind = e2e.Agent
+
+    @classmethod
+    def token(cls, name, rules):
+        put(cls.server, "acl/policy", {"Name": name, "Rules": rules})
+        return put(cls.server, "acl/token", {"Policies": [{"Name": name}]})["SecretID"]
+
+    @classmethod
+    def setUpClass(cls):
+        cls.server = cls.start("server", kind=cls.server_kind)
+        for i, service in enumerate(("web", "db"), 1):
+            put(cls.server, "catalog/register", {"Node": service, "Address": f"10.0.0.{i}", "Service": {"Service": service}})
+        tokens = {"agent": ROOT, "default": cls.token("web", 'service "web" { policy = "read" } node "web" { policy = "read" }')}
+        cls.off, cls.allowing = (cls.enterClassContext(e2e.Agent(settings(name, cls.server, server=False, acl=acl)))
+                                 for name, acl in (("off", {"enabled": False, "tokens": tokens}),
+                                                   ("allowing", {"default_policy": "allow"})))
+        for client in cls.off, cls.allowing:
+            assert e2e.eventually(lambda c=client: ask(c, "GET", "catalog/nodes")[0] == 200), client.log()
+
+    def test_the_servers_judge_events_and_the_keyring(self):
+        def names():
+            return {event["Name"] for event in ask(self.server, "GET", "event/list")[1]}
+        for client, name in (self.off, "one"), (self.allowing, "two"):
+            self.assertEqual(ask(client, "PUT", "event/fire/refused", token="anonymous"), (403, "Permission denied"))
+            self.assertEqual(ask(client, "GET", "operator/keyring", token="anonymous")[0], 403)
+            put(client, f"event/fire/{name}")
+        self.assertTrue(e2e.eventually(lambda: names() == {"one", "two"}), names())
+
+    def test_with_acls_off_a_registration_is_synced_with_its_token(self):
+        secret = self.token("mine", 'service "mine" { policy = "write" }')
+        for name in "theirs", "mine":
+            self.assertEqual(ask(self.off, "PUT", "agent/service/register", {"Name": name}, secret)[0], 200)
+        self.assertTrue(e2e.eventually(
+            lambda: list((ask(self.server, "GET", "catalog/node/off")[1] or {}).get("Services", ())) == ["mine"]))
+
+    def test_with_acls_off_dns_uses_the_agents_token(self):
+        for name, token, service in ("lent", ROOT, "db"), ("plain", "", "web"), ("lost", str(uuid.uuid4()), "web"):
+            ask(self.server, "POST", "query", {"Name": name, "Token": token, "Service": {"Service": service}})
+        for name, found in ("web.service", "10.0.0.1"), ("plain.query", "10.0.0.1"), ("lent.query", "10.0.0.2"):
+            self.assertEqual(self.off.dig_until([found], f"{name}.consul").data, [found], name)
+        self.assertEqual([self.off.dig(f"{name}.consul").status for name in ("db.service", "lost.query")],
+                         ["NXDOMAIN", "SERVFAIL"])
+        self.off.config["acl"]["tokens"]["default"] = ROOT
+        self.off.write("agent.json", self.off.config)
+        put(self.off, "agent/reload")
+        self.assertEqual(self.off.dig_until(["10.0.0.2"], "db.service.consul").data, ["10.0.0.2"])
+
+
+@needs_consul
+class LaxClientsOfConsul(LaxClients):
+    server_kind = Consul
+
+
 @needs_consul
 class Mixed(TokenCase):
     def check(self, primary_kind, other_kind):

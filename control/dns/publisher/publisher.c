@@ -68,16 +68,16 @@ void publisher_publish_dirty(struct publisher *p)
         p->stats.commits++;
 }
 
-// 1 for a query that may have an answer outside the table.
+// 1 for a query that may have an answer outside the table, be it the refusal of its token.
 static size_t is_open(const struct query_record *query)
 {
-        return query &&
-                       (publisher_query_is_slow(&query->query) || publisher_query_fails_over(query))
+        return query && (publisher_query_is_slow(&query->query) || *query->query.token != '\0' ||
+                         publisher_query_fails_over(query))
                    ? 1
                    : 0;
 }
 
-// Unknown queries go to the slow path only while there are templates or queries that fail over.
+// Unknown queries go to the slow path only while there are such queries.
 int publisher_set_zone(const struct publisher *p, const struct lictor_zone *configured)
 {
         struct lictor_zone zone = *configured;

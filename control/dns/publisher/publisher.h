@@ -136,6 +136,12 @@ void publisher_set_rights(struct publisher *p, const struct publisher_rights *ri
 const struct acl_identity *publisher_identity(const struct publisher *p);
 /** Publish the queries that have a token again, because of_query answers differently. */
 void publisher_renew_token_queries(struct publisher *p);
+/**
+ * Whether a name fails instead of being missing: a mesh name that may not be read, or a query whose
+ * own token does not resolve. @identity  NULL: the publisher's own.
+ */
+bool publisher_refuses(const struct publisher *p, const struct acl_identity *identity,
+                       const struct publisher_name *name);
 /** publisher_compile() for another identity; NULL: the publisher's own. */
 struct svc_entry *publisher_compile_as(struct publisher *p, struct acl_identity *identity,
                                        const struct publisher_name *name, bool wan);

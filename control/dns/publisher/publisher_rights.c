@@ -1,6 +1,7 @@
 // ACLs decide what is compiled into entries, so lookups do not know of them.
 
 #include "control/dns/publisher/publisher_internal.h"
+#include "control/state/query/query.h"
 
 const struct acl_identity *publisher_identity(const struct publisher *p)
 {
@@ -61,6 +62,21 @@ void publisher_renew_token_queries(struct publisher *p)
                         dirty_note(&p->dirty, p->store, &change);
         }
         publisher_flush(p);
+}
+
+bool publisher_refuses(const struct publisher *p, const struct acl_identity *identity,
+                       const struct publisher_name *name)
+{
+        const struct query_record *record;
+
+        if (name->kind == PUBLISHER_MESH)
+                return !acl_allows(identity != NULL ? identity : p->rights.identity, ACL_SERVICE,
+                                   ACL_READ, name->name);
+        if (name->kind != PUBLISHER_QUERY || p->rights.lacks_queries)
+                return false;
+        record = query_find(p->store, name->name);
+        return record != NULL && *record->query.token != '\0' &&
+               publisher_reader(p, &record->query) == acl_nobody();
 }
 
 struct svc_entry *publisher_compile_as(struct publisher *p, struct acl_identity *identity,
