@@ -68,11 +68,10 @@ static bool is_empty(const json_t *value)
 
 static bool test_value(const struct filter_node *node, const json_t *value)
 {
-        // For a key that a map lacks Consul fails ==, in and "is empty", and passes their
-        // opposites.
+        // For a key that a map lacks Consul fails ==, in and "is not empty", and passes the rest.
         if (value == NULL && node->in_map)
                 return node->op != FILTER_EQUAL && node->op != FILTER_IN &&
-                       node->op != FILTER_EMPTY;
+                       node->op != FILTER_NOT_EMPTY;
         switch (node->op) {
         case FILTER_EQUAL:
                 return is_equal(node, value);

@@ -143,10 +143,6 @@ static const char *map_claims(json_t *mappings, const json_t *claims,
         {
                 const json_t *claim = find_claim(claims, source);
 
-                // A selector takes a missing list for an empty one.
-                if (claim == NULL && convert == as_list)
-                        json_object_set_new(out, json_string_value(target), json_array());
-
                 if (claim != NULL &&
                     json_object_set_new(out, json_string_value(target), convert(claim)) < 0)
                         return source;
