@@ -87,18 +87,37 @@ const struct auth_type *auth_type_of(const json_t *method)
         return *type;
 }
 
-// Consul also takes a text for a list of one, a boolean or a number. returns  a new reference.
-static json_t *convert_text(const struct json_schema *schema, const char *name, json_t *value)
+// returns  a new reference: to the list itself, unless all its items are objects.
+static json_t *merge_objects(json_t *list)
+{
+        json_t *merged = json_object();
+
+        for (size_t i = 0; i < json_array_size(list); i++) {
+                if (json_object_update(merged, json_array_get(list, i)) < 0) {
+                        json_decref(merged);
+                        return json_incref(list);
+                }
+        }
+        return merged;
+}
+
+// Consul also takes a text for a list of one, a boolean or a number, and a list of maps, as HCL
+// gives it, for a map. returns  a new reference.
+static json_t *convert_loose(const struct json_schema *schema, const char *name, json_t *value)
 {
         const char *text = json_string_value(value);
         int64_t number;
         bool flag;
 
-        for (size_t i = 0; text != NULL && i < schema->field_count; i++) {
+        for (size_t i = 0; i < schema->field_count; i++) {
                 enum json_kind kind = schema->fields[i].kind;
 
                 if (!text_equal_fold(schema->fields[i].name, name))
                         continue;
+                if (kind == JSON_KIND_STRING_MAP && json_is_array(value))
+                        return merge_objects(value);
+                if (text == NULL)
+                        break;
                 if (kind == JSON_KIND_STRINGS)
                         return json_pack("[O]", value);
                 if (kind == JSON_KIND_BOOL && go_parse_bool(text, &flag))
@@ -127,7 +146,7 @@ json_t *auth_config_of(const json_t *method, struct acl_error *error)
         given = json_object();
         json_object_foreach(json_object_get(method, "Config"), name, value)
         {
-                json_object_set_new(given, name, convert_text(&type->schema, name, value));
+                json_object_set_new(given, name, convert_loose(&type->schema, name, value));
         }
         if (json_schema_apply(&type->schema, 0, given, &config, text) < 0) {
                 char key[128];

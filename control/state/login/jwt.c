@@ -78,6 +78,8 @@ const char *jwt_parse(const char *text, struct jwt *out)
         *out = (struct jwt){0};
         if (second == NULL || strchr(second + 1, '.') != NULL)
                 return "compact JWS format must have three parts";
+        if (strchr(text, '=') != NULL)
+                return "illegal base64 data: a JWT has no padding";
         text += strspn(text, " \t\r\n");
         out->header = decode_json(text, first, &out->arena);
         out->claims = decode_json(first + 1, second, &out->arena);

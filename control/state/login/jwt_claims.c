@@ -52,6 +52,26 @@ static const char *time_fault(const struct auth_attempt *attempt, const json_t *
                                    : NULL;
 }
 
+static bool is_text_or_none(const json_t *value)
+{
+        return value == NULL || json_is_null(value) || json_is_string(value);
+}
+
+// An audience that is no text would pass for none.
+static bool names_are_texts(const json_t *claims)
+{
+        const json_t *audience = json_object_get(claims, "aud");
+
+        for (size_t i = 0; i < json_array_size(audience); i++) {
+                if (!json_is_string(json_array_get(audience, i)))
+                        return false;
+        }
+        return (json_is_array(audience) || is_text_or_none(audience)) &&
+               is_text_or_none(json_object_get(claims, "iss")) &&
+               is_text_or_none(json_object_get(claims, "sub")) &&
+               is_text_or_none(json_object_get(claims, "jti"));
+}
+
 static const char *party_fault(const json_t *config, const json_t *claims, bool discovered)
 {
         const json_t *bound = json_object_get(config, "BoundAudiences"),
@@ -59,6 +79,8 @@ static const char *party_fault(const json_t *config, const json_t *claims, bool 
         const char *issuer = json_text(claims, "iss"),
                    *bound_issuer = json_text(config, "BoundIssuer");
 
+        if (!names_are_texts(claims))
+                return INVALID "aud, iss, sub and jti must be strings";
         if (discovered && strcmp(issuer, json_text(config, "OIDCDiscoveryURL")) != 0)
                 return "error validating signature: oidc: id token issued by a different provider";
         if (*bound_issuer != '\0' && strcmp(issuer, bound_issuer) != 0)
