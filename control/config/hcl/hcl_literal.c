@@ -6,12 +6,12 @@
 #include "control/base/text/strconv.h"
 #include "control/config/hcl/hcl_internal.h"
 
-// Go's escapes but for those of NUL and of single bytes beyond ASCII, which would not be text.
+// Go's escapes but for that of NUL. Those of single bytes have to add up to UTF-8.
 static size_t read_escape(const char *from, const char *end, char **out)
 {
         size_t len, used = go_unescape(from, (size_t)(end - from), *out, &len);
 
-        if (used == 0 || **out == '\0' || (len == 1 && (unsigned char)**out > 0x7f))
+        if (used == 0 || **out == '\0')
                 return 0;
         *out += len;
         return used;

@@ -68,7 +68,7 @@ static bool add(const struct parser *p, enum acl_resource resource, const char *
         return true;
 }
 
-// returns  "" when the field is absent, NULL when it is no string.
+// returns  "" when the field is absent or null, NULL when it is no string.
 static const char *field_of(json_t *body, const char *name)
 {
         const char *key, *found = "";
@@ -76,7 +76,7 @@ static const char *field_of(json_t *body, const char *name)
 
         json_object_foreach(body, key, value)
         {
-                if (strcasecmp(key, name) == 0)
+                if (strcasecmp(key, name) == 0 && !json_is_null(value))
                         found = json_string_value(value);
         }
         return found;
@@ -164,7 +164,8 @@ static bool parse_keyword(struct parser *p, json_t *value)
                 return true;
         if (acl_resource_has_names(p->rule.resource))
                 return each_block(p, value, parse_names);
-        return p->rule.is_prefix || parse_unnamed(p, json_string_value(value));
+        return p->rule.is_prefix || json_is_null(value) ||
+               parse_unnamed(p, json_string_value(value));
 }
 
 // HCL's JSON allows a comma before a closing bracket. returns  a copy without them, to be freed.

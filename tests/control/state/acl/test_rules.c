@@ -20,6 +20,9 @@ static const struct {
      ACL_DEFAULT_DENY, true},
     {"key_prefix { policy = \"read\" }", "key:read", "policy", ACL_DEFAULT_DENY, true},
     {"key_prefix { policy = \"read\" }", "key:read", "a", ACL_DEFAULT_DENY, false},
+    {"{\"operator\": null, \"service\": {\"a\": {\"policy\": \"read\", \"intentions\": null}}}",
+     "intention:read", "a", ACL_DEFAULT_DENY, true},
+    {"key \"\\xc3\\xa9\" { policy = \"read\" }", "key:read", "\xc3\xa9", ACL_DEFAULT_DENY, true},
     {"operator = \"write\"", "mesh:write", "", ACL_DEFAULT_DENY, true},
     {"operator = \"write\" peering = \"read\"", "peering:write", "", ACL_DEFAULT_DENY, false},
     {RULE(service, "w", write), "intention:read", "w", ACL_DEFAULT_DENY, true},
@@ -56,6 +59,8 @@ Test(acl_rules, an_invalid_policy_adds_no_rule)
             {"service \"a\" { policy = \"read\" intentions = \"x\" }",
              "Invalid service intentions"},
             {"key \"a\" {", "Failed to parse ACL rules: At 1:"},
+            {"key \"\\xc3\" { policy = \"read\" }", "Failed to parse"},
+            {"{\"key\": {\"a\": {\"policy\": null}}}", "Invalid key policy"},
             {"key = \"read\"", "Failed to parse"},
             {"{\"acl\": \"deny\", \"acl\": \"write\"}", "Failed to parse"},
         };
