@@ -4,6 +4,7 @@
 
 #include "control/agent/tokens/tokens_internal.h"
 #include "control/base/bytes/ascii.h"
+#include "control/base/text/strconv.h"
 #include "lictor/bytes.h"
 
 // Longer secrets are unknown without a question to the servers.
@@ -183,6 +184,15 @@ static struct acl_identity *make_recovery(const char *node)
         return identity;
 }
 
+static void log_fault(void *arg, const struct acl_fault *fault)
+{
+        const struct tokens *tokens = arg;
+
+        log_error(tokens->agent->log, "agent.acl",
+                  "tokens with %s have no rights, as its rules cannot be parsed: error=%s",
+                  fault->source, GO_QUOTED(fault->error.text));
+}
+
 static void make_identities(struct tokens *tokens)
 {
         enum acl_default fallback =
@@ -190,6 +200,8 @@ static void make_identities(struct tokens *tokens)
 
         tokens->compiler.datacenter = tokens->agent->config->datacenter;
         tokens->compiler.fallback = fallback;
+        tokens->compiler.on_fault = log_fault;
+        tokens->compiler.arg = tokens;
         acl_compiler_init(&tokens->compiler);
         tokens->unrestricted = acl_identity_create("", NULL, ACL_DEFAULT_MANAGE);
         tokens->anonymous = acl_identity_create(ACL_ANONYMOUS_ACCESSOR, NULL, fallback);

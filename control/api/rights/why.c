@@ -35,6 +35,9 @@ static void reply(const struct inquiry *inquiry, const struct acl_identity *subj
                 http_reply_text(inquiry->request, 400, "name must be UTF-8");
                 return;
         }
+        if (grant != NULL)
+                json_object_update_new(answer,
+                                       acl_grant_fault(grant, inquiry->agent->config->datacenter));
         json_object_set_new(
             answer, "Skipped",
             acl_grant_skipped(grant, inquiry->agent->config->datacenter, inquiry->resource, name));

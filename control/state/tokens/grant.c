@@ -3,6 +3,7 @@
 
 #include "control/base/bytes/memory.h"
 #include "control/base/text/json_text.h"
+#include "control/base/text/strconv.h"
 #include "control/state/tokens/grant.h"
 #include "control/state/tokens/templates.h"
 #include "lictor/siphash.h"
@@ -175,20 +176,22 @@ void acl_compiler_fini(struct acl_compiler *compiler)
         id_table_fini(&compiler->shared);
 }
 
-// returns  NULL for rules that cannot be parsed.
-static struct acl_authorizer *compile_policies(const json_t *policies)
+// returns  NULL for rules that cannot be parsed, and describes them in @fault.
+static struct acl_authorizer *compile_policies(const json_t *policies, struct acl_fault *fault)
 {
         struct acl_authorizer *authorizer = NULL;
         struct acl_rules rules = {0};
-        struct acl_error error;
         int ret = policies != NULL ? 0 : -1;
 
+        fault->source = NULL;
         for (size_t i = 0; ret == 0 && i < json_array_size(policies); i++) {
                 const json_t *policy = json_array_get(policies, i);
                 const char *text = json_text(policy, "Rules");
 
                 ret = acl_rules_parse(&rules, text, strlen(text), json_text(policy, "Source"),
-                                      &error);
+                                      &fault->error);
+                if (ret < 0)
+                        fault->source = json_text(policy, "Source");
         }
         if (ret == 0)
                 authorizer = acl_authorizer_compile(&rules);
@@ -210,19 +213,45 @@ static bool applies_in(const json_t *policy, const char *datacenter)
         return json_array_size(scope) == 0 || acl_list_find(scope, NULL, datacenter) != NULL;
 }
 
+// A grant's policies that apply in a datacenter, or those that do not. returns  a new array.
+static json_t *policies_in(const json_t *grant, const char *datacenter, bool applying)
+{
+        json_t *policies = acl_grant_policies(grant);
+
+        for (size_t i = json_array_size(policies); i-- > 0;) {
+                if (applies_in(json_array_get(policies, i), datacenter) != applying)
+                        json_array_remove(policies, i);
+        }
+        return policies;
+}
+
+json_t *acl_grant_fault(const json_t *grant, const char *datacenter)
+{
+        json_t *policies = policies_in(grant, datacenter, true), *verdict = NULL;
+        struct acl_fault fault;
+
+        acl_authorizer_release(compile_policies(policies, &fault));
+        if (fault.source != NULL)
+                verdict = json_pack(
+                    "{ss so ss}", "Source", fault.source, "Reason",
+                    json_sprintf(
+                        "this policy cannot be parsed, so the token has no rights at all: %s",
+                        GO_QUOTED(fault.error.text)),
+                    "Remedy", "update the rules of this policy, or take it from the token");
+        json_decref(policies);
+        return verdict;
+}
+
 json_t *acl_grant_skipped(const json_t *grant, const char *datacenter, enum acl_resource resource,
                           const char *name)
 {
-        json_t *policies = acl_grant_policies(grant), *text = NULL;
+        json_t *policies = policies_in(grant, datacenter, false), *text = NULL;
         struct acl_authorizer *authorizer;
         struct acl_identity *identity;
         const struct acl_rule *rule;
+        struct acl_fault fault;
 
-        for (size_t i = json_array_size(policies); i-- > 0;) {
-                if (applies_in(json_array_get(policies, i), datacenter))
-                        json_array_remove(policies, i);
-        }
-        authorizer = compile_policies(policies);
+        authorizer = compile_policies(policies, &fault);
         identity = acl_identity_create("", authorizer, ACL_DEFAULT_DENY);
         rule = acl_deciding_rule(identity, resource, name);
         if (rule != NULL)
@@ -236,17 +265,14 @@ json_t *acl_grant_skipped(const json_t *grant, const char *datacenter, enum acl_
 
 struct acl_identity *acl_compile(struct acl_compiler *compiler, const json_t *grant)
 {
-        json_t *policies = acl_grant_policies(grant);
+        json_t *policies = policies_in(grant, compiler->datacenter, true);
+        struct acl_fault fault;
         struct shared *shared;
         uint64_t hash = 0;
 
         for (size_t i = json_array_size(policies); i-- > 0;) {
                 const json_t *policy = json_array_get(policies, i);
 
-                if (!applies_in(policy, compiler->datacenter)) {
-                        json_array_remove(policies, i);
-                        continue;
-                }
                 hash = chain_hash(compiler, hash, json_text(policy, "Source"));
                 hash = chain_hash(compiler, hash, json_text(policy, "Rules"));
         }
@@ -257,8 +283,10 @@ struct acl_identity *acl_compile(struct acl_compiler *compiler, const json_t *gr
                         acl_compiler_init(compiler);
                 }
                 shared = memory_get(sizeof(*shared));
-                *shared = (struct shared){{.id = hash}, compile_policies(policies)};
+                *shared = (struct shared){{.id = hash}, compile_policies(policies, &fault)};
                 id_table_add(&compiler->shared, &shared->node);
+                if (fault.source != NULL && compiler->on_fault != NULL)
+                        compiler->on_fault(compiler->arg, &fault);
         }
         json_decref(policies);
         return acl_identity_create(json_text(holder_at(grant, 0), "AccessorID"), shared->authorizer,

@@ -26,11 +26,26 @@ json_t *acl_grant_policies(const json_t *grant);
 json_t *acl_grant_skipped(const json_t *grant, const char *datacenter, enum acl_resource resource,
                           const char *name);
 
+/**
+ * Explain a policy that cannot be parsed by Source, Reason and Remedy, as acl_explain() has them.
+ * returns  a new object; NULL when all can be.
+ */
+json_t *acl_grant_fault(const json_t *grant, const char *datacenter);
+
+/* Rules that cannot be parsed. Consul may have stored them. */
+struct acl_fault {
+        const char *source;
+        struct acl_error error;
+};
+
 /* Compiles grants. Those with equal rules share an authorizer. */
 struct acl_compiler {
         const char *datacenter;
         enum acl_default fallback;
         uint8_t key[16]; /* random */
+        /* Told once for each set of policies; may be NULL. @fault  borrowed until return. */
+        void (*on_fault)(void *arg, const struct acl_fault *fault);
+        void *arg;
         struct id_table shared;
 };
 
