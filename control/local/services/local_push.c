@@ -6,6 +6,7 @@
 #include "control/base/bytes/memory.h"
 #include "control/local/services/local_internal.h"
 #include "control/state/acl/identity.h"
+#include "control/state/tokens/model.h"
 
 // A running proposal. Its service or check is looked up by id when it is answered.
 struct push {
@@ -157,10 +158,22 @@ static void mark(uint32_t *pushed, uint32_t entry_generation, uint32_t push_gene
                 *pushed = entry_generation;
 }
 
-// Whether a check is registered together with its service: if it is neither pushed nor delayed.
-static bool goes_with_service(const struct local_check_entry *entry)
+// Whether a check is neither pushed nor delayed.
+static bool is_due(const struct local_check_entry *entry)
 {
         return entry->pushed != entry->generation && entry->push.slot == 0;
+}
+
+// A check with another token must not borrow the rights of its service's.
+static bool goes_with_service(const struct local_state *local,
+                              const struct local_check_entry *entry)
+{
+        const struct local_service_entry *service = entry->service;
+
+        return is_due(entry) &&
+               (!local_has_acls(local) ||
+                acl_secrets_equal(local_token_of_check(local, entry),
+                                  token_of(local, service->definition, service->from_config)));
 }
 
 static void on_service_pushed(void *arg, const struct fsm_result *result)
@@ -175,9 +188,12 @@ static void on_service_pushed(void *arg, const struct fsm_result *result)
                 if (service != NULL)
                         mark(&service->pushed, service->generation, push->generation);
                 for (struct local_check_entry *entry = service != NULL ? service->checks : NULL;
-                     entry != NULL; entry = entry->next_of_service)
-                        if (goes_with_service(entry))
+                     entry != NULL; entry = entry->next_of_service) {
+                        if (goes_with_service(local, entry))
                                 mark(&entry->pushed, entry->generation, push->generation);
+                        else if (is_due(entry) && !local->closing)
+                                local_push_check(local, entry, NULL, NULL);
+                }
         }
         finish(push);
 }
@@ -237,7 +253,7 @@ void local_push_service(struct local_state *local, const struct local_service_en
         command.reg.checks = checks;
         for (const struct local_check_entry *check = entry->checks; check != NULL;
              check = check->next_of_service)
-                if (goes_with_service(check))
+                if (goes_with_service(local, check))
                         checks[command.reg.check_count++] = check->record->check;
         propose_command(local->options.proposer, &command, on_service_pushed, push);
         free(checks);
