@@ -1,6 +1,7 @@
 #include <string.h>
 
 #include "control/api/consul/consul_internal.h"
+#include "control/base/text/json_text.h"
 
 // What this server does not have, such as gateways: methods refuse, or answer with empty lists in
 // the shape that Consul's agents expect.
@@ -26,10 +27,28 @@ static void require_gateway(const struct consul_read *read, struct store_error *
                                               .empty = (value)}
 
 EMPTY(consul_gateway_dump, "Dump", CONSUL_NIL);
-EMPTY(consul_gateway_intentions, "Intentions", CONSUL_EMPTY_ARRAY);
 EMPTY(consul_federation_states, "States", CONSUL_EMPTY_ARRAY);
 EMPTY(consul_federation_state, "State", CONSUL_NIL);
 EMPTY(consul_mesh_gateways, "DatacenterNodes", CONSUL_EMPTY_MAP);
+
+// The gateway is the first of Match.Entries.
+static void require_matched(const struct consul_read *read, struct store_error *error)
+{
+        struct msgpack_reader r =
+            wire_reader_of(wire_member(wire_member(read->call->args, "Match"), "Entries"));
+        json_t *entries;
+
+        if (wire_get_json(&r, &entries) < 0)
+                entries = NULL;
+        consul_read_require(read, ACL_SERVICE, ACL_READ,
+                            json_text(json_array_get(entries, 0), "Name"), error);
+        json_decref(entries);
+}
+
+const struct consul_read_kind consul_gateway_intentions = {.refuse = require_matched,
+                                                           .tables = CONSUL_TABLE(STORE_SERVICES),
+                                                           .pair = "Intentions",
+                                                           .empty = CONSUL_EMPTY_ARRAY};
 
 // Consul's secondary datacenters report their mesh gateways to the primary, and retry until it
 // agrees. A report of none leaves nothing to keep.

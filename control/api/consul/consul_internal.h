@@ -144,6 +144,7 @@ struct consul_waiting;
 
 // One reading of the store for a call.
 struct consul_read {
+        const struct consul_call *call;
         struct consul_service *service;
         const struct store *store;
         const struct consul_read_kind *kind;

@@ -229,7 +229,8 @@ static void begin_read(const struct consul_call *call, struct consul_read *read,
 static void proceed(struct consul_call *call, struct consul_waiting *waiting, bool may_wait)
 {
         bool is_filtered = false;
-        struct consul_read read = {.service = call->service,
+        struct consul_read read = {.call = call,
+                                   .service = call->service,
                                    .store = call->service->agent->store,
                                    .kind = call->method->what,
                                    .waiting = waiting,

@@ -23,7 +23,8 @@ json_t *acl_http_body(struct http_request *request, const struct json_schema *sc
         const char *body = http_request_body(request, &length);
         json_t *value;
 
-        if (json_schema_parse(schema, 0, body, length, false, &value, error) == 0)
+        if (json_schema_parse(schema, JSON_SCHEMA_EMPTY_ITEMS, body, length, false, &value,
+                              error) == 0)
                 return value;
         http_reply_text(request, 400, "%s: %s%s", context, error,
                         strstr(error, "unknown field \"Namespace\"") != NULL

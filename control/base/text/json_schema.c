@@ -265,9 +265,9 @@ static int objects_value(struct pass *pass, const struct json_field *field, cons
         }
         json_array_foreach(in, i, item)
         {
-                if (json_is_null(item))
+                if (json_is_null(item) && !(pass->flags & JSON_SCHEMA_EMPTY_ITEMS))
                         continue;
-                ret = object_value(pass, field, item, &child);
+                ret = member_value(pass, field, item, &child);
                 if (ret < 0 || json_array_append_new(*out, child) < 0)
                         goto drop;
         }

@@ -82,6 +82,13 @@ static size_t count_params(const char *target)
         return count;
 }
 
+// A secret with a NUL is an unknown one. It stays so with 0xff in its place, which no text holds.
+static void spoil_nuls(char *escaped)
+{
+        while ((escaped = strstr(escaped, "%00")) != NULL)
+                escaped[1] = escaped[2] = 'f';
+}
+
 static void parse_query(char *query, struct uri *out)
 {
         while (query != NULL && *query != '\0') {
@@ -97,6 +104,8 @@ static void parse_query(char *query, struct uri *out)
                 value = strchr(query, '=');
                 if (value != NULL)
                         *value++ = '\0';
+                if (value != NULL && strcmp(query, "token") == 0)
+                        spoil_nuls(value);
                 if (!unescape(query, true) || (value != NULL && !unescape(value, true))) {
                         out->query_is_broken = true;
                 } else if (*query != '\0' || value != NULL) {
