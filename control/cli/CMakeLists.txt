@@ -9,7 +9,7 @@ lictor_shell(ct_cli
     acl/objects.c
     acl/print.c
     acl/run.c
-    acl_why.c
+    acl/why.c
     agent_command.c
     agent_flags.c
     beat.c

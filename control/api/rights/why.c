@@ -22,12 +22,25 @@ struct inquiry {
         struct acl_call *call;
 };
 
+static bool is_about_tree(const struct inquiry *inquiry)
+{
+        return strcmp(api_param(inquiry->request, "operation"), ACL_OPERATION_TREE) == 0;
+}
+
+static bool is_allowed(const struct inquiry *inquiry, const struct acl_identity *subject)
+{
+        return (is_about_tree(inquiry) ? acl_allows_all : acl_allows)(
+            subject, inquiry->resource, inquiry->access, api_param(inquiry->request, "name"));
+}
+
 // @grant  the subject's, or NULL.
 static void reply(const struct inquiry *inquiry, const struct acl_identity *subject,
                   const json_t *grant)
 {
         const char *name = api_param(inquiry->request, "name");
-        json_t *answer = acl_explain(subject, inquiry->resource, inquiry->access, name);
+        json_t *answer = is_about_tree(inquiry)
+                             ? acl_explain_tree(subject, name)
+                             : acl_explain(subject, inquiry->resource, inquiry->access, name);
 
         if (json_object_set_new(answer, "AccessorID", json_string(acl_identity_accessor(subject))) <
             0) {
@@ -122,14 +135,14 @@ void api_acl_why(struct http_request *request, void *app)
         if (!acl_operation_parse(api_param(request, "operation"), &inquiry.resource,
                                  &inquiry.access)) {
                 http_reply_text(request, 400,
-                                "operation must be RESOURCE:read, RESOURCE:write or key:list");
+                                "operation must be RESOURCE:read, RESOURCE:write, key:list "
+                                "or " ACL_OPERATION_TREE);
                 return;
         }
         if (!api_check_read(app, request) ||
             (!is_self && !api_require(request, ACL_ACL, ACL_READ, "")))
                 return;
-        if (is_self && acl_allows(api_identity(request), inquiry.resource, inquiry.access,
-                                  api_param(request, "name")))
+        if (is_self && is_allowed(&inquiry, api_identity(request)))
                 reply(&inquiry, api_identity(request), NULL);
         else
                 read_token(&inquiry, api_secret(api, request));

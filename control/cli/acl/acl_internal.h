@@ -19,6 +19,7 @@ struct acl_run {
         json_t *kept;
         char *const *args; // after the flags
         int arg_count;
+        int status; // the exit status of an action that succeeds
 };
 
 typedef bool acl_action_fn(struct acl_run *run);

@@ -36,7 +36,7 @@ int acl_run_command(const struct flag_set *set, enum acl_kind kind, acl_action_f
                 succeeded = action(&run);
         json_decref(run.flags);
         json_decref(run.kept);
-        return succeeded ? 0 : 1;
+        return succeeded ? run.status : 1;
 }
 
 json_t *run_values(const struct acl_run *run, const char *name)

@@ -13,7 +13,7 @@ bool acl_operation_parse(const char *text, enum acl_resource *resource, enum acl
                 return false;
         snprintf(word, sizeof(word), "%.*s", (int)(colon - text), text);
         *resource = acl_resource_parse(word);
-        *access = acl_access_parse(colon + 1);
+        *access = strcmp(text, ACL_OPERATION_TREE) == 0 ? ACL_WRITE : acl_access_parse(colon + 1);
         return *resource != ACL_RESOURCE_COUNT && (*access == ACL_READ || *access == ACL_WRITE ||
                                                    (*access == ACL_LIST && *resource == ACL_KEY));
 }
@@ -67,7 +67,8 @@ static json_t *remedy_of(const struct acl_identity *identity, const struct acl_r
 {
         bool is_final = deciding != NULL && deciding->access == ACL_DENY &&
                         deciding->is_prefix == wanted->is_prefix &&
-                        deciding->resource == wanted->resource;
+                        deciding->resource == wanted->resource &&
+                        (!wanted->is_prefix || strcmp(deciding->name, wanted->name) == 0);
         json_t *rule = format_rule(identity, wanted), *text = NULL;
 
         if (rule != NULL)
@@ -89,6 +90,16 @@ static json_t *explain_wildcard(bool is_allowed, enum acl_access access)
                        : "set intentions in service_prefix \"\" and in all other service rules");
 }
 
+// @wanted  the rule that would allow it; NULL when it is allowed.
+static json_t *make_verdict(const struct acl_identity *identity, const struct acl_rule *rule,
+                            const char *reason, const struct acl_rule *wanted)
+{
+        return json_pack("{s:b, s:o, s:s, s:s, s:o}", "Allowed", wanted == NULL, "Rule",
+                         rule != NULL ? format_rule(identity, rule) : json_string(""), "Source",
+                         rule != NULL ? rule->source : "", "Reason", reason, "Remedy",
+                         wanted == NULL ? json_string("") : remedy_of(identity, rule, wanted));
+}
+
 json_t *acl_explain(const struct acl_identity *identity, enum acl_resource resource,
                     enum acl_access access, const char *name)
 {
@@ -98,9 +109,21 @@ json_t *acl_explain(const struct acl_identity *identity, enum acl_resource resou
 
         if (resource == ACL_INTENTION && strcmp(name, "*") == 0)
                 return explain_wildcard(is_allowed, access);
-        return json_pack("{s:b, s:o, s:s, s:s, s:o}", "Allowed", is_allowed, "Rule",
-                         rule != NULL ? format_rule(identity, rule) : json_string(""), "Source",
-                         rule != NULL ? rule->source : "", "Reason",
-                         reason_of(identity, rule, resource), "Remedy",
-                         is_allowed ? json_string("") : remedy_of(identity, rule, &wanted));
+        return make_verdict(identity, rule, reason_of(identity, rule, resource),
+                            is_allowed ? NULL : &wanted);
+}
+
+json_t *acl_explain_tree(const struct acl_identity *identity, const char *prefix)
+{
+        const struct acl_rule *rule = acl_deciding_rule_below(identity, ACL_KEY, ACL_WRITE, prefix);
+        struct acl_rule wanted = {
+            .resource = ACL_KEY, .access = ACL_WRITE, .is_prefix = true, .name = prefix};
+
+        if (rule == NULL || (rule->is_prefix && strlen(rule->name) <= strlen(prefix)))
+                return make_verdict(identity, rule, reason_of(identity, rule, ACL_KEY),
+                                    acl_allows_all(identity, ACL_KEY, ACL_WRITE, prefix) ? NULL
+                                                                                         : &wanted);
+        wanted.is_prefix = rule->is_prefix;
+        wanted.name = rule->name;
+        return make_verdict(identity, rule, "this rule protects a part of the tree", &wanted);
 }

@@ -7,7 +7,11 @@
 
 #include "control/state/acl/identity.h"
 
-/** Parse "service:write". returns  false when that names no right. */
+// The right to write every key that begins with a name, which deleting a tree needs.
+#define ACL_OPERATION_TREE "key:write-prefix"
+
+/** Parse "service:write"; ACL_OPERATION_TREE gives key:write. returns  false when that names no
+ * right. */
 bool acl_operation_parse(const char *text, enum acl_resource *resource, enum acl_access *access);
 
 /**
@@ -17,5 +21,7 @@ bool acl_operation_parse(const char *text, enum acl_resource *resource, enum acl
  */
 json_t *acl_explain(const struct acl_identity *identity, enum acl_resource resource,
                     enum acl_access access, const char *name);
+/** Likewise for ACL_OPERATION_TREE. Of several rules in the way, the first is named. */
+json_t *acl_explain_tree(const struct acl_identity *identity, const char *prefix);
 
 #endif

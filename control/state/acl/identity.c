@@ -146,6 +146,26 @@ const struct acl_rule *acl_deciding_rule(const struct acl_identity *identity,
         return rule;
 }
 
+const struct acl_rule *acl_deciding_rule_below(const struct acl_identity *identity,
+                                               enum acl_resource resource, enum acl_access access,
+                                               const char *prefix)
+{
+        const struct acl_rule *above, *rules;
+        size_t count;
+
+        if (identity == NULL)
+                return NULL;
+        above = acl_authorizer_match_prefix(identity->authorizer, resource, prefix);
+        if (!grants(identity, above, resource, access))
+                return above;
+        rules = acl_authorizer_below(identity->authorizer, resource, prefix, &count);
+        for (size_t i = 0; i < count; i++) {
+                if (!grants(identity, &rules[i], resource, access))
+                        return &rules[i];
+        }
+        return above;
+}
+
 bool acl_allows(const struct acl_identity *identity, enum acl_resource resource,
                 enum acl_access access, const char *name)
 {

@@ -55,6 +55,10 @@ bool acl_is_management(const struct acl_identity *identity);
 /** The rule by which acl_allows() decides; NULL when the default does. */
 const struct acl_rule *acl_deciding_rule(const struct acl_identity *identity,
                                          enum acl_resource resource, const char *name);
+/** Likewise for acl_allows_all(): the first rule that stands in the way, or else the prefix's. */
+const struct acl_rule *acl_deciding_rule_below(const struct acl_identity *identity,
+                                               enum acl_resource resource, enum acl_access access,
+                                               const char *prefix);
 
 /** acl_allows(), which also sets @error when it returns false. */
 bool acl_require(const struct acl_identity *identity, enum acl_resource resource,
