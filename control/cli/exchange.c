@@ -216,15 +216,17 @@ static int make_headers(struct exchange *x, const struct client_options *options
         char line[512], text[256];
         int ret;
 
-        // A file given as a flag beats the environment's token, and a token given as one beats all.
-        if (path != NULL && options->token == NULL) {
+        // Flags beat the environment, and on either level a file, unless it is empty, beats a
+        // token.
+        if (path != NULL && (path == options->token_file || options->token == NULL)) {
                 ret = read_token(path, text);
                 if (ret < 0) {
                         snprintf(error, error_size, "Error loading token file: open %s: %s", path,
                                  why_unread(ret));
                         return -EINVAL;
                 }
-                token = text;
+                if (*text != '\0')
+                        token = text;
         }
         if (token != NULL) {
                 snprintf(line, sizeof(line), "X-Consul-Token: %s", token);

@@ -406,6 +406,10 @@ class Environment(TestCase):
                                       ({"HTTP_TOKEN_FILE": token}, [], "X-Consul-Token: from-a-file\r\n"),
                                       ({"HTTP_TOKEN": "t"}, ["-token=u"], "X-Consul-Token: u\r\n"),
                                       ({"HTTP_TOKEN": "t"}, ["-token-file", token], "X-Consul-Token: from-a-file\r\n"),
+                                      ({}, ["-token=u", "-token-file", token], "X-Consul-Token: from-a-file\r\n"),
+                                      ({"HTTP_TOKEN_FILE": token}, ["-token=u"], "X-Consul-Token: u\r\n"),
+                                      ({"HTTP_TOKEN": "t"}, ["-token-file", os.devnull], "X-Consul-Token: t\r\n"),
+                                      ({"HTTP_TOKEN": "t", "HTTP_TOKEN_FILE": os.devnull}, [], "X-Consul-Token: t\r\n"),
                                       ({"HTTP_AUTH": "me:secret"}, [], "Authorization: Basic bWU6c2VjcmV0\r\n"),
                                       ({"NAMESPACE": "team"}, [], "GET /v1/catalog/datacenters?ns=team "),
                                       ({"HTTP_ADDR": f"http://127.0.0.1:{listener.port}/"}, [], "GET /v1/catalog/")):

@@ -1,5 +1,6 @@
 // From flags to the members of an object.
 
+#include "control/base/text/duration.h"
 #include "control/base/text/json_read.h"
 #include "control/cli/acl/acl_internal.h"
 #include "control/config/hcl/hcl.h"
@@ -25,7 +26,12 @@ static void set_texts(const struct acl_run *run, json_t *object)
         for (size_t i = 0; i < ARRAY_LEN(members); i++) {
                 const char *flag = members[i][0], *value = run_flag(run, flag);
                 bool may_clear = run->kind == ACL_POLICIES || strcmp(flag, "selector") == 0;
+                int64_t ns;
 
+                // As in Consul, only -no-merge removes a TTL.
+                if (strcmp(flag, "max-token-ttl") == 0 && duration_parse(value, &ns) == 0 &&
+                    ns == 0)
+                        continue;
                 if (*value != '\0' || (may_clear && run_values(run, flag) != NULL))
                         json_object_set_new(object, members[i][1], json_string(value));
         }
