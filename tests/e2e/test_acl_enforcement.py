@@ -393,6 +393,33 @@ class Enforcement(TestCase):
         self.assertResolves("shop.service.consul", [])
         self.assertHealth(b"shop", 503)
 
+    def test_dns_fails_for_what_a_token_is_refused(self):
+        own = self.token(rule("node_prefix", "", "read") + rule("service", "fleeting", "read"))
+        self.register("f1", "fleeting", "10.7.0.1")
+        self.root("POST", "/v1/query", {"Name": "fleeting", "Token": own, "Service": {"Service": "fleeting"}})
+        self.assertResolves("fleeting.query.consul", ["10.7.0.1"])
+        self.root("DELETE", "/v1/acl/token/" + json.loads(ask(self.leader, own, "GET", "/v1/acl/token/self")[1])["AccessorID"])
+        for agent in self.agents:
+            self.assertTrue(eventually(lambda: agent.dig("fleeting.query.consul").status == "SERVFAIL"))
+            self.assertEqual([agent.dig(f"{name}.consul").status for name in ("hidden.connect", "none.query")],
+                             ["SERVFAIL", "NXDOMAIN"])
+
+    def test_the_intentions_of_a_gateway_need_the_right_to_read_it(self):
+        token = self.token(rule("service", "gate", "read"))
+        with Plain(self.port) as rpc:
+            for name, error in ("gate", "^$"), ("hidden", "^Permission denied"):
+                args = {"Token": token, "Match": {"Type": "destination", "Entries": [{"Name": name}]}}
+                self.assertRegex(rpc.ask("Internal.GatewayIntentions", args)[0]["Error"], error)
+
+    def test_a_configured_check_does_not_borrow_the_token_of_its_service(self):
+        token = self.token(rule("service", "lender", "write"))
+        checks = [{"id": name, "name": name, "ttl": "1h", "service_id": "lender", "token": secret}
+                  for name, secret in (("borrower", ""), ("owner", ROOT))]
+        agent = self.start("lender", {"agent": ROOT}, server=False, bootstrap=False, retry_join=[self.gossip],
+                           services=[{"name": "lender", "token": token}], checks=checks)
+        self.assertLogged("Syncing check failed", agent)
+        self.assertTrue(eventually(lambda: [c["CheckID"] for c in self.root("GET", "/v1/health/checks/lender")] == ["owner"]))
+
     def test_a_registration_is_synced_with_its_own_token(self):
         token = self.token(rule("service", "own", "write"))
         for agent in self.agents:
@@ -484,12 +511,30 @@ class Enforcement(TestCase):
                               for side in ("Upstreams", "Downstreams")], sides)
             self.assertEqual((body["Protocol"], body["FilteredByACLs"]), ("tcp", token != ROOT))
 
+    def test_a_stored_policy_that_does_not_parse_is_named(self):
+        token = self.token("")
+        policy = self.root("GET", f"/v1/acl/policy/name/{token}")
+        # Consul takes a repeated key, so its snapshots may hold one.
+        stored = json.dumps({**policy, "Rules": '{"acl": "read", "acl": "read"}'})
+        self.relay("PROPOSE", ROOT, b"\2\x0d" + pack({"Ops": [[0, 0, ["acl-policy", policy["ID"], stored]]]}))
+        answer = json.loads(ask(self.leader, token, "GET", "/v1/acl/why?operation=acl:read")[1])
+        self.assertEqual((answer["Allowed"], answer["Source"]), (False, f'policy "{token}"'))
+        self.assertRegex(answer["Reason"], "cannot be parsed.*duplicate")
+        self.assertLogged(f'tokens with policy "{token}" have no rights', self.leader)
+
     def test_why_names_the_rule_and_the_remedy(self):
-        token = self.token(rule("key_prefix", "a/", "read") + rule("key", "a/x", "deny"))
+        token = self.token(rule("key_prefix", "a/", "read") + rule("key", "a/x", "deny") +
+                           rule("key_prefix", "b/", "write") + rule("key", "b/x", "read"))
         accessor = json.loads(ask(self.leader, token, "GET", "/v1/acl/token/self")[1])["AccessorID"]
         for caller, words, status, text in (
                 (token, "self key:read a/b", 0, 'key_prefix "a/" { policy = "read" }'),
                 (token, "self key:write a/b", 2, 'add key "a/b" { policy = "write" }'),
+                (token, "self key:write-prefix a/", 2, 'add key_prefix "a/" { policy = "write" }'),
+                (token, "self key:write-prefix b/", 2, 'add key "b/x" { policy = "write" }'),
+                (token, "self key:write-prefix b/y", 0, 'key_prefix "b/"'),
+                (ROOT, f"-format=json {accessor[:13]} key:read a/x", 2, f'"AccessorID": "{accessor}"'),
+                (ROOT, f"-token-file={self.leader.write('root', ROOT)} {token} key:read a/x", 2, accessor),
+                (ROOT, "nonsense operator:read", 1, "No such token ID with prefix"),
                 (token, "self key:read a/x", 2, "replace every such deny rule"),
                 (ROOT, f"{accessor} key:read a/x", 2, f'policy "{token}"'),
                 (ROOT, "anonymous operator:read", 2, "the default policy is deny"),

@@ -8,7 +8,8 @@ import subprocess
 
 import lictor_e2e as e2e
 from identity_providers import AWS_KEY, AWS_ROLE, AWS_SECRET, Key, Provider
-from test_tokens import TokenCase, ask, put
+from test_tokens import ROOT, TokenCase, ask, put
+from test_why import lictor
 
 SUBJECT = {"ClaimMappings": {"sub": "name"}}
 
@@ -99,6 +100,39 @@ class Logins(TokenCase):
         secret = ask(self.agent, "POST", "acl/login", {"AuthMethod": "m", "BearerToken": self.key.jwt()})[1]["SecretID"]
         for name, status in (("web", 200), ("db", 403)):
             self.assertEqual(ask(self.agent, "PUT", "agent/service/register", {"Name": name}, secret)[0], status)
+
+    def test_a_missing_list_claim_is_absent_and_empty(self):
+        config = {**SUBJECT, "JWTValidationPubKeys": [self.key.pem], "ListClaimMappings": {"groups": "groups"}}
+        bearers = self.key.jwt(), self.key.jwt(groups=["staff"])
+        for selector, admitted in (('"groups" in list and "contractor" not in list.groups', [False, True]),
+                                   ("list.groups is empty", [True, False]), ("list.groups is not empty", [False, True]),
+                                   ("list.unmapped is empty", [True, True])):
+            self.method("jwt", config, Selector=selector)
+            self.assertEqual([self.login(bearer) == "web" for bearer in bearers], admitted, selector)
+
+    def test_mappings_may_be_lists_and_a_jwt_has_no_padding(self):
+        self.method("jwt", {"ClaimMappings": [{"sub": "name"}, {"a": "b"}], "ListClaimMappings": [],
+                            "JWTValidationPubKeys": [self.key.pem]})
+        self.assertEqual(self.login(self.key.jwt()), "web")
+        self.assertRegex(self.login(self.key.jwt() + "=="), "^500 .*base64")
+
+    def acl(self, *words):
+        result = lictor(self.agent, "acl", *words, "-format=json", "-token", ROOT)
+        return result.stderr if result.returncode else json.loads(result.stdout)
+
+    def test_flags_make_a_kubernetes_method_and_its_rule(self):
+        reviewer, create = self.key.jwt(), ("auth-method", "create", "-name=k", "-type=kubernetes", "-max-token-ttl=5m")
+        flags = ["-kubernetes-host", self.https.url, "-kubernetes-ca-cert", "@" + self.agent.write("ca", self.https.ca),
+                 "-kubernetes-service-account-jwt", reviewer]
+        self.assertIn("'-kubernetes-service-account-jwt'", self.acl(*create, *flags[:4]))
+        self.assertIn("Cannot use", self.acl(*create, *flags, "-config={}"))
+        config = {"Host": self.https.url, "CACert": self.https.ca, "ServiceAccountJWT": reviewer}
+        self.assertEqual(self.acl(*create, *flags)["Config"], config)
+        changed = self.acl("auth-method", "update", "-name=k", "-kubernetes-host", self.http.url, "-max-token-ttl=0s")
+        self.assertEqual((changed["Config"], changed["MaxTokenTTL"]), ({**config, "Host": self.http.url}, "5m0s"))
+        rule = self.acl("binding-rule", "create", "-method=k", "-bind-type=templated-policy",
+                        "-bind-name=builtin/service", "-bind-vars", "name=${serviceaccount.name}")
+        self.assertEqual(list(rule["BindVars"].values()), ["${serviceaccount.name}"])
 
     def test_kubernetes_reviews_the_token(self):
         self.https.reviewer = self.key.jwt(sub="reviewer")

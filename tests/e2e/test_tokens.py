@@ -161,6 +161,21 @@ class Cluster(TokenCase):
         for text in ("", "{", "a {", "Policy {}", "TemplatedPolicy = 1"):
             self.assertIn("bad.hcl:", self.acl("token", "create", "-templated-policy-file", self.leader.write("bad.hcl", text)))
 
+    def test_templated_policies_are_listed_and_read(self):
+        def text(*words):
+            result = lictor(self.client, "acl", "templated-policy", *words, "-token", ROOT)
+            return result.stdout + result.stderr
+        self.assertEqual(text("list").split(), list(self.acl("templated-policy", "list")))
+        self.assertIn("builtin/dns\n", text("list"))
+        self.assertRegex(text("read", "-name=builtin/service"), "(?s)Name: String - Required.* -var name:api\n$")
+        self.assertRegex(text("read", "-name=builtin/dns", "-meta"), "(?s)variables: None.*Raw Template:.*query_prefix")
+        self.assertEqual(self.acl("templated-policy", "read", "-name=builtin/node")["TemplateName"], "builtin/node")
+        self.assertIn("builtin/none", self.acl("templated-policy", "read", "-name=builtin/none"))
+        self.assertIn("Must specify", text("read"))
+
+    def test_a_null_link_is_refused(self):
+        self.assertEqual(ask(self.leader, "PUT", "acl/token", {"Policies": [None]}), (500, 'No such ACL policy with name ""'))
+
     def test_of_concurrent_writers_one_gets_each_name(self):
         with concurrent.futures.ThreadPoolExecutor(24) as pool:
             answers = list(pool.map(lambda i: ask(self.all[i % 3], "PUT", "acl/policy", {"Name": f"p{i // 3}"}),
@@ -194,7 +209,7 @@ class Cluster(TokenCase):
 
     def test_odd_secrets_are_unknown(self):
         for agent in self.all:
-            for secret in (ROOT.upper(), ROOT[:-1], "%ff%fe", "x" * 100000, "%3Chidden%3E", "manage"):
+            for secret in (ROOT.upper(), ROOT[:-1], "%ff%fe", ROOT + "%00x", "x" * 100000, "%3Chidden%3E", "manage"):
                 self.assertEqual(ask(agent, "GET", "agent/self", token=secret)[0], 403, secret[:40])
 
     def test_acl_why_knows_global_tokens_in_every_datacenter(self):
@@ -206,7 +221,7 @@ class Cluster(TokenCase):
         self.assertIn("default policy is deny", why(self.asking, "anonymous"))
         for operand in token["AccessorID"], token["SecretID"]:
             self.assertRegex(why(self.leader, operand), f'Skipped: +policy "{policy["Name"]}" of role .* dc1')
-        for operand in put(self.leader, "acl/token", {"Local": True})["AccessorID"], "nonsense":
+        for operand in put(self.leader, "acl/token", {"Local": True})["AccessorID"], str(uuid.uuid4()):
             self.assertIn("no valid token", why(self.asking, operand))
 
     def test_an_invalid_name_is_quoted(self):
@@ -224,6 +239,18 @@ class Cluster(TokenCase):
 
 
 class Outages(TokenCase):
+    def test_the_older_keys_rule_a_client_without_servers(self):
+        older = {"server": False, "bootstrap": False, "leave_on_terminate": False, "acl_datacenter": "dc1",
+                 "acl_default_policy": "deny", "acl_agent_master_token": "rescue",
+                 "performance": {"rpc_hold_timeout": "100ms"}}
+        for policy, status in ("allow", 200), ("deny", 403):
+            with e2e.Agent({**older, "acl_down_policy": policy}) as client:
+                self.assertEqual([ask(client, "GET", "agent/self", token=t)[0] for t in ("rescue", "other")], [200, status])
+
+    def test_with_acls_off_an_event_needs_no_server(self):
+        with e2e.Agent({"server": False, "bootstrap": False, "leave_on_terminate": False}) as client:
+            self.assertEqual([put(client, "event/fire/alone")["ID"]], [e["ID"] for e in ask(client, "GET", "event/list")[1]])
+
     def test_late_news_of_a_change_leaves_the_rights_that_have_it(self):
         server = self.start("server")
         client = self.start("client", server, server=False, performance={"rpc_hold_timeout": "100ms"})
