@@ -175,8 +175,24 @@ STAGE uint32_t look_up_sources(struct guard *restrict g, const struct flat_addre
         return denied;
 }
 
-// take_cookie() for queries whose only option is a cookie of a usual size.
-// returns  the others of the set.
+// returns  the size of a cookie that ends a query as its only option; 0 for any other query.
+static uint16_t usual_cookie_size(const struct dns_message *message)
+{
+        const unsigned room =
+            message->capacity < DNS_UDP_PLAIN_MAX ? message->capacity : DNS_UDP_PLAIN_MAX;
+
+        // The query has to fit the capacity that is left.
+        if (message->length + COOKIE_ROOM > room)
+                return 0;
+        if (envelope_ends_with_option(message, COOKIE_OPTION, COOKIE_SIZE))
+                return COOKIE_SIZE;
+        return envelope_ends_with_option(message, COOKIE_OPTION, COOKIE_CLIENT_SIZE)
+                   ? COOKIE_CLIENT_SIZE
+                   : 0;
+}
+
+// take_cookie() without an edit of the query. One that only seems to end in a cookie gains nothing:
+// those bytes prove its source only if they are signed for it. returns  the others of the set.
 STAGE uint32_t take_usual_cookies(struct guard *restrict g, struct dns_message messages[],
                                   const struct flat_address clients[],
                                   struct guard_tickets *restrict tickets, uint32_t set)
@@ -187,22 +203,19 @@ STAGE uint32_t take_usual_cookies(struct guard *restrict g, struct dns_message m
         for (uint32_t left = set; left != 0; left &= left - 1) {
                 const int i = __builtin_ctz(left);
                 struct dns_message *message = &messages[i];
-                const unsigned opt = envelope_find_sole_option(message, COOKIE_OPTION);
-                const unsigned at = opt + DNS_OPT_LENGTH + DNS_OPTION_HEADER;
-                const uint16_t size = (uint16_t)(message->length - at);
-                struct guard_cookie *cookie = &tickets->cookies[i];
+                const uint16_t size = usual_cookie_size(message);
+                const unsigned at = message->length - size;
 
-                if (opt == 0 || (size != COOKIE_CLIENT_SIZE && size != COOKIE_SIZE))
+                if (size == 0)
                         continue;
                 taken |= 1u << i;
+                tickets->cookies[i].is_in_query = true;
                 *job++ = (struct cookie_job){.client = clients[i],
                                              .given = message->data + at,
-                                             .reply = cookie->bytes,
+                                             .reply = tickets->cookies[i].bytes,
                                              .length = size};
-                cookie->sum_change =
-                    (uint16_t)~checksum_fold(sum_of_cookie(opt, message->data + at, size));
-                envelope_end_options(message, opt, opt + DNS_OPT_LENGTH);
-                reserve_cookie(message, opt, DNS_UDP, cookie);
+                reserve_cookie(message, at - DNS_OPTION_HEADER - DNS_OPT_LENGTH, DNS_UDP,
+                               &tickets->cookies[i]);
         }
         if (taken == 0)
                 return set;

@@ -2,6 +2,8 @@
 
 #include <string.h>
 
+#include "dataplane/dns/dns_name.h"
+
 #define AT_QUESTIONS   4u
 #define AT_ANSWERS     6u
 #define AT_AUTHORITIES 8u

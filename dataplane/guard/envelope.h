@@ -4,7 +4,6 @@
 /** Edits of a message's question and EDNS record, whoever wrote the records between them. */
 
 #include "dataplane/dns/dns_burst.h"
-#include "dataplane/dns/dns_name.h"
 #include "dataplane/dns/dns_plain.h"
 
 /* Offsets in a message. */
@@ -17,22 +16,20 @@ struct envelope {
 struct envelope envelope_read(const struct dns_message *message);
 
 /**
- * envelope_read() and envelope_find_option() for the usual query with an option: one question, and
- * an OPT record of version 0 with that option alone.
- * returns  the offset of the OPT record; 0 for any other message.
+ * Whether a query with one question ends like an OPT record of version 0 whose only option has this
+ * code and size. No name is walked, so these bytes may also be the data of something else.
  */
-static inline unsigned envelope_find_sole_option(const struct dns_message *message, uint16_t code)
+static inline bool envelope_ends_with_option(const struct dns_message *message, uint16_t code,
+                                             uint16_t size)
 {
-        const uint8_t *data = message->data;
-        const unsigned length = message->length;
-        const unsigned name_end = dns_name_skip(data, length, DNS_HEADER_LENGTH);
-        const unsigned opt = name_end + 4, option = opt + DNS_OPT_LENGTH;
+        const unsigned length = DNS_OPT_LENGTH + DNS_OPTION_HEADER + size;
+        const uint8_t *opt;
 
-        if (name_end == 0 || option + DNS_OPTION_HEADER > length ||
-            !dns_plain_has_header(data, 1) || !dns_plain_is_edns(data + opt, length - opt) ||
-            load_be16(data + option) != code)
-                return 0;
-        return opt;
+        if (message->length < DNS_HEADER_LENGTH + 5 + length)
+                return false;
+        opt = message->data + message->length - length;
+        return load_be32(opt + DNS_OPT_LENGTH) == ((uint32_t)code << 16 | size) &&
+               dns_plain_has_header(message->data, 1) && dns_plain_is_edns(opt, length);
 }
 
 /** returns  the offset of the first option with this code, or 0. */

@@ -22,8 +22,8 @@ struct guard {
 /* The cookie that an answer is to get. */
 struct guard_cookie {
         uint8_t bytes[COOKIE_SIZE];
-        uint16_t limit;      /* of the answer's size with it; 0: it gets none */
-        uint16_t sum_change; /* as a message's, by taking out the query's cookie; 0: not known */
+        uint16_t limit;   /* of the answer's size with it; 0: it gets none */
+        bool is_in_query; /* the query's own was left in it, so that its checksum still holds */
 };
 
 /* What is kept of a query until its answer. A zeroed ticket releases any answer as it is. */
@@ -79,7 +79,11 @@ static inline void guard_tickets_set(struct guard_tickets *tickets, size_t i,
         }
 }
 
-/** guard_admit() for 1 to SVC_BURST_MAX datagrams. returns  a bit for each that is not admitted. */
+/**
+ * guard_admit() for 1 to SVC_BURST_MAX datagrams. A cookie that is a query's only option stays in
+ * it unless the query is punted: the responder ignores it.
+ * returns  a bit for each that is not admitted.
+ */
 uint32_t guard_admit_burst(struct guard *g, struct dns_message messages[],
                            const struct flat_address clients[], struct guard_tickets *tickets,
                            unsigned n);

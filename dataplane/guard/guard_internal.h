@@ -5,7 +5,6 @@
 
 #include "dataplane/guard/envelope.h"
 #include "dataplane/guard/guard.h"
-#include "dataplane/packet/checksum.h"
 
 #define COOKIE_ROOM (DNS_OPTION_HEADER + COOKIE_SIZE)
 
@@ -46,22 +45,6 @@ static inline uint32_t take_tokens(struct buckets *restrict table, const uint32_
                 if (UNLIKELY(!buckets_take(table, keys[__builtin_ctz(set)], clock)))
                         refused |= set & -set;
         return refused;
-}
-
-/*
- * What an OPT record's only option, a cookie, adds to a message's checksum.
- * @opt  the record's offset.  @size  COOKIE_CLIENT_SIZE or COOKIE_SIZE.
- */
-static inline uint64_t sum_of_cookie(unsigned opt, const uint8_t *cookie, uint16_t size)
-{
-        uint64_t sum = checksum_word(DNS_OPTION_HEADER + size) + checksum_word(COOKIE_OPTION) +
-                       (uint64_t)checksum_word(size);
-
-        sum = checksum_add_word(sum, load_u64(cookie));
-        if (size == COOKIE_SIZE)
-                sum = checksum_add_word(checksum_add_word(sum, load_u64(cookie + 8)),
-                                        load_u64(cookie + 16));
-        return checksum_move(sum, opt + DNS_OPT_LENGTH);
 }
 
 #endif

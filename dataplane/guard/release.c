@@ -1,6 +1,7 @@
 // Behind the responder: the answer's cookie, the rate of like answers, and amplification.
 
 #include "dataplane/guard/guard_internal.h"
+#include "dataplane/packet/checksum.h"
 #include "lictor/siphash.h"
 
 #define EACH_BYTE UINT64_C(0x0101010101010101)
@@ -96,6 +97,25 @@ bool guard_release(struct guard *g, struct dns_message *message, const struct gu
         return restrain(g, message, ticket, hash);
 }
 
+// What a cookie adds to the checksum of a message that ends in an OPT record without options.
+static uint64_t sum_of_cookie(const struct dns_message *message, const uint8_t cookie[COOKIE_SIZE])
+{
+        const uint64_t lengths = (uint64_t)checksum_word(COOKIE_ROOM) +
+                                 checksum_word(COOKIE_OPTION) + checksum_word(COOKIE_SIZE);
+
+        return checksum_move(checksum_add_long(lengths, cookie, COOKIE_SIZE), message->length);
+}
+
+// A recursor is not to see a query's cookie, nor to answer with its own.
+__attribute__((noinline)) static void strip_cookie(struct dns_message *query)
+{
+        const unsigned opt = envelope_read(query).opt;
+        const unsigned option = opt != 0 ? envelope_find_option(query, opt, COOKIE_OPTION) : 0;
+
+        if (option != 0)
+                envelope_remove_option(query, opt, option);
+}
+
 // returns  the answers that go to proven sources, and are released by that.
 STAGE uint32_t give_cookies(struct dns_message messages[], const struct guard_tickets *tickets)
 {
@@ -107,18 +127,19 @@ STAGE uint32_t give_cookies(struct dns_message messages[], const struct guard_ti
                 const struct guard_cookie *cookie = &tickets->cookies[i];
                 const unsigned opt = message->length - DNS_OPT_LENGTH;
 
+                if (message->verdict == DNS_PUNT && cookie->is_in_query)
+                        strip_cookie(message);
                 if (message->verdict != DNS_ANSWERED)
                         continue;
                 proven |= (uint32_t)(tickets->forgeable_lengths[i] == 0) << i;
                 // Only of a ready answer is the sum known, and that ends in an OPT without options.
-                if (message->sum_change == 0 || cookie->sum_change == 0 ||
+                if (message->sum_change == 0 || !cookie->is_in_query ||
                     message->length + COOKIE_ROOM > cookie->limit) {
                         give_cookie(message, cookie);
                         continue;
                 }
                 message->sum_change = checksum_fold(
-                    checksum_add_word(sum_of_cookie(opt, cookie->bytes, COOKIE_SIZE),
-                                      (uint64_t)cookie->sum_change + message->sum_change));
+                    checksum_add_word(sum_of_cookie(message, cookie->bytes), message->sum_change));
                 envelope_add_option(message, opt, COOKIE_OPTION, cookie->bytes, COOKIE_SIZE);
         }
         return proven;

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "dataplane/guard/envelope.h"
 #include "dataplane/guard/guard.h"
 #include "lictor/random.h"
 
@@ -170,11 +171,14 @@ static struct dns_message query_in(uint8_t data[512], bool has_cookie)
             .data = data, .length = (uint16_t)(has_cookie ? length : 25), .capacity = 512};
 }
 
-// Put a record of so many bytes, or none, behind the question. returns  the responder's hash.
+// Like the responder, drop all options and put a record of so many bytes, or none, behind the
+// question. returns  the responder's hash.
 static uint64_t answer_with(struct dns_message *message, uint8_t size, uint64_t name)
 {
         uint8_t *record = message->data + 25;
 
+        if (message->length > 25)
+                envelope_end_options(message, 25, 25 + DNS_OPT_LENGTH);
         if (size == 0)
                 return 0;
         memmove(record + size, record, message->length - 25u);
@@ -196,6 +200,7 @@ Test(guard, forged_queries_do_not_use_up_the_rate_of_those_with_a_valid_cookie)
         start((struct guard_settings){.client_rate = 2, .cookies = true});
         cr_assert_eq(guard_admit_burst(&g, &message, &client, &tickets, 1), 0);
         // An answer without records is, with its cookie, a query again.
+        answer_with(&message, 0, 0);
         guard_release_burst(&g, &message, &tickets, (uint64_t[]){0}, 1);
         length = message.length;
         memcpy(signed_query, data, length);
@@ -206,6 +211,26 @@ Test(guard, forged_queries_do_not_use_up_the_rate_of_those_with_a_valid_cookie)
                     .data = memcpy(data, signed_query, length), .length = length, .capacity = 512};
                 cr_expect_eq(guard_admit_burst(&g, &message, &client, &tickets, 1), i == 2);
         }
+}
+
+Test(guard, a_punted_query_loses_its_cookie_and_its_answer_gets_ours)
+{
+        const struct flat_address client = address("10.0.0.1");
+        uint8_t data[512];
+        struct dns_message message = query_in(data, true);
+        struct guard_tickets tickets;
+        struct guard_ticket ticket;
+
+        start((struct guard_settings){.cookies = true});
+        cr_assert_eq(guard_admit_burst(&g, &message, &client, &tickets, 1), 0);
+        message.verdict = DNS_PUNT;
+        cr_expect_eq(guard_release_burst(&g, &message, &tickets, (uint64_t[]){0}, 1).punted, 1);
+        cr_expect_eq(message.length, 25 + DNS_OPT_LENGTH);
+        cr_expect_eq(load_be16(data + message.length - 2), 0);
+        message.verdict = DNS_ANSWERED;
+        ticket = guard_tickets_get(&tickets, 0);
+        guard_release(&g, &message, &ticket, 0);
+        cr_expect_eq(message.length, 25 + DNS_OPT_LENGTH + DNS_OPTION_HEADER + COOKIE_SIZE);
 }
 
 Test(guard, bursts_and_single_queries_end_alike)
@@ -256,8 +281,9 @@ Test(guard, bursts_and_single_queries_end_alike)
                 truncated += guard_release_burst(&g, burst, &tickets, hashes, N).truncated;
                 for (unsigned i = 0; i < N; i++) {
                         cr_assert(burst[i].verdict == single[i].verdict &&
-                                      burst[i].length == single[i].length &&
-                                      memcmp(data[0][i], data[1][i], burst[i].length) == 0,
+                                      (burst[i].verdict != DNS_ANSWERED ||
+                                       (burst[i].length == single[i].length &&
+                                        memcmp(data[0][i], data[1][i], burst[i].length) == 0)),
                                   "round %u, query %u", round, i);
                         verdicts |= 1u << burst[i].verdict;
                 }
