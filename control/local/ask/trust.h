@@ -10,7 +10,6 @@
  */
 
 #include <gnutls/gnutls.h>
-#include <stdbool.h>
 #include <uv.h>
 
 struct tls_context;
@@ -58,9 +57,6 @@ void trust_release(struct trust_store *take_store);
  */
 int trust_verify(struct trust_store *store, gnutls_session_t session, const char *host, char *error,
                  size_t size);
-
-/** Whether the certificate of a session's server may be used for that. libcurl does not ask. */
-bool trust_is_for_servers(gnutls_session_t session);
 
 /** Say in Go's words why a certificate is refused. @status is GnuTLS's verdict. */
 void trust_explain(unsigned status, const char *host, char *out, size_t size);

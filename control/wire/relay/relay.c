@@ -41,6 +41,7 @@ static void remove_call(struct relay_call *call)
         deadlines_clear(&call->relay->deadlines, &call->deadline);
         relay_call_move(call, NULL);
         call->area->call_count--;
+        call->area->ordered_count -= call->is_ordered;
         call->area->kept -= weight_of(call);
 }
 
@@ -151,19 +152,26 @@ static void put_message(struct relay_call *call, const struct relay_question *qu
 
 // --- Trying.
 
-// Send a call to the next server it has not tried, or end it.
+// Send a call to the next server it has not tried, or end it. An ordered one follows those under
+// way, which it could overtake through another server.
 static void try_call(struct relay_call *call)
 {
         struct relay *relay = call->relay;
-        struct rotation *rotation = &call->area->rotation;
+        struct relay_area *area = call->area;
+        struct rotation *rotation = &area->rotation;
+        const bool follows = call->is_ordered && area->ordered_count > 1;
 
-        look_for_servers(relay, call->area);
+        look_for_servers(relay, area);
         // Servers that fail go to the end, so that as many attempts reach every one.
         while (call->attempts++ < rotation->count) {
-                int at = rotation_pick(rotation, uv_now(relay->options.loop));
+                int at = follows ? rotation_find(rotation, area->ordered_address) : -1;
                 char address[ROTATION_ADDRESS_MAX];
 
+                if (at < 0)
+                        at = rotation_pick(rotation, uv_now(relay->options.loop));
                 memcpy(address, rotation->servers[at].address, sizeof(address));
+                if (call->is_ordered)
+                        memcpy(area->ordered_address, address, sizeof(address));
                 if (relay_link_put(relay, address, call) == 0)
                         return;
                 relay_server_failed(relay, address);
@@ -285,6 +293,7 @@ static struct relay_call *start_call(struct relay *relay, const struct relay_que
                               uv_now(relay->options.loop) + question->timeout_ms);
         id_table_add(&relay->calls, &call->node);
         area->call_count++;
+        area->ordered_count += call->is_ordered;
         area->kept += weight_of(call);
         relay->stats.calls++;
         if (!uv_is_active((uv_handle_t *)&relay->tick))
@@ -393,8 +402,11 @@ void relay_stats(const struct relay *relay, struct relay_stats *out)
 void relay_server_failed(struct relay *relay, const char *address)
 {
         relay->stats.failed++;
-        for (struct relay_area *area = relay->areas; area != NULL; area = area->next)
+        for (struct relay_area *area = relay->areas; area != NULL; area = area->next) {
                 rotation_fail(&area->rotation, address, uv_now(relay->options.loop));
+                if (strcmp(area->ordered_address, address) == 0)
+                        area->ordered_address[0] = '\0';
+        }
 }
 
 // --- Life.

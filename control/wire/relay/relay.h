@@ -109,10 +109,10 @@ struct relay_question {
         enum relay_kind kind;
         const char *datacenter; /* "": this agent's own */
         bool repeatable;        /* it only reads: repeated when its connection breaks */
-        bool is_ordered;        /* later calls must not overtake it: not repeated after a refusal */
-        bool unlimited;         /* the rate limit does not count it */
-        uint64_t timeout_ms;    /* until the answer or its first item; 0: none */
-        const void *bytes;      /* copied */
+        bool is_ordered; /* such calls keep their order: one server, no repeat after a refusal */
+        bool unlimited;  /* the rate limit does not count it */
+        uint64_t timeout_ms; /* until the answer or its first item; 0: none */
+        const void *bytes;   /* copied */
         size_t len;
         const char *token; /* sent in an ENVELOPE, which older servers refuse; NULL or "": none */
 };

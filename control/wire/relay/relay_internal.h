@@ -19,8 +19,9 @@ struct relay_area {
         struct relay_area *next;
         struct rotation rotation;
         uint64_t looked_ms; /* when the list of servers was last read */
-        unsigned call_count;
-        size_t kept; /* bytes of those calls */
+        unsigned call_count, ordered_count;
+        char ordered_address[ROTATION_ADDRESS_MAX]; /* where the last ordered call went, or "" */
+        size_t kept;                                /* bytes of those calls */
         char datacenter[];
 };
 

@@ -459,3 +459,27 @@ Test(relay, a_refused_call_in_order_is_not_repeated_and_the_next_goes_elsewhere)
         cr_expect_eq(world->servers[1].seen, 1);
         end(world);
 }
+
+Test(relay, a_call_in_order_follows_one_under_way_though_its_server_has_refused_another)
+{
+        struct relay_question question = {
+            .kind = RELAY_REQUEST, .datacenter = "", .is_ordered = true};
+        struct world *world = begin(2, 0);
+        struct outcome outcome = {0};
+        const struct relay_events events = {
+            .arg = &outcome, .done = on_done, .is_refusal = is_refusal};
+
+        world->servers[0].hold = world->servers[1].hold = true;
+        cr_assert_not_null(relay_start(world->relay, &question, &events));
+        while (total_seen(world) == 0)
+                uv_run(&world->loop, UV_RUN_ONCE);
+        world->servers[0].hold = world->servers[1].hold = false;
+        question.bytes = RELAY_ELSEWHERE_TEXT;
+        question.len = strlen(RELAY_ELSEWHERE_TEXT);
+        for (unsigned i = 1; i <= 2; i++) {
+                cr_assert_not_null(relay_start(world->relay, &question, &events));
+                run_until(world, &outcome.count, i);
+        }
+        cr_expect(world->servers[0].seen == 3 || world->servers[1].seen == 3);
+        end(world);
+}
