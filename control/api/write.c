@@ -121,8 +121,8 @@ static void propose(struct api *api, struct http_request *request, const char *d
                 propose_to_consul(pending, datacenter, command);
         else
                 acl_propose(acl_is_checked_by_endpoint(command) ? NULL : api_identity(request),
-                            api->agent->store, request_limits_proposer(api->agent), command,
-                            on_applied, pending);
+                            api->agent->store, request_limits_proposer_of(api->agent, command),
+                            command, on_applied, pending);
 }
 
 void api_propose(struct api *api, struct http_request *request, struct command *command,

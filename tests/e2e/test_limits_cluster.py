@@ -90,6 +90,11 @@ class ThreeServers(TestCase):
         with Plain(follower.ports["server"], host=follower.address) as rpc:
             self.assertIn("by the leader", str(rpc.ask("KVS.Apply", {"Op": "set", "DirEnt": {"Key": "k"}})))
 
+    def test_autopilot_is_set_at_a_follower_whatever_the_leaders_rate(self):
+        leader, follower, _ = self.roles()
+        leader.limit(request_limits=CLOSED)
+        follower.put("/v1/operator/autopilot/configuration", follower.get("/v1/operator/autopilot/configuration")[1])
+
     def test_a_follower_asks_the_leader_again(self):
         def refusals():
             return sum(counter["Count"] for counter in leader.get("/v1/agent/metrics")[1]["Counters"]

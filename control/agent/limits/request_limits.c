@@ -102,6 +102,12 @@ struct log_proposer *request_limits_proposer(const struct agent *agent)
                                      : agent->proposer;
 }
 
+struct log_proposer *request_limits_proposer_of(const struct agent *agent,
+                                                const struct command *command)
+{
+        return command->type == COMMAND_SETTING ? agent->proposer : request_limits_proposer(agent);
+}
+
 // Operators must be able to see and mend a cluster that is overloaded.
 enum request_class request_class_of(const char *method)
 {

@@ -9,6 +9,7 @@
 
 #include "control/agent/agent.h"
 #include "control/agent/limits/limiter.h"
+#include "control/state/fsm/command.h"
 
 enum request_class { REQUEST_READ, REQUEST_WRITE, REQUEST_EXEMPT };
 
@@ -42,6 +43,10 @@ const char *request_limits_take_forwarded(void *agent, const char *source);
 
 /** The proposer for users' changes; agent->proposer, which no rate refuses, is for its own work. */
 struct log_proposer *request_limits_proposer(const struct agent *agent);
+
+/** Likewise for one command: operators' settings are never counted. */
+struct log_proposer *request_limits_proposer_of(const struct agent *agent,
+                                                const struct command *command);
 
 /** The HTTP status for an error that tells of a rate limit, here or elsewhere; else @otherwise. */
 unsigned request_limits_status(const char *error, unsigned otherwise);

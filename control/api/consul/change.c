@@ -49,8 +49,9 @@ void consul_propose(struct consul_call *call, struct command *command, consul_pu
         call->refusal_prefix = command->type == COMMAND_QUERY_SET ? QUERY_APPLY_TEXT : "";
         consul_call_hold(call);
         acl_propose(acl_is_checked_by_endpoint(command) ? NULL : call->identity,
-                    call->service->agent->store, request_limits_proposer(call->service->agent),
-                    command, on_applied, call);
+                    call->service->agent->store,
+                    request_limits_proposer_of(call->service->agent, command), command, on_applied,
+                    call);
         free(args);
 }
 
