@@ -10,7 +10,7 @@
 #include "control/base/late/late.h"
 #include "control/base/text/uri.h"
 #include "control/cli/environment.h"
-#include "control/local/ask/trust.h"
+#include "control/wire/tls/purpose.h"
 #include "lictor/bytes.h"
 
 #define DEFAULT_ADDRESS "127.0.0.1:8500"
@@ -249,7 +249,7 @@ static int check_purpose(void *curl, char *peer, char *own, int peer_port, int o
         curl_easy_getinfo(curl, CURLINFO_TLS_SSL_PTR, &tls);
         if (tls == NULL || tls->backend != CURLSSLBACKEND_GNUTLS || tls->internals == NULL)
                 return CURL_PREREQFUNC_OK;
-        return trust_is_for_servers(tls->internals) ? CURL_PREREQFUNC_OK : CURL_PREREQFUNC_ABORT;
+        return tls_peer_is_for_servers(tls->internals) ? CURL_PREREQFUNC_OK : CURL_PREREQFUNC_ABORT;
 }
 
 static int set_tls(CURL *curl, const struct client_options *options, char *error, size_t error_size)

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "control/local/ask/transfer_internal.h"
+#include "control/wire/tls/purpose.h"
 
 #define IDLE_MAX 64
 
@@ -70,7 +71,7 @@ static int on_connected(void *arg, char *peer, char *own, int peer_port, int own
         else if (!transfer->has_ca_file)
                 trust_verify(transfer->store, tls->internals, server.host, transfer->refusal,
                              sizeof(transfer->refusal));
-        else if (!trust_is_for_servers(tls->internals))
+        else if (!tls_peer_is_for_servers(tls->internals))
                 snprintf(transfer->refusal, sizeof(transfer->refusal),
                          "certificate specifies an incompatible key usage");
         return transfer->refusal[0] == '\0' ? CURL_PREREQFUNC_OK : CURL_PREREQFUNC_ABORT;

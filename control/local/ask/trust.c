@@ -297,13 +297,3 @@ int trust_verify(struct trust_store *store, gnutls_session_t session, const char
                 trust_explain(status, host, error, size);
         return -EACCES;
 }
-
-bool trust_is_for_servers(gnutls_session_t session)
-{
-        gnutls_typed_vdata_st purpose = {GNUTLS_DT_KEY_PURPOSE_OID,
-                                         (unsigned char *)(uintptr_t)GNUTLS_KP_TLS_WWW_SERVER, 0};
-        unsigned status = 0;
-
-        return gnutls_certificate_verify_peers(session, &purpose, 1, &status) == 0 &&
-               (status & GNUTLS_CERT_PURPOSE_MISMATCH) == 0;
-}

@@ -1,6 +1,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "control/wire/tls/purpose.h"
 #include "control/wire/tls/tls_internal.h"
 
 #define CHAIN_MAX    16
@@ -101,6 +102,18 @@ static bool has_purpose(gnutls_x509_crt_t leaf, const char *purpose)
                 if (strcmp(oid, purpose) == 0 || strcmp(oid, GNUTLS_KP_ANY) == 0)
                         return true;
         }
+}
+
+bool tls_peer_is_for_servers(gnutls_session_t gnutls)
+{
+        unsigned count = 0;
+        const gnutls_datum_t *shown = gnutls_certificate_get_peers(gnutls, &count);
+        struct chain chain = {.count = 0};
+        const bool fits = shown != NULL && count > 0 && add_to_chain(&chain, shown) &&
+                          has_purpose(chain.certificates[0], GNUTLS_KP_TLS_WWW_SERVER);
+
+        free_chain(&chain);
+        return fits;
 }
 
 // Nobody checks the signature of a certificate that is trusted itself.
