@@ -64,7 +64,7 @@ size_t consul_servers_look(struct consul_servers *servers)
         // While no server is alive, nothing changes.
         if (ours + theirs > 0) {
                 servers->in_use = ours == 0;
-                // A server of 0.1.0 refuses calls with a token, and none exists while it is there.
+                // A server of 0.1.0 refuses calls with a token, and no token is made beside one.
                 servers->have_acls = with_acls > 0 && too_old == 0;
         }
         if (servers->in_use != was_in_use)

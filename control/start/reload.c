@@ -188,7 +188,8 @@ static void take_over(struct reloading *reloading)
         reloading->zones = NULL;
         privileges_limit_dumps(agent->config);
         tokens_reload(agent->tokens);
-        if (rights_need_tokens(agent))
+        if (rights_need_tokens(agent) &&
+            !json_equal(agent->config->acl.tokens, reloading->fresh->acl.tokens))
                 own_rights_follow_servers(agent);
         agent_judge_certificates(agent);
         config_list_unapplied(agent->config, reloading->fresh, warn_of_fixed_key, agent->log);

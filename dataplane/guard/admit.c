@@ -48,10 +48,11 @@ static void reserve_cookie(struct dns_message *message, unsigned opt, enum dns_t
 // Whether a query surely has no cookie: no additional record, or at its end an OPT without options.
 static bool lacks_options(const struct dns_message *message)
 {
-        const uint8_t *end = message->data + message->length;
+        const uint8_t *end;
 
         if (message->length < DNS_HEADER_LENGTH + DNS_OPT_LENGTH)
                 return true;
+        end = message->data + message->length;
         return __builtin_expect(message->data[11] == 0, 1) ||
                (load_be32(end - DNS_OPT_LENGTH) >> 8 == DNS_TYPE_OPT && load_be16(end - 2) == 0);
 }

@@ -56,7 +56,7 @@ bool guard_rules_allow(const struct guard_rules *rules, struct flat_address addr
 static struct guard_span ipv4_span(const struct prefix_range *range,
                                    const struct prefix_range *next)
 {
-        const uint64_t mapped = flat_address_of("\0\0\0", true).low;
+        const uint64_t mapped = flat_address_of((const uint8_t[4]){0}, true).low;
         const uint64_t first = flat_address_is_ipv4(range->first) ? range->first.low : mapped;
         const uint64_t end = next != NULL && flat_address_is_ipv4(next->first)
                                  ? next->first.low

@@ -68,13 +68,24 @@ void publisher_publish_dirty(struct publisher *p)
         p->stats.commits++;
 }
 
-// 1 for a query that may have an answer outside the table, be it the refusal of its token.
+// 1 for a query that may have an answer outside the table.
 static size_t is_open(const struct query_record *query)
 {
-        return query && (publisher_query_is_slow(&query->query) || *query->query.token != '\0' ||
-                         publisher_query_fails_over(query))
+        return query &&
+                       (publisher_query_is_slow(&query->query) || publisher_query_fails_over(query))
                    ? 1
                    : 0;
+}
+
+static size_t has_token(const struct query_record *query)
+{
+        return query != NULL && *query->query.token != '\0' ? 1 : 0;
+}
+
+// Where tokens count, the slow path tells a query whose token is refused from a missing one.
+static bool has_open_queries(const struct publisher *p)
+{
+        return p->open_count > 0 || (p->token_count > 0 && p->rights.of_query != NULL);
 }
 
 // Unknown queries go to the slow path only while there are such queries.
@@ -82,7 +93,7 @@ int publisher_set_zone(const struct publisher *p, const struct lictor_zone *conf
 {
         struct lictor_zone zone = *configured;
 
-        zone.query_templates |= p->open_count > 0 || p->rights.lacks_queries;
+        zone.query_templates |= has_open_queries(p) || p->rights.lacks_queries;
         zone.unready |= p->rights.identity == acl_nobody();
         return plane_set_zone(p->dp, &zone);
 }
@@ -94,13 +105,14 @@ static int set_zone(const struct publisher *p)
 
 static void count_open(struct publisher *p, const struct store_change *c)
 {
-        size_t before = p->open_count;
+        const bool before = has_open_queries(p);
 
         if (c->table != STORE_QUERIES)
                 return;
         p->open_count += is_open(c->after.query) - is_open(c->before.query);
+        p->token_count += has_token(c->after.query) - has_token(c->before.query);
         // On failure the old zone stays until its next change.
-        if ((before > 0) != (p->open_count > 0) && set_zone(p) < 0)
+        if (before != has_open_queries(p) && set_zone(p) < 0)
                 p->stats.entries_failed++;
 }
 
@@ -163,19 +175,21 @@ static void count_all_open(struct publisher *p)
         const struct query_record *query;
         struct store_iter it;
 
-        p->open_count = 0;
+        p->open_count = p->token_count = 0;
         store_queries(p->store, &it);
-        while ((query = store_next_query(&it)))
+        while ((query = store_next_query(&it))) {
                 p->open_count += is_open(query);
+                p->token_count += has_token(query);
+        }
 }
 
 void publisher_recount_open(struct publisher *p)
 {
-        size_t before = p->open_count;
+        const bool before = has_open_queries(p);
 
         count_all_open(p);
         // On failure the old zone stays until its next change.
-        if ((before > 0) != (p->open_count > 0) && set_zone(p) < 0)
+        if (before != has_open_queries(p) && set_zone(p) < 0)
                 p->stats.entries_failed++;
 }
 

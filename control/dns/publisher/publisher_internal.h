@@ -62,8 +62,9 @@ struct publisher {
         struct publisher_rights rights;
         struct publisher_observer observer;
         struct publisher_stats stats;
-        size_t open_count; /* templates and queries that fail over */
-        bool held;         /* between publisher_hold and publisher_release */
+        size_t open_count;  /* templates and queries that fail over */
+        size_t token_count; /* queries with a token */
+        bool held;          /* between publisher_hold and publisher_release */
         struct takeover takeover;
         struct dirty dirty;
         struct large large;
