@@ -119,7 +119,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
                                                      .wake = on_wake,
                                                      .calls_open = &calls_open,
                                                      .calls_max = 64,
-                                                     .source = &(struct grpc_source){0}};
+                                                     .source =
+                                                         &(struct grpc_source){.connections = 1}};
         struct subscriptions *subscriptions;
         struct grpc_session *session;
         struct store *store = store_create();
