@@ -119,8 +119,10 @@ bool tls_peer_is_for_servers(gnutls_session_t gnutls)
 // Nobody checks the signature of a certificate that is trusted itself.
 static bool has_weak_signature(gnutls_x509_crt_t leaf)
 {
+        const int algorithm = gnutls_x509_crt_get_signature_algorithm(leaf);
         const gnutls_digest_algorithm_t digest =
-            gnutls_sign_get_hash_algorithm(gnutls_x509_crt_get_signature_algorithm(leaf));
+            algorithm < 0 ? GNUTLS_DIG_UNKNOWN
+                          : gnutls_sign_get_hash_algorithm((gnutls_sign_algorithm_t)algorithm);
 
         return (digest == GNUTLS_DIG_SHA1 || digest == GNUTLS_DIG_MD5) &&
                gnutls_x509_crt_check_issuer(leaf, leaf) == 0;
