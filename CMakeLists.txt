@@ -1,5 +1,8 @@
 cmake_minimum_required(VERSION 3.25)
-project(lictor VERSION 0.1.0 LANGUAGES C
+file(STRINGS include/lictor/version.h version REGEX "^#define LICTOR_VERSION ")
+string(REGEX MATCH "[0-9.]+" version "${version}")
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS include/lictor/version.h)
+project(lictor VERSION ${version} LANGUAGES C
         DESCRIPTION "Service discovery answered from polled DPDK cores")
 
 option(LICTOR_WERROR "Treat compiler warnings as errors" OFF)
@@ -19,6 +22,7 @@ include(scripts/cmake/lictor.cmake)
 enable_testing()
 add_subdirectory(dataplane)
 if(LICTOR_AGENT)
+  enable_language(CXX) # for the one file that calls RE2
   add_subdirectory(raft)
   add_subdirectory(control)
 endif()

@@ -21,6 +21,7 @@ if(objects AND CMAKE_C_COMPILER_ID STREQUAL "GNU" AND CMAKE_BUILD_TYPE MATCHES "
   set(whole ${CMAKE_CURRENT_BINARY_DIR}/lictor-dataplane.o)
   add_custom_command(OUTPUT ${whole}
     COMMAND ${CMAKE_C_COMPILER} -O3 -g -fPIC -fno-omit-frame-pointer -fno-strict-aliasing -flto=2 -r
+            ${lictor_hardening}
             -flinker-output=nolto-rel -nostdlib -o ${whole} ${object_files}
     DEPENDS ${objects} ${object_files}
     COMMAND_EXPAND_LISTS VERBATIM)

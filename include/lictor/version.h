@@ -1,7 +1,7 @@
 #ifndef LICTOR_VERSION_H
 #define LICTOR_VERSION_H
 
-#define LICTOR_VERSION "0.1.0"
+#define LICTOR_VERSION "0.3.0"
 
 /* Reported as the build date: that of the release, so that builds are reproducible. */
 #define LICTOR_BUILD_DATE "2026-12-25T00:00:00Z"

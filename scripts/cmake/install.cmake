@@ -4,7 +4,6 @@
 set(packaging ${PROJECT_SOURCE_DIR}/scripts/packaging)
 add_custom_target(lictor-installable)
 add_dependencies(lictor-installable lictor-dataplane-static lictor-dataplane-shared)
-target_link_options(lictor-dataplane-shared PRIVATE LINKER:-z,relro,-z,now)
 
 set(CMAKE_INSTALL_DEFAULT_COMPONENT_NAME dataplane)
 install(TARGETS lictor-dataplane-static lictor-dataplane-shared)
@@ -28,7 +27,6 @@ endif()
 
 set(CMAKE_INSTALL_DEFAULT_COMPONENT_NAME agent)
 add_dependencies(lictor-installable lictor)
-target_link_options(lictor PRIVATE LINKER:-z,relro,-z,now)
 install(TARGETS lictor)
 install(TARGETS lictor COMPONENT Unspecified EXCLUDE_FROM_ALL) # its component in 0.1.0
 install(FILES README.md CHANGELOG.md SECURITY.md TYPE DOC)

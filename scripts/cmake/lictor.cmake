@@ -11,12 +11,17 @@ if(LICTOR_AGENT)
   pkg_check_modules(ZSTD REQUIRED IMPORTED_TARGET libzstd)
 endif()
 
+include(${CMAKE_CURRENT_LIST_DIR}/hardening.cmake)
+
 add_library(lictor_flags INTERFACE)
 target_include_directories(lictor_flags INTERFACE
   $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}> $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}/include>)
 target_compile_options(lictor_flags INTERFACE
-  -Wall -Wextra -Wshadow -Wconversion -Wstrict-prototypes -Wmissing-prototypes -Wvla
-  -fno-omit-frame-pointer -fno-strict-aliasing -fno-plt)
+  -Wall -Wextra -Wshadow -Wconversion -Wvla -Wformat-security
+  "$<$<COMPILE_LANGUAGE:C>:-Wstrict-prototypes;-Wmissing-prototypes>"
+  -fno-omit-frame-pointer -fno-strict-aliasing -fno-plt ${lictor_hardening})
+# Linking options of the folder do not reach a project that includes this one.
+add_link_options(${lictor_hardening_link})
 if(LICTOR_WERROR)
   target_compile_options(lictor_flags INTERFACE -Werror)
 endif()
