@@ -58,7 +58,7 @@ class Machine(contextlib.ExitStack):
     def __enter__(self):
         if "LICTOR_OWN_MOUNTS" not in os.environ:
             raise unittest.SkipTest("packages in a fresh Debian (needs root and namespaces)")
-        run(SOURCE / "tests/package/bootstrap", DEBIAN)
+        run(SOURCE / "tests/platforms/bootstrap", DEBIAN)
         built = packages()
         self.folder = Path(self.enter_context(tempfile.TemporaryDirectory(prefix="lictor-machine-")))
         self.root, self.init = self.folder / "root", None
