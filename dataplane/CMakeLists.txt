@@ -35,11 +35,11 @@ if(objects)
     target_link_libraries(lictor-dataplane-${suffix} PRIVATE ${apart})
     target_link_libraries(lictor-dataplane-${suffix}
       PUBLIC lictor_flags
-      INTERFACE PkgConfig::URCU PkgConfig::XXHASH PkgConfig::DPDK PkgConfig::XDP Threads::Threads)
+      INTERFACE PkgConfig::URCU PkgConfig::XXHASH PkgConfig::DPDK PkgConfig::XDP PkgConfig::NFTABLES Threads::Threads)
     set_target_properties(lictor-dataplane-${suffix} PROPERTIES
       OUTPUT_NAME lictor-dataplane VERSION ${PROJECT_VERSION} SOVERSION 0 LINKER_LANGUAGE C)
   endforeach()
-  target_link_libraries(lictor-dataplane-shared PRIVATE PkgConfig::URCU PkgConfig::XXHASH PkgConfig::DPDK PkgConfig::XDP)
+  target_link_libraries(lictor-dataplane-shared PRIVATE PkgConfig::URCU PkgConfig::XXHASH PkgConfig::DPDK PkgConfig::XDP PkgConfig::NFTABLES)
 endif()
 
 # For projects that include this one: the public headers, without our warnings and inner headers.

@@ -10,7 +10,13 @@ lictor_shell(dp_port
           peer/peer_memory.c peer/peer_socket.c peer/slots.c peer/socket_path.c
           socket/datagram.c socket/moderation.c socket/port_socket.c socket/socket_batch.c
           vhost/port_vhost.c vhost/vhost_device.c vhost/vhost_queue.c
-  DEPENDS PkgConfig::DPDK PkgConfig::URCU)
+  DEPENDS PkgConfig::DPDK PkgConfig::URCU PkgConfig::NFTABLES)
+if(LICTOR_LINK_ALL)
+  target_sources(dp_port PRIVATE kernel/nftables_linked.c)
+else()
+  target_sources(dp_port PRIVATE kernel/nftables_late.c)
+  lictor_late_library(kernel/nftables_late.c NFTABLES LATE_NFTABLES)
+endif()
 
 lictor_shell(dp_xdp
   SOURCES xdp/port_xdp.c xdp/xdp_datagram.c xdp/xdp_filter.c xdp/xdp_interface.c xdp/xdp_queue.c

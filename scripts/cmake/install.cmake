@@ -5,6 +5,11 @@ set(packaging ${PROJECT_SOURCE_DIR}/scripts/packaging)
 add_custom_target(lictor-installable)
 add_dependencies(lictor-installable lictor-dataplane-static lictor-dataplane-shared)
 
+# No linker knows of these, so packages learn of them here. A line has a macro, a soname and a package.
+get_property(late GLOBAL PROPERTY lictor_late_libraries)
+list(TRANSFORM late APPEND "\n")
+file(WRITE ${PROJECT_BINARY_DIR}/late_libraries.txt "" ${late})
+
 set(CMAKE_INSTALL_DEFAULT_COMPONENT_NAME dataplane)
 install(TARGETS lictor-dataplane-static lictor-dataplane-shared)
 foreach(header answer beat dataplane responder siphash version)

@@ -7,11 +7,13 @@ pkg_check_modules(DPDK REQUIRED IMPORTED_TARGET libdpdk>=22.11)
 pkg_check_modules(URCU REQUIRED IMPORTED_TARGET liburcu-qsbr)
 pkg_check_modules(XDP REQUIRED IMPORTED_TARGET libxdp libbpf>=1.0)
 pkg_check_modules(XXHASH REQUIRED IMPORTED_TARGET libxxhash)
+pkg_check_modules(NFTABLES REQUIRED IMPORTED_TARGET libnftables)
 if(LICTOR_AGENT)
   pkg_check_modules(ZSTD REQUIRED IMPORTED_TARGET libzstd)
 endif()
 
 include(${CMAKE_CURRENT_LIST_DIR}/hardening.cmake)
+include(${CMAKE_CURRENT_LIST_DIR}/late.cmake)
 
 add_library(lictor_flags INTERFACE)
 target_include_directories(lictor_flags INTERFACE

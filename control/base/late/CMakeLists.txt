@@ -1,29 +1,16 @@
-# What each library is called when it is loaded by name: the file that the linker would have noted.
-function(late_soname variable target)
-  get_target_property(files PkgConfig::${target} INTERFACE_LINK_LIBRARIES)
-  list(GET files 0 file)
-  execute_process(COMMAND ${CMAKE_OBJDUMP} -p ${file} OUTPUT_VARIABLE head COMMAND_ERROR_IS_FATAL ANY)
-  if(NOT head MATCHES "SONAME +([^ \n]+)")
-    message(FATAL_ERROR "${file} has no SONAME")
-  endif()
-  set(${variable} ${CMAKE_MATCH_1} PARENT_SCOPE)
-  # Its header is still used by name; nothing is linked against it any more.
-  set_target_properties(PkgConfig::${target} PROPERTIES INTERFACE_LINK_LIBRARIES "")
-endfunction()
-late_soname(curl CURL)
-late_soname(archive LIBARCHIVE)
-late_soname(cares CARES)
-late_soname(nghttp2 NGHTTP2)
-late_soname(systemd SYSTEMD)
-lictor_shell(ct_late
-  SOURCES
-    late.c
-    late_archive.c
-    late_cares.c
-    late_curl.c
-    late_nghttp2.c
-    late_systemd.c
-  DEPENDS PkgConfig::CARES PkgConfig::CURL PkgConfig::LIBARCHIVE PkgConfig::NGHTTP2 PkgConfig::SYSTEMD)
-target_compile_definitions(ct_late PRIVATE
-  LATE_CURL="${curl}" LATE_ARCHIVE="${archive}" LATE_CARES="${cares}"
-  LATE_NGHTTP2="${nghttp2}" LATE_SYSTEMD="${systemd}")
+set(libraries PkgConfig::CARES PkgConfig::CURL PkgConfig::LIBARCHIVE PkgConfig::NGHTTP2 PkgConfig::SYSTEMD)
+if(LICTOR_LINK_ALL)
+  lictor_shell(ct_late SOURCES late.c linked.c DEPENDS ${libraries})
+  return()
+endif()
+
+set(names archive cares curl nghttp2 systemd)
+set(prefixes LIBARCHIVE CARES CURL NGHTTP2 SYSTEMD)
+lictor_shell(ct_late SOURCES late.c DEPENDS ${libraries})
+foreach(name prefix IN ZIP_LISTS names prefixes)
+  string(TOUPPER LATE_${name} macro)
+  target_sources(ct_late PRIVATE late_${name}.c)
+  lictor_late_library(late_${name}.c ${prefix} ${macro})
+  lictor_late_prototypes(late_${name}.c ${prefix})
+  set_source_files_properties(late_${name}.c PROPERTIES INCLUDE_DIRECTORIES ${CMAKE_CURRENT_BINARY_DIR})
+endforeach()

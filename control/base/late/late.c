@@ -25,6 +25,17 @@ void *late_find(struct late_library *library, const char *name)
         return found;
 }
 
+void *late_find_once(struct late_library *library, const char *name, void **found)
+{
+        void *address = __atomic_load_n(found, __ATOMIC_ACQUIRE);
+
+        if (address == NULL) {
+                address = late_find(library, name);
+                __atomic_store_n(found, address, __ATOMIC_RELEASE);
+        }
+        return address;
+}
+
 bool late_is_missing(const struct late_library *library)
 {
         return __atomic_load_n(&library->told, __ATOMIC_RELAXED);

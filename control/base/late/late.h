@@ -5,10 +5,12 @@
  * Libraries that most agents never need are loaded when one of their functions is first called:
  * libcurl and what comes with it are 5 MiB of every agent's memory, libarchive and libsystemd 3.
  * This folder defines the functions used, under their own names, by passing each call on; callers
- * include the library's header as usual.
+ * include the library's header as usual. Their prototypes are those of that header, as
+ * scripts/cmake/late.cmake writes them out. With LICTOR_LINK_ALL the libraries are linked instead.
  */
 
 #include <stdbool.h>
+#include <stddef.h>
 
 /* A library; static, as it is never unloaded. */
 struct late_library {
@@ -23,6 +25,9 @@ struct late_library {
  * stderr. returns  its address, or NULL. context  any thread.
  */
 void *late_find(struct late_library *library, const char *name);
+
+/** The same, but only while *found is NULL; the address is kept there. context  any thread. */
+void *late_find_once(struct late_library *library, const char *name, void **found);
 
 /** Whether a lookup in the library has failed. context  any thread. */
 bool late_is_missing(const struct late_library *library);
@@ -44,38 +49,30 @@ const char *late_curl_error(void);
                                                    : "out of memory";                              \
         }
 
-// Parameters and arguments come in their own parentheses.
+// A function's name cannot stand in parentheses here.
 // NOLINTBEGIN(bugprone-macro-parentheses)
 /**
  * Define a function of a library that calls the library's own, looked up with the first call.
  * @failure  its result when the library is missing.
  */
-#define LATE(library, type, name, params, arguments, failure)                                      \
-        type name params                                                                           \
+#define LATE(library, name, failure)                                                               \
+        PROTOTYPE_##name                                                                           \
         {                                                                                          \
-                static void *found;                                                                \
-                void *address = __atomic_load_n(&found, __ATOMIC_ACQUIRE);                         \
+                static void *late_found;                                                           \
+                typeof(name) *late_function = late_find_once(&(library), #name, &late_found);      \
                                                                                                    \
-                if (address == 0) {                                                                \
-                        address = late_find(&(library), #name);                                    \
-                        __atomic_store_n(&found, address, __ATOMIC_RELEASE);                       \
-                }                                                                                  \
-                return address == 0 ? (failure) : ((type(*) params)address)arguments;              \
+                return late_function == NULL ? (failure) : late_function ARGUMENTS_##name;         \
         }
 
 /** The same for a function without a result. */
-#define LATE_VOID(library, name, params, arguments)                                                \
-        void name params                                                                           \
+#define LATE_VOID(library, name)                                                                   \
+        PROTOTYPE_##name                                                                           \
         {                                                                                          \
-                static void *found;                                                                \
-                void *address = __atomic_load_n(&found, __ATOMIC_ACQUIRE);                         \
+                static void *late_found;                                                           \
+                typeof(name) *late_function = late_find_once(&(library), #name, &late_found);      \
                                                                                                    \
-                if (address == 0) {                                                                \
-                        address = late_find(&(library), #name);                                    \
-                        __atomic_store_n(&found, address, __ATOMIC_RELEASE);                       \
-                }                                                                                  \
-                if (address != 0)                                                                  \
-                        ((void(*) params)address) arguments;                                       \
+                if (late_function != NULL)                                                         \
+                        late_function ARGUMENTS_##name;                                            \
         }
 // NOLINTEND(bugprone-macro-parentheses)
 

@@ -4,26 +4,20 @@
 #include <systemd/sd-daemon.h>
 
 #include "control/base/late/late.h"
+#include "late_systemd_prototypes.h"
 
-static struct late_library lib = {LATE_SYSTEMD, "libsystemd0", NULL, false};
+static struct late_library lib = {LATE_SYSTEMD, LATE_SYSTEMD_PACKAGE, NULL, false};
 
-LATE(lib, int, sd_booted, (void), (), 0)
-LATE(lib, int, sd_bus_open_system, (sd_bus * *bus), (bus), -ENOSYS)
-LATE(lib, sd_bus *, sd_bus_close_unref, (sd_bus * bus), (bus), NULL)
-LATE(lib, int, sd_bus_get_fd, (sd_bus * bus), (bus), -ENOSYS)
-LATE(lib, int, sd_bus_get_events, (sd_bus * bus), (bus), -ENOSYS)
-LATE(lib, int, sd_bus_process, (sd_bus * bus, sd_bus_message **message), (bus, message), -ENOSYS)
-LATE(lib, const sd_bus_error *, sd_bus_message_get_error, (sd_bus_message * message), (message),
-     NULL)
-LATE(lib, int, sd_bus_message_readv, (sd_bus_message * message, const char *types, va_list to),
-     (message, types, to), -ENOSYS)
-LATE(lib, int, sd_bus_path_encode, (const char *prefix, const char *id, char **path),
-     (prefix, id, path), -ENOSYS)
-LATE(lib, int, sd_bus_call_method_asyncv,
-     (sd_bus * bus, sd_bus_slot **slot, const char *destination, const char *path,
-      const char *interface, const char *member, sd_bus_message_handler_t done, void *data,
-      const char *types, va_list from),
-     (bus, slot, destination, path, interface, member, done, data, types, from), -ENOSYS)
+LATE(lib, sd_booted, 0)
+LATE(lib, sd_bus_open_system, -ENOSYS)
+LATE(lib, sd_bus_close_unref, NULL)
+LATE(lib, sd_bus_get_fd, -ENOSYS)
+LATE(lib, sd_bus_get_events, -ENOSYS)
+LATE(lib, sd_bus_process, -ENOSYS)
+LATE(lib, sd_bus_message_get_error, NULL)
+LATE(lib, sd_bus_message_readv, -ENOSYS)
+LATE(lib, sd_bus_path_encode, -ENOSYS)
+LATE(lib, sd_bus_call_method_asyncv, -ENOSYS)
 
 int sd_bus_message_read(sd_bus_message *message, const char *types, ...)
 {

@@ -1,7 +1,6 @@
 #include "dataplane/port/kernel/packet_guard.h"
 
 #include <arpa/inet.h>
-#include <dlfcn.h>
 #include <errno.h>
 #include <net/if.h>
 #include <stdarg.h>
@@ -12,19 +11,11 @@
 #include <unistd.h>
 
 #include "dataplane/port/kernel/kernel_interface.h"
-
-// Few agents need it, so it is loaded by name.
-#define LIBRARY "libnftables.so.1"
-
-struct nft_ctx;
+#include "dataplane/port/kernel/nftables.h"
 
 struct packet_guard {
         struct nft_ctx *context; // holds the socket that owns the table
-        struct nft_ctx *(*create)(uint32_t flags);
-        void (*destroy)(struct nft_ctx *context);
-        int (*keep_errors)(struct nft_ctx *context);
-        const char *(*errors)(struct nft_ctx *context);
-        int (*run)(struct nft_ctx *context, const char *commands);
+        struct nftables nft;
 };
 
 struct commands {
@@ -85,29 +76,16 @@ static void add_services(struct commands *c, const char *chain, const struct net
         add(c, "add rule %s %s %s type echo-request drop\n", chain, match, icmp);
 }
 
-static int load(struct packet_guard *g)
+static int load(struct packet_guard *g, const char **missing)
 {
-        const struct {
-                const char *name;
-                void **function;
-        } functions[] = {
-            {"nft_ctx_new", (void **)&g->create},
-            {"nft_ctx_free", (void **)&g->destroy},
-            {"nft_ctx_buffer_error", (void **)&g->keep_errors},
-            {"nft_ctx_get_error_buffer", (void **)&g->errors},
-            {"nft_run_cmd_from_buffer", (void **)&g->run},
-        };
-        void *library = dlopen(LIBRARY, RTLD_NOW | RTLD_LOCAL);
+        const char *library = nftables_find(&g->nft);
 
-        if (library == NULL)
+        if (library != NULL) {
+                *missing = library;
                 return -ENOENT;
-        for (size_t i = 0; i < sizeof(functions) / sizeof(functions[0]); i++) {
-                *functions[i].function = dlsym(library, functions[i].name);
-                if (*functions[i].function == NULL)
-                        return -ENOENT;
         }
-        g->context = g->create(0);
-        return g->context == NULL || g->keep_errors(g->context) != 0 ? -ENOMEM : 0;
+        g->context = g->nft.create(0);
+        return g->context == NULL || g->nft.keep_errors(g->context) != 0 ? -ENOMEM : 0;
 }
 
 int packet_guard_open(const char *interface, const struct frame_host *host,
@@ -117,14 +95,15 @@ int packet_guard_open(const char *interface, const struct frame_host *host,
         struct packet_guard *g = calloc(1, sizeof(*g));
         struct commands c = {.length = 0};
         char chain[64];
-        int ret = g == NULL ? -ENOMEM : load(g);
+        const char *missing = "more memory";
+        int ret = g == NULL ? -ENOMEM : load(g, &missing);
 
         if (ret < 0) {
                 ret =
                     port_fail(error, ret,
                               "dataplane: %s: the kernel would answer what this port answers, and "
-                              "cannot be kept from it without " LIBRARY ": apt install nftables",
-                              interface);
+                              "cannot be kept from it without %s",
+                              interface, missing);
                 goto fail;
         }
         snprintf(chain, sizeof(chain), "netdev lictor_%d_%u", getpid(), if_nametoindex(interface));
@@ -137,8 +116,8 @@ int packet_guard_open(const char *interface, const struct frame_host *host,
                         add_address(&c, chain, &addresses[i]);
                 else
                         add_services(&c, chain, &addresses[i], host);
-        if (g->run(g->context, c.text) != 0) {
-                const char *reason = g->errors(g->context);
+        if (g->nft.run(g->context, c.text) != 0) {
+                const char *reason = g->nft.errors(g->context);
 
                 ret =
                     port_fail(error, -EPERM,
@@ -160,6 +139,6 @@ void packet_guard_close(struct packet_guard *take_guard)
         if (take_guard == NULL)
                 return;
         if (take_guard->context != NULL)
-                take_guard->destroy(take_guard->context);
+                take_guard->nft.destroy(take_guard->context);
         free(take_guard);
 }
