@@ -7,6 +7,7 @@ project(lictor VERSION ${version} LANGUAGES C
 
 option(LICTOR_WERROR "Treat compiler warnings as errors" OFF)
 option(LICTOR_AGENT "Build the program; OFF: only the data plane library" ON)
+option(LICTOR_DPDK "Serve DPDK ports; OFF: kernel sockets and AF_XDP only" ON)
 option(LICTOR_LINK_ALL "Link the libraries that are otherwise loaded at their first use" OFF)
 option(LICTOR_TESTS "Build the tests" ${PROJECT_IS_TOP_LEVEL})
 option(LICTOR_BENCH "Build the benchmarks" ${PROJECT_IS_TOP_LEVEL})

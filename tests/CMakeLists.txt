@@ -67,5 +67,7 @@ foreach(module
 endforeach()
 add_subdirectory(bench)
 add_subdirectory(fuzz)
-add_subdirectory(embedding)
+if(LICTOR_DPDK)
+  add_subdirectory(embedding)
+endif()
 add_subdirectory(e2e)

@@ -22,4 +22,4 @@ lictor_shell(ct_agent
     rights/own_rights.c
     rights/rights.c
     settings.c
-  DEPENDS PkgConfig::JANSSON PkgConfig::UV PkgConfig::URCU PkgConfig::DPDK PkgConfig::XXHASH PkgConfig::CURL)
+  DEPENDS PkgConfig::JANSSON PkgConfig::UV PkgConfig::URCU PkgConfig::XXHASH PkgConfig::CURL)

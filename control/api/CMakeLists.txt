@@ -66,7 +66,7 @@ lictor_shell(ct_api
     upstream_ui.c
     wait.c
     write.c
-  DEPENDS PkgConfig::JANSSON PkgConfig::UV PkgConfig::URCU PkgConfig::DPDK PkgConfig::XXHASH PkgConfig::ZLIB)
+  DEPENDS PkgConfig::JANSSON PkgConfig::UV PkgConfig::URCU PkgConfig::XXHASH PkgConfig::ZLIB)
 
 add_subdirectory(connect)
 add_subdirectory(consul)

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "control/config/dataplane_ports.h"
+#include "dataplane/port/ethdev/eal.h"
 #include "dataplane/worker/idle.h"
 
 int config_strings_copy(const json_t *list, const char *const **out, size_t *count)
@@ -105,6 +106,10 @@ static int set_choices(struct build *build, struct runtime_config *dataplane)
                      &build->errors,
                      "dataplane.driver cannot be \"%s\". Must be \"socket\", \"auto\" or \"dpdk\"",
                      driver) < 0)
+                return -ENOMEM;
+        if (dataplane->driver == RUNTIME_DPDK && eal_why_absent() != NULL &&
+            lines_add(&build->errors, "dataplane.driver cannot be \"dpdk\": %s", eal_why_absent()) <
+                0)
                 return -ENOMEM;
         if (strcmp(idle, "poll") == 0)
                 dataplane->idle = RUNTIME_IDLE_POLL;

@@ -12,7 +12,7 @@ lictor_shell(ct_dns
     slow.c
     tcp_connection.c
     tcp_jobs.c
-  DEPENDS PkgConfig::JANSSON PkgConfig::UV PkgConfig::URCU PkgConfig::DPDK)
+  DEPENDS PkgConfig::JANSSON PkgConfig::UV PkgConfig::URCU)
 
 add_subdirectory(publisher)
 add_subdirectory(zones)

@@ -40,7 +40,7 @@ lictor_shell(ct_start
     stop.c
     tls.c
     zones.c
-  DEPENDS PkgConfig::JANSSON PkgConfig::DPDK PkgConfig::URCU PkgConfig::UV PkgConfig::XXHASH PkgConfig::CURL)
+  DEPENDS PkgConfig::JANSSON PkgConfig::URCU PkgConfig::UV PkgConfig::XXHASH PkgConfig::CURL)
 
 add_subdirectory(upgrade)
 

@@ -1,21 +1,30 @@
 lictor_shell(dp_port
   SOURCES net_address.c port_error.c rx_interrupt.c
-          ethdev/bond.c ethdev/device_backing.c ethdev/eal.c ethdev/ethdev_device.c ethdev/ethdev_handover.c
-          ethdev/ethdev_interrupt.c ethdev/ethdev_mtu.c ethdev/ethdev_probe.c ethdev/ethdev_queue.c
-          ethdev/ethdev_rss.c ethdev/ethdev_vlan.c ethdev/exception.c ethdev/hugepages.c
-          ethdev/port_ethdev.c ethdev/xdp_queues.c
+          ethdev/device_backing.c ethdev/exception.c ethdev/hugepages.c ethdev/xdp_queues.c
           kernel/interface_monitor.c kernel/interface_watch.c kernel/kernel_interface.c
           kernel/kernel_network.c kernel/packet_guard.c kernel/taps.c
           memif/memif_device.c memif/memif_queue.c memif/port_memif.c
           peer/peer_memory.c peer/peer_socket.c peer/slots.c peer/socket_path.c
           socket/datagram.c socket/moderation.c socket/port_socket.c socket/socket_batch.c
           vhost/port_vhost.c vhost/vhost_device.c vhost/vhost_queue.c
-  DEPENDS PkgConfig::DPDK PkgConfig::URCU PkgConfig::NFTABLES)
+  DEPENDS PkgConfig::URCU PkgConfig::NFTABLES)
 if(LICTOR_LINK_ALL)
   target_sources(dp_port PRIVATE kernel/nftables_linked.c)
 else()
   target_sources(dp_port PRIVATE kernel/nftables_late.c)
   lictor_late_library(kernel/nftables_late.c NFTABLES LATE_NFTABLES)
+endif()
+
+# Only these files and the embeddable responder see DPDK's headers and flags.
+if(LICTOR_DPDK)
+  lictor_shell(dp_ethdev
+    SOURCES ethdev/bond.c ethdev/eal.c ethdev/ethdev_device.c ethdev/ethdev_handover.c
+            ethdev/ethdev_interrupt.c ethdev/ethdev_mtu.c ethdev/ethdev_probe.c ethdev/ethdev_queue.c
+            ethdev/ethdev_rss.c ethdev/ethdev_vlan.c ethdev/port_ethdev.c ethdev/present.c
+    DEPENDS PkgConfig::URCU)
+  target_link_libraries(dp_ethdev PRIVATE PkgConfig::DPDK)
+else()
+  lictor_shell(dp_ethdev SOURCES ethdev/absent.c DEPENDS PkgConfig::URCU)
 endif()
 
 lictor_shell(dp_xdp

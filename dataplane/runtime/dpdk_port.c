@@ -1,7 +1,6 @@
 #include "dataplane/runtime/dpdk_port.h"
 
 #include <errno.h>
-#include <rte_ether.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -73,7 +72,7 @@ static int open_memif(struct dpdk_port *p, const struct runtime_port_config *con
         if (mac != NULL || device->has_mac)
                 memcpy(p->host.mac, mac != NULL ? mac : device->mac, sizeof(p->host.mac));
         else
-                rte_eth_random_addr(p->host.mac);
+                ethdev_random_mac(p->host.mac);
         p->host.mtu = device->mtu = config->mtu != 0 ? config->mtu : MEMIF_MTU;
         p->queue_count = config->queue_count;
         return memif_port_open(device, p->queue_count, &p->memif, error);

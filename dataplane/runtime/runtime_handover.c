@@ -2,7 +2,6 @@
 
 #include <errno.h>
 #include <linux/if_ether.h>
-#include <rte_eal.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
@@ -32,7 +31,7 @@ const char *runtime_iova_mode(const struct runtime *rt)
 {
         if (rt->port_count == 0)
                 return "";
-        return rte_eal_iova_mode() == RTE_IOVA_PA ? "pa" : "va";
+        return eal_iova_mode();
 }
 
 static void give_cookie_secret(void *owner, const struct heritage_sink *sink)

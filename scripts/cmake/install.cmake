@@ -3,7 +3,6 @@
 
 set(packaging ${PROJECT_SOURCE_DIR}/scripts/packaging)
 add_custom_target(lictor-installable)
-add_dependencies(lictor-installable lictor-dataplane-static lictor-dataplane-shared)
 
 # No linker knows of these, so packages learn of them here. A line has a macro, a soname and a package.
 get_property(late GLOBAL PROPERTY lictor_late_libraries)
@@ -11,16 +10,28 @@ list(TRANSFORM late APPEND "\n")
 file(WRITE ${PROJECT_BINARY_DIR}/late_libraries.txt "" ${late})
 
 set(CMAKE_INSTALL_DEFAULT_COMPONENT_NAME dataplane)
-install(TARGETS lictor-dataplane-static lictor-dataplane-shared)
-foreach(header answer beat dataplane responder siphash version)
+set(libraries answer)
+set(headers answer beat dataplane siphash version)
+if(LICTOR_DPDK)
+  list(APPEND libraries dataplane)
+  list(APPEND headers responder)
+endif()
+foreach(header IN LISTS headers)
   install(FILES include/lictor/${header}.h DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/lictor)
 endforeach()
-install(DIRECTORY dataplane/examples DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/liblictor-dataplane-dev)
 # Relative to the file itself, so that an installed tree may be moved.
 file(RELATIVE_PATH LICTOR_PC_TO_PREFIX /prefix/${CMAKE_INSTALL_LIBDIR}/pkgconfig /prefix)
-configure_file(dataplane/lictor-dataplane.pc.in dataplane/lictor-dataplane.pc @ONLY)
-install(FILES ${PROJECT_BINARY_DIR}/dataplane/lictor-dataplane.pc
-  DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig)
+if(LICTOR_LINK_ALL)
+  set(LICTOR_PC_LINKED " libnftables")
+endif()
+foreach(name IN LISTS libraries)
+  add_dependencies(lictor-installable lictor-${name}-static lictor-${name}-shared)
+  install(TARGETS lictor-${name}-static lictor-${name}-shared)
+  install(DIRECTORY dataplane/examples DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/liblictor-${name}-dev)
+  configure_file(dataplane/lictor-${name}.pc.in dataplane/lictor-${name}.pc @ONLY)
+  install(FILES ${PROJECT_BINARY_DIR}/dataplane/lictor-${name}.pc
+    DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig)
+endforeach()
 install(SCRIPT ${CMAKE_CURRENT_LIST_DIR}/ldconfig.cmake)
 
 if(PROJECT_IS_TOP_LEVEL)
@@ -35,6 +46,9 @@ add_dependencies(lictor-installable lictor)
 install(TARGETS lictor)
 install(TARGETS lictor COMPONENT Unspecified EXCLUDE_FROM_ALL) # its component in 0.1.0
 install(FILES README.md CHANGELOG.md SECURITY.md TYPE DOC)
+if(EXISTS ${PROJECT_SOURCE_DIR}/docs)
+  install(DIRECTORY docs TYPE DOC)
+endif()
 install(FILES ${packaging}/README.md TYPE DOC RENAME running.md)
 install(FILES ${packaging}/lictor.hcl ${packaging}/af_xdp.conf DESTINATION ${CMAKE_INSTALL_DATADIR}/lictor)
 install(DIRECTORY scripts/monitoring DESTINATION ${CMAKE_INSTALL_DATADIR}/lictor PATTERN README.md EXCLUDE)

@@ -3,7 +3,17 @@
 
 find_package(PkgConfig REQUIRED)
 find_package(Threads REQUIRED)
-pkg_check_modules(DPDK REQUIRED IMPORTED_TARGET libdpdk>=22.11)
+if(LICTOR_DPDK)
+  pkg_check_modules(DPDK IMPORTED_TARGET libdpdk>=22.11)
+  if(NOT DPDK_FOUND)
+    message(FATAL_ERROR "pkg-config finds no libdpdk 22.11 or later. Install libdpdk-dev or dpdk-devel, "
+      "or build for kernel sockets and AF_XDP alone with -DLICTOR_DPDK=OFF.")
+  endif()
+  # DPDK's headers are not ours to warn about.
+  get_target_property(_dpdk_includes PkgConfig::DPDK INTERFACE_INCLUDE_DIRECTORIES)
+  set_target_properties(PkgConfig::DPDK PROPERTIES
+    INTERFACE_SYSTEM_INCLUDE_DIRECTORIES "${_dpdk_includes}")
+endif()
 pkg_check_modules(URCU REQUIRED IMPORTED_TARGET liburcu-qsbr)
 pkg_check_modules(XDP REQUIRED IMPORTED_TARGET libxdp libbpf>=1.0)
 pkg_check_modules(XXHASH REQUIRED IMPORTED_TARGET libxxhash)
@@ -38,11 +48,6 @@ if(LICTOR_SANITIZE)
   endif()
   target_link_options(lictor_flags INTERFACE -fsanitize=${LICTOR_SANITIZE})
 endif()
-
-# DPDK's headers are not ours to warn about.
-get_target_property(_dpdk_includes PkgConfig::DPDK INTERFACE_INCLUDE_DIRECTORIES)
-set_target_properties(PkgConfig::DPDK PROPERTIES
-  INTERFACE_SYSTEM_INCLUDE_DIRECTORIES "${_dpdk_includes}")
 
 function(lictor_module name standard_extensions)
   cmake_parse_arguments(ARG "" "" "SOURCES;DEPENDS" ${ARGN})

@@ -2,7 +2,7 @@
 # lictor_fuzz() line is.
 lictor_fuzz(table SOURCES fuzz_table.c LIBS lictor-dataplane-static)
 lictor_fuzz(frame SOURCES frame.c LIBS dp_packet)
-lictor_fuzz(xdp_datagram SOURCES xdp_datagram.c LIBS dp_port dp_handover dp_xdp dp_virtio dp_memif dp_packet)
+lictor_fuzz(xdp_datagram SOURCES xdp_datagram.c LIBS dp_port dp_ethdev dp_handover dp_xdp dp_virtio dp_memif dp_packet)
 lictor_fuzz(virtqueue SOURCES virtqueue.c LIBS dp_virtio)
 lictor_fuzz(upgrade SOURCES upgrade.c LIBS ct_upgrade_core)
 lictor_fuzz(vhost_user SOURCES vhost_user.c LIBS dp_virtio)

@@ -8,4 +8,4 @@ lictor_shell(ct_doctor
     judge_network.c
     report.c
     settings.c
-  DEPENDS PkgConfig::JANSSON PkgConfig::UV PkgConfig::URCU PkgConfig::DPDK PkgConfig::CURL)
+  DEPENDS PkgConfig::JANSSON PkgConfig::UV PkgConfig::URCU PkgConfig::CURL)

@@ -5,6 +5,7 @@
 
 #include "control/agent/doctor/doctor_internal.h"
 #include "dataplane/port/ethdev/device_backing.h"
+#include "dataplane/port/ethdev/eal.h"
 
 // Answers a second of one core, rounded down from bench/README.md.
 #define SOCKET_RATE 200000u
@@ -203,6 +204,11 @@ static void judge_dpdk(struct doctor_report *report)
                 judge_device(report, &facts->devices[i]);
         if (facts->device_count > 0)
                 return;
+        if (eal_why_absent() != NULL) {
+                doctor_find(report, DOCTOR_NOTE, "No port can be configured: %s.",
+                            eal_why_absent());
+                return;
+        }
         doctor_find(report, DOCTOR_NOTE,
                     "No port is configured. One answers millions a second, and needs a card or "
                     "virtual wire of its own, a core and huge pages.%s",

@@ -1,3 +1,3 @@
 lictor_shell(ct_agent_mesh
   SOURCES call.c duties.c proxies.c virtual_dns.c
-  DEPENDS PkgConfig::JANSSON PkgConfig::UV PkgConfig::URCU PkgConfig::DPDK PkgConfig::CURL)
+  DEPENDS PkgConfig::JANSSON PkgConfig::UV PkgConfig::URCU PkgConfig::CURL)

@@ -11,4 +11,4 @@ lictor_shell(ct_tokens
     replication.c
     serve.c
     tokens.c
-  DEPENDS PkgConfig::JANSSON PkgConfig::UV PkgConfig::URCU PkgConfig::DPDK)
+  DEPENDS PkgConfig::JANSSON PkgConfig::UV PkgConfig::URCU)

@@ -25,4 +25,4 @@ lictor_shell(ct_consul
     subscribe.c
     times.c
     topology.c
-  DEPENDS PkgConfig::JANSSON PkgConfig::UV PkgConfig::URCU PkgConfig::DPDK PkgConfig::XXHASH)
+  DEPENDS PkgConfig::JANSSON PkgConfig::UV PkgConfig::URCU PkgConfig::XXHASH)

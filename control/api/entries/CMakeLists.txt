@@ -1,3 +1,3 @@
 lictor_shell(ct_api_entries
   SOURCES config.c exchange.c intentions.c
-  DEPENDS PkgConfig::JANSSON PkgConfig::UV PkgConfig::URCU PkgConfig::DPDK PkgConfig::CURL)
+  DEPENDS PkgConfig::JANSSON PkgConfig::UV PkgConfig::URCU PkgConfig::CURL)

@@ -12,4 +12,4 @@ lictor_shell(ct_api_insight
     why/records.c
     why/zone.c
     workers.c
-  DEPENDS PkgConfig::JANSSON PkgConfig::UV PkgConfig::URCU PkgConfig::DPDK PkgConfig::CURL)
+  DEPENDS PkgConfig::JANSSON PkgConfig::UV PkgConfig::URCU PkgConfig::CURL)

@@ -3,4 +3,4 @@ lictor_shell(ct_api_tokens
     actions.c
     exchange.c
     objects.c
-  DEPENDS PkgConfig::JANSSON PkgConfig::UV PkgConfig::URCU PkgConfig::DPDK)
+  DEPENDS PkgConfig::JANSSON PkgConfig::UV PkgConfig::URCU)

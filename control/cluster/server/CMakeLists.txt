@@ -28,4 +28,4 @@ lictor_shell(ct_server
     server_read.c
     status_rpc.c
     versions.c
-  DEPENDS PkgConfig::JANSSON PkgConfig::XXHASH PkgConfig::UV PkgConfig::URCU PkgConfig::DPDK)
+  DEPENDS PkgConfig::JANSSON PkgConfig::XXHASH PkgConfig::UV PkgConfig::URCU)

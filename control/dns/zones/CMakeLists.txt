@@ -13,4 +13,4 @@ lictor_shell(ct_zones
     zone_read.c
     zone_set.c
     zones.c
-  DEPENDS PkgConfig::JANSSON PkgConfig::UV PkgConfig::URCU PkgConfig::DPDK)
+  DEPENDS PkgConfig::JANSSON PkgConfig::UV PkgConfig::URCU)

@@ -15,4 +15,4 @@ lictor_shell(ct_member
     member_tags.c
     members.c
     snapshot_file.c
-  DEPENDS PkgConfig::JANSSON PkgConfig::UV PkgConfig::GNUTLS PkgConfig::DPDK PkgConfig::URCU)
+  DEPENDS PkgConfig::JANSSON PkgConfig::UV PkgConfig::GNUTLS PkgConfig::URCU)

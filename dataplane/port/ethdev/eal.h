@@ -11,6 +11,12 @@
 
 #include "dataplane/port/port_error.h"
 
+/** returns  NULL, or in a build without DPDK constant text that says so. context  any thread. */
+const char *eal_why_absent(void);
+
+/** "pa" or "va", as EAL has chosen. */
+const char *eal_iova_mode(void);
+
 /**
  * Initialise EAL unless it is up already.
  * @arguments  the operator's; what they leave open is set so that several programs can share the

@@ -85,6 +85,9 @@ enum ethdev_rss ethdev_port_rss(const struct ethdev_port *port);
 /** A NUMA node that had no memory for its buffers then, so that they lie on another; -1: none. */
 int ethdev_port_starved_node(const struct ethdev_port *port);
 
+/** Make up a locally administered unicast address. */
+void ethdev_random_mac(uint8_t mac[6]);
+
 struct trunk;
 
 /**
