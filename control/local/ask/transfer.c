@@ -65,8 +65,11 @@ static int on_connected(void *arg, char *peer, char *own, int peer_port, int own
         if (transfer->is_trusting || !server.is_https)
                 return CURL_PREREQFUNC_OK;
         curl_easy_getinfo(transfer->easy, CURLINFO_TLS_SSL_PTR, &tls);
-        if ((transfer->store == NULL && !transfer->has_ca_file) || tls == NULL ||
-            tls->backend != CURLSSLBACKEND_GNUTLS || tls->internals == NULL)
+        if (tls != NULL && tls->backend != CURLSSLBACKEND_GNUTLS)
+                snprintf(transfer->refusal, sizeof(transfer->refusal),
+                         "cannot verify the certificate: this needs a libcurl built with GnuTLS");
+        else if ((transfer->store == NULL && !transfer->has_ca_file) || tls == NULL ||
+                 tls->internals == NULL)
                 snprintf(transfer->refusal, sizeof(transfer->refusal), "certificate not seen");
         else if (!transfer->has_ca_file)
                 trust_verify(transfer->store, tls->internals, server.host, transfer->refusal,
