@@ -67,6 +67,7 @@ foreach(module
 endforeach()
 add_subdirectory(bench)
 add_subdirectory(fuzz)
+add_subdirectory(hardening)
 if(LICTOR_DPDK)
   add_subdirectory(embedding)
 endif()
