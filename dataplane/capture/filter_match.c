@@ -1,3 +1,4 @@
+#include <assert.h>
 #include <string.h>
 
 #include "dataplane/capture/dissect.h"

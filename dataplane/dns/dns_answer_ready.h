@@ -3,6 +3,8 @@
 
 /** Answers that an entry holds ready (enum dns_ready): one copy, and their checksum is known. */
 
+#include <assert.h>
+
 #include "dataplane/dns/dns_query.h"
 #include "dataplane/packet/checksum.h"
 

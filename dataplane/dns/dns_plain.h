@@ -8,6 +8,8 @@
  * and tests hold the two to the same results.
  */
 
+#include <assert.h>
+
 #include "dataplane/dns/dns_query.h"
 #include "dataplane/dns/dns_vector.h"
 #include "dataplane/table/svc_lookup.h"

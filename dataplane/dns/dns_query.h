@@ -3,6 +3,8 @@
 
 /** A parsed question: what is asked, under which key it is found, and how to answer. */
 
+#include <assert.h>
+
 #include "dataplane/dns/dns_burst.h"
 #include "dataplane/dns/dns_layout.h"
 #include "dataplane/dns/dns_zone_fields.h"

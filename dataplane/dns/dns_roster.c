@@ -1,5 +1,6 @@
 #include "dataplane/dns/dns_roster.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>

@@ -1,5 +1,6 @@
 #include "dataplane/dns/dns_subset.h"
 
+#include <assert.h>
 #include <string.h>
 
 #define XXH_INLINE_ALL

@@ -1,5 +1,6 @@
 #include "dataplane/runtime/runtime_capture.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <time.h>

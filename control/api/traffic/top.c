@@ -1,4 +1,5 @@
 #include <arpa/inet.h>
+#include <assert.h>
 
 #include "control/api/traffic/ranking.h"
 #include "control/api/traffic/stream.h"

@@ -1,6 +1,7 @@
 // Questions that need servers reach a process that has stopped talking to them. It holds them
 // until its successor can answer.
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -1,5 +1,7 @@
 // Keys and entries of the zones' table.
 
+#include <assert.h>
+
 #include "dataplane/dns/auth/auth_internal.h"
 
 // The layer whose entries are zones, by apex and view. Views go by name, as a reload renumbers

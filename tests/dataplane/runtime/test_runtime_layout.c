@@ -1,6 +1,7 @@
 // No false sharing between workers. An aligned type fills whole cache lines, so an object of it at
 // an aligned address shares none: the compiler checks the types, the test the addresses.
 
+#include <assert.h>
 #include <criterion/criterion.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,6 +1,7 @@
 // Many lcores on two processors, with the real table and responder. The port is DPDK's net_ring.
 // The test's thread is the other end of its rings, the table's writer and the slow path.
 
+#include <assert.h>
 #include <criterion/criterion.h>
 #include <poll.h>
 #include <rte_eth_ring.h>
