@@ -71,9 +71,9 @@ static unsigned send_run(struct probe_lane *lane, struct probe *const probes[], 
         const struct worker_unit *unit = probes[0]->target->unit;
         uint8_t bytes[PROBE_VISITS_MAX][PROBE_FRAME_MAX + TRUNK_TAG_LENGTH];
         struct port_packet frames[PROBE_VISITS_MAX];
-        unsigned n, sent;
+        unsigned n = 0, sent;
 
-        for (n = 0; n < count && probes[n]->target->unit == unit; n++) {
+        do {
                 const struct probe *p = probes[n];
                 const uint64_t mac =
                     atomic_load_explicit(p->target->next_hop, memory_order_relaxed);
@@ -82,7 +82,8 @@ static unsigned send_run(struct probe_lane *lane, struct probe *const probes[], 
                 frames[n].length = probe_write_request(&p->flow, p->cookie, unit->host->mac,
                                                        (const uint8_t *)&mac, bytes[n]);
                 frames[n].length = trunk_push_tag(bytes[n], frames[n].length, p->target->vlan);
-        }
+                n++;
+        } while (n < count && probes[n]->target->unit == unit);
         sent = port_operations(unit->queue)->send_copies(unit->queue, frames, n);
         for (unsigned i = 0; i < n; i++)
                 probe_lane_sent(lane, probes[i], i < sent);
