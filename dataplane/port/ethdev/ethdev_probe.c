@@ -6,6 +6,7 @@
 #include <rte_ethdev.h>
 #include <stdio.h>
 
+#include "dataplane/port/ethdev/dpdk_versions.h"
 #include "dataplane/port/ethdev/eal.h"
 #include "dataplane/port/ethdev/ethdev_internal.h"
 #include "dataplane/port/peer/socket_path.h"
@@ -41,7 +42,7 @@ int ethdev_probe(const char *device, uint16_t *id, const struct port_error *erro
         if (find_port(device, id) == 0)
                 return 0;
         eal_forget_error();
-        ret = rte_dev_probe(device);
+        ret = dpdk_probe(device);
         if (ret == 0)
                 ret = find_port(device, id);
         if (ret < 0)

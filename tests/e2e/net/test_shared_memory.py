@@ -52,6 +52,37 @@ class MemifSharedSocket(TestCase):
                 self.assertLogged("driver=net_memif", agent)
 
 
+class LongDeviceString(TestCase):
+    """Longer than the 128 bytes that some releases of DPDK allow a hot-plugged device."""
+
+    def test_the_port_answers_and_is_opened_anew(self):
+        with Namespace("lictor-long-a") as there, Namespace("lictor-long-c") as client, ExitStack() as stack:
+            agent = PortAgent(there, "")
+            path = os.path.join(agent.folder, "vhost.sock")
+            # The socket comes last, so that a string cut short finds no peer.
+            device = ("net_virtio_user0,queues=1,queue_size=256,mrg_rxbuf=1,in_order=0,packed_vq=0,vectorized=0,"
+                      f"server=0,cq=0,speed=10000,mac={AGENT_MAC},path={path}")
+            self.assertGreater(device.index("path="), 128)
+            agent.config["dataplane"]["ports"][0]["device"] = device
+            for opening in range(2):
+                with bridge(client, f"net_vhost0,iface={path},queues=1", os.path.join(agent.folder, "testpmd.log")):
+                    self.assertTrue(eventually(lambda: os.path.exists(path), PATIENCE_S))
+                    raise_client(client, "client0")
+                    if opening == 0:
+                        stack.enter_context(agent)
+                    wait_for_wire(client)
+            self.assertLogged("Opened port anew", agent)
+
+    def test_a_device_that_the_driver_refuses_is_an_error(self):
+        with Namespace("lictor-long") as there:
+            agent = PortAgent(there, "net_virtio_user0,path=/dev/null," + "unknown" * 20 + "=1")
+            self.addCleanup(agent.clean)
+            self.addCleanup(agent.kill)
+            agent.launch()
+            self.assertEqual(agent.wait(), 1, agent.log())
+            self.assertIn("no such device", agent.log())
+
+
 class VirtioUser(BasicWireTests, TestCase):
     @classmethod
     def setUpClass(cls):
