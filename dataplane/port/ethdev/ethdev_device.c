@@ -93,9 +93,10 @@ static void choose_configuration(struct ethdev_setup *s)
         p->joins_vlans = p->config.has_vlans && ethdev_must_join_vlans(&s->info);
         if (p->joins_vlans)
                 s->conf.rxmode.offloads |= RTE_ETH_RX_OFFLOAD_VLAN_FILTER;
+        // net_tap sums in software, into a second mbuf, which it leaks if the write fails.
         if (p->openings == 0)
                 p->fills_checksums = (s->info.tx_offload_capa & TX_CHECKSUMS) == TX_CHECKSUMS &&
-                                     !p->config.forwards && !is_jumbo_tap(p);
+                                     !p->config.forwards && p->backing.kind != BACKING_TAP;
         // All packets of a queue come from its own pool and are never shared.
         if (!p->config.forwards)
                 s->conf.txmode.offloads =
