@@ -9,6 +9,7 @@
 #include <rte_log.h>
 #include <stdbool.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <unistd.h>
@@ -24,6 +25,7 @@ static struct {
         enum eal_state state;
         bool is_verbose; // the operator asked for EAL's log
         FILE *log;
+        struct silence *silence; // while EAL starts
         char first_error[256];
 } eal;
 
@@ -110,7 +112,8 @@ static void floating_lcore(char *out, size_t size)
 static size_t complete_arguments(const char *const given[], size_t count, char *lcores,
                                  const char *out[])
 {
-        static const char *const cores[] = {"-l", "-c", "--lcores", "-s", "-S", NULL};
+        static const char *const cores[] = {"-l", "-c", "--lcores",       "--coremask",
+                                            "-s", "-S", "--service-core", NULL};
         static const char *const sharing[] = {
             "--in-memory", "--no-shconf", "--file-prefix", "--huge-unlink", "--legacy-mem",
             "--huge-dir",  NULL};
@@ -189,9 +192,11 @@ static unsigned long pages_to_reserve(const char *const arguments[], size_t coun
         return hugepages_to_reserve(meminfo, hugepages_asked_mb(arguments, count));
 }
 
+// @pages  0: memory is not the cause.
 static void find_cure(const char *complaint, unsigned long pages, char *out, size_t size)
 {
-        if (strstr(complaint, "hugepage") != NULL || strstr(complaint, "mem") != NULL)
+        if (pages > 0 &&
+            (strstr(complaint, "hugepage") != NULL || strstr(complaint, "mem") != NULL))
                 snprintf(out, size,
                          "reserve hugepages: echo %lu > /proc/sys/vm/nr_hugepages, ask for less "
                          "with \"-m\", or do without: \"eal\": [\"--no-huge\", \"-m\", \"256\"]",
@@ -227,6 +232,19 @@ static int report(int code, char *printed, unsigned long pages, const struct por
                          strncmp(complaint, "EAL: ", 5) == 0 ? complaint + 5 : complaint, cure);
 }
 
+// EAL's argument parser may call exit() over a wrong option, while nobody can hear its complaint.
+static void report_exit(void)
+{
+        char printed[4096], line[512];
+
+        if (eal.silence == NULL)
+                return;
+        silence_end(eal.silence, printed, sizeof(printed));
+        (void)report(-EINVAL, printed, 0, &(struct port_error){line, sizeof(line)});
+        fprintf(stderr, "==> %s\n", line);
+        _exit(EXIT_FAILURE);
+}
+
 int eal_start(const char *const arguments[], size_t count, const struct port_error *error)
 {
         static const cookie_io_functions_t log_functions = {.write = log_write};
@@ -256,9 +274,13 @@ int eal_start(const char *const arguments[], size_t count, const struct port_err
                 setvbuf(eal.log, NULL, _IOLBF, 1024);
                 rte_openlog_stream(eal.log);
         }
-        if (!eal.is_verbose)
+        if (!eal.is_verbose) {
                 silence_begin(&silence);
+                eal.silence = &silence;
+                (void)atexit(report_exit);
+        }
         ret = rte_eal_init((int)argument_count, (char **)(void *)argv);
+        eal.silence = NULL;
         printed[0] = '\0';
         if (!eal.is_verbose)
                 silence_end(&silence, printed, sizeof(printed));
@@ -277,9 +299,11 @@ int eal_start_beside(const char *const arguments[], size_t count, const char *io
 {
         static const char *const lists[] = {"-a", "--allow", "-b", "--block", NULL};
         static const char *const owned[] = {"--vdev", NULL};
+        static const char *const iova[] = {"--iova-mode", NULL};
         // An empty list would allow all devices.
         const char *kept[ARGUMENT_MAX + 3] = {"--allow=ffff:ff:1f.7", "--iova-mode", iova_mode};
-        size_t n = *iova_mode != '\0' ? 3 : 1;
+        // EAL may refuse an option that is given twice.
+        size_t n = *iova_mode != '\0' && !is_given(arguments, count, iova) ? 3 : 1;
 
         for (size_t i = 0; i < count && i < ARGUMENT_MAX; i++) {
                 const bool is_list = is_given(&arguments[i], 1, lists);

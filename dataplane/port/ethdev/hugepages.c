@@ -6,10 +6,10 @@
 #define USUAL_MB      512ul
 #define USUAL_PAGE_KB 2048ul
 
-// The value of "-m 512", "-m512", "--socket-mem=256,256" or "--socket-mem 256"; NULL: neither.
+// The value of "-m 512", "-m512", "--socket-mem=256,256" or "--numa-mem 256"; NULL: none such.
 static const char *memory_value(const char *const arguments[], size_t count, size_t index)
 {
-        static const char *const names[] = {"--socket-mem", "-m"};
+        static const char *const names[] = {"--socket-mem", "--numa-mem", "--memory-size", "-m"};
 
         for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
                 const size_t length = strlen(names[i]);

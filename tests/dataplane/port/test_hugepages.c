@@ -38,6 +38,8 @@ Test(hugepages, arguments_say_how_much_is_asked_for)
             {{"--no-pci", "-m64", "--no-shconf"}, 64},
             {{"--socket-mem=256,512", "--no-pci", "--no-shconf"}, 768},
             {{"--no-pci", "--socket-mem", "128"}, 128},
+            {{"--numa-mem=64,32", "--no-pci", "--no-shconf"}, 96},
+            {{"--no-pci", "--memory-size", "64"}, 64},
             {{"--no-pci", "--no-shconf", "-m"}, 512},
             {{"--no-pci", "--no-shconf", "--no-telemetry"}, 512},
         };
