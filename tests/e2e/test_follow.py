@@ -214,6 +214,7 @@ class Follow(TestCase):
             "consul-agent-ca", "dc1-server-consul-0", "dc1-server-consul-0-key"))
         tls = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH, cafile=ca)
         tls.verify_mode = ssl.CERT_REQUIRED
+        tls.verify_flags |= ssl.VERIFY_X509_STRICT
         tls.load_cert_chain(cert, key)
         self.proxy = self.enterContext(Proxy(self.server, tls))
         own = {"cert_file": cert, "key_file": key}
