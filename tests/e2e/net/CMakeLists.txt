@@ -7,7 +7,7 @@ if(TARGET lictor)
     set(upgrade_cases Ports.test_vhost_user)
     set(probes_cases Sockets) # DPDK ports in namespaces are left to the release build
   endif()
-  foreach(name beats pcap probes tap tap_reflect af_xdp vhost_user shared_memory upgrade networks lcores recipes auto)
+  foreach(name beats bond pcap probes tap tap_reflect af_xdp vhost_user shared_memory upgrade networks lcores recipes auto)
     add_test(NAME e2e_net_${name}
       COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/test_${name}.py ${${name}_cases})
     # Alone: each has an lcore that polls and a generator that wants the other CPU.
