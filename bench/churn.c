@@ -261,7 +261,7 @@ static int measure(struct bench *b)
         printf("{\"bench\":\"churn\",\"services\":%" PRIu32 ",\"changes\":%" PRIu64
                ",\"changes_per_second\":%.0f,\"quiet_rate\":%.0f,\"churn_rate\":%.0f,\"cost\":%.4f"
                ",\"checked\":%" PRIu64 ",\"wrong\":%" PRIu64 "}\n",
-               b->services, changes, (double)changes * 1000 / (2.0 * ROUNDS * ROUND_MS),
+               b->services, changes, (double)changes * 1000 / (double)(2 * ROUNDS * ROUND_MS),
                median_rate(quiet), median_rate(changing),
                1 - median_rate(changing) / median_rate(quiet), atomic_load(&b->checked), wrong);
         return wrong == 0 && atomic_load(&b->checked) > 0 ? 0 : 1;

@@ -130,7 +130,7 @@ int main(int argc, char **argv)
         static const struct lictor_zone catalog = {
             .domain = "consul", .datacenter = "dc1", .udp_answer_limit = 3};
         static struct bench b;
-        struct svc_table *table;
+        struct svc_table *table = NULL;
         struct dns_zone *zone;
 
         b.numbers = argc > 1 ? strtoull(argv[1], NULL, 10) : NUMBERS_MAX;

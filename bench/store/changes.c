@@ -151,7 +151,7 @@ static void replay(struct bench *b)
                 put_instance(b, turn * 7919u % b->instances, REPLAYED + turn, "passing");
         store_announce_more(b->store, false);
         publisher_flush(b->publisher);
-        us = (cpu_us() - us) / REPLAYED;
+        us = (cpu_us() - us) / (double)REPLAYED;
         printf("{\"bench\":\"change\",\"instances\":%u,\"case\":\"replay\",\"us\":%.2f}\n",
                b->instances, us);
         fprintf(stderr, "%7u instances  replay %9.2f us\n", b->instances, us);

@@ -90,7 +90,8 @@ uint32_t dns_reply_domain_owner_size(const struct dns_reply *reply)
 
 void dns_reply_soa(struct dns_reply *reply, enum dns_section section)
 {
-        static const uint8_t mname[3] = "\2ns", rname[11] = "\12hostmaster";
+        static const uint8_t mname[] = {2, 'n', 's'};
+        static const uint8_t rname[] = {10, 'h', 'o', 's', 't', 'm', 'a', 's', 't', 'e', 'r'};
         const struct dns_zone *zone = reply->env->zone;
         // As in Consul, the alternative domain itself gets the main one's record.
         const struct dns_domain *domain =

@@ -14,10 +14,15 @@
 #define MEMBERS_STEP 64u
 
 /* As members lie in swim_table.c, but one behind the other. */
+#pragma GCC diagnostic push
+#ifdef __clang__
+#pragma clang diagnostic ignored "-Wgnu-variable-sized-type-not-at-end"
+#endif
 struct shared_member {
         struct member member;
         uint8_t name[NAME_BYTES];
 };
+#pragma GCC diagnostic pop
 
 struct shared_table {
         size_t count;

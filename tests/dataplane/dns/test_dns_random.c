@@ -110,7 +110,7 @@ Test(dns_random, every_order_of_three_is_as_likely)
                 if (counts[i] > 0 && order_count < 6)
                         orders[order_count++] = counts[i];
         cr_assert_eq(order_count, 6);
-        cr_expect(is_likely(chi_square(orders, 6, ROUNDS / 6.0), 6));
+        cr_expect(is_likely(chi_square(orders, 6, (double)ROUNDS / 6), 6));
 }
 
 Test(dns_random, a_window_of_a_large_set_reaches_every_part_of_it)
@@ -164,8 +164,8 @@ Test(dns_random, answers_show_every_instance_equally_often)
                         }
                 }
         }
-        cr_expect(is_likely(chi_square(a, N, 3.0 * ROUNDS / N), N));
-        cr_expect(is_likely(chi_square(srv, N, 3.0 * ROUNDS / N), N));
+        cr_expect(is_likely(chi_square(a, N, (double)(3 * ROUNDS) / (double)N), N));
+        cr_expect(is_likely(chi_square(srv, N, (double)(3 * ROUNDS) / (double)N), N));
         world_close(&w);
 }
 

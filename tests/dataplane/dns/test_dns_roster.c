@@ -176,7 +176,7 @@ Test(dns_roster, each_host_name_is_answered_and_none_that_is_gone)
 
 Test(dns_roster, its_entry_goes_with_it_unless_replaced)
 {
-        for (int replaced = 0; replaced < 2; replaced++) {
+        for (unsigned replaced = 0; replaced < 2; replaced++) {
                 struct dns_roster *r;
 
                 cr_assert_eq(dns_roster_create(w.table, w.zone, &web, &r), 0);

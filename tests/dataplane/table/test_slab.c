@@ -52,7 +52,7 @@ Test(slab, memory_of_one_size_serves_another_once_it_is_free)
 
         slab_init(&s, &source);
         for (size_t round = 0; round < 6; round++) {
-                const size_t bytes = 64 << round;
+                const size_t bytes = (size_t)64 << round;
                 const size_t count = COUNT >> round;
 
                 for (size_t i = 0; i < count; i++)

@@ -130,7 +130,7 @@ Test(virtqueue, an_answer_is_written_however_the_buffer_lies_in_memory)
 Test(virtqueue, a_legacy_header_has_ten_bytes)
 {
         const uint64_t address = guest_place(&g, 100);
-        const uint8_t frame[14] = "fourteen bytes", *frames[] = {frame};
+        const uint8_t frame[14] = "a short frame", *frames[] = {frame};
         const uint16_t length = sizeof(frame);
         uint8_t seen[11 + sizeof(frame)], before = 0x5a;
 

@@ -163,7 +163,7 @@ int master_take_byte(struct master_token *token)
 
 bool master_period(struct master *m, struct master_token token, uint32_t *out_s)
 {
-        static const char units[5] = "smhdw";
+        static const char units[5] = {'s', 'm', 'h', 'd', 'w'};
         static const uint32_t unit_s[] = {1, 60, 3600, 86400, 604800};
         uint64_t sum_s = 0;
         size_t at = 0;

@@ -7,17 +7,18 @@
 
 #define ADDRESSES_MAX 8
 
-struct room {
+union room {
         struct name_answer answer;
-        union name_address addresses[ADDRESSES_MAX];
+        uint8_t bytes[sizeof(struct name_answer) + ADDRESSES_MAX * sizeof(union name_address)];
 };
 
 // One address for each digit of families, 4 or 6; its last byte is its place.
-static struct name_answer *make_answer(struct room *room, const char *families)
+static struct name_answer *make_answer(union room *room, const char *families)
 {
         struct name_answer *answer = &room->answer;
 
-        *room = (struct room){.answer = {.count = (uint32_t)strlen(families)}};
+        memset(room, 0, sizeof(*room));
+        answer->count = (uint32_t)strlen(families);
         for (uint32_t i = 0; i < answer->count; i++) {
                 if (families[i] == '6') {
                         answer->addresses[i].six.sin6_family = AF_INET6;
@@ -47,7 +48,7 @@ Test(name_answer, families_take_turns)
         };
 
         for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-                struct room room;
+                union room room;
                 struct name_answer *answer = make_answer(&room, cases[i][0]);
                 char order[ADDRESSES_MAX + 1] = "";
 
@@ -61,7 +62,7 @@ Test(name_answer, families_take_turns)
 
 Test(name_answer, a_copy_has_the_port_in_each_address)
 {
-        struct room room;
+        union room room;
         struct name_answer *copy = name_answer_copy(make_answer(&room, "46"), 8500);
 
         cr_assert_eq(copy->count, 2);
@@ -74,7 +75,7 @@ Test(name_answer, a_copy_has_the_port_in_each_address)
 Test(names_cache, an_answer_lasts_until_it_expires_or_is_replaced)
 {
         struct names_cache cache = {0};
-        struct room room;
+        union room room;
 
         cr_expect_null(names_cache_find(&cache, "a", 0));
         names_cache_put(&cache, "a", make_answer(&room, "4"), 100);
@@ -94,7 +95,7 @@ Test(names_cache, a_full_cache_keeps_what_lasts_longest)
 {
         enum { NAMES = 4 * NAMES_CACHE_SETS * NAMES_CACHE_WAYS };
         struct names_cache cache = {0};
-        struct room room;
+        union room room;
         unsigned kept[2] = {0};
         char name[16];
 

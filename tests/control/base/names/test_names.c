@@ -13,7 +13,7 @@ struct told {
         struct names *names;
         struct name_lookup *lookups[LOOKUPS], *victim; // the victim is cancelled by the first told
         char order[LOOKUPS + 1];
-        struct name_answer answer;
+        int error;
         union name_address first;
 };
 
@@ -21,7 +21,7 @@ static void on_found(void *arg, const struct name_answer *answer)
 {
         struct told *told = arg;
 
-        told->answer = *answer;
+        told->error = answer->error;
         if (answer->count > 0)
                 told->first = answer->addresses[0];
         told->order[strlen(told->order)] = 'x';
@@ -68,8 +68,8 @@ Test(names, what_needs_no_name_server_is_found_after_return)
                 cr_expect_str_empty(told.order, "%s was told too early", cases[i].host);
                 uv_run(&loop, UV_RUN_DEFAULT);
                 cr_expect_str_eq(told.order, "x");
-                cr_expect_eq(told.answer.error, cases[i].error, "%s", cases[i].host);
-                if (told.answer.error != 0)
+                cr_expect_eq(told.error, cases[i].error, "%s", cases[i].host);
+                if (told.error != 0)
                         continue;
                 uv_ip_name(&told.first.any, address, sizeof(address));
                 // The system's file may put ::1 first.
@@ -81,7 +81,7 @@ Test(names, what_needs_no_name_server_is_found_after_return)
         long_name[sizeof(long_name) - 1] = '\0';
         names_find(told.names, long_name, 0, 0, on_found, &told);
         uv_run(&loop, UV_RUN_DEFAULT);
-        cr_expect_eq(told.answer.error, -ENOENT);
+        cr_expect_eq(told.error, -ENOENT);
         stop(&loop, &told);
 }
 

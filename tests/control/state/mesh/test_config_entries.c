@@ -179,8 +179,8 @@ Test(entries, an_archive_gives_an_entry_back_and_a_cut_one_is_refused)
         static const char *const cases[] = {
             "{'Kind':'proxy-defaults','Name':'global','Config':{'a':[0.5]}}",
             "{'Kind':'mesh','HTTP':{}}",
-            "{'Kind':'service-intentions','Name':'a','Sources':[{'Type':'consul','LegacyCreateTime'"
-            ":'2026-02-03T04:05:06.7Z'}]}",
+            ("{'Kind':'service-intentions','Name':'a','Sources':[{'Type':'consul',"
+             "'LegacyCreateTime':'2026-02-03T04:05:06.7Z'}]}"),
         };
 
         for (size_t i = 0; i < ARRAY_LEN(cases); i++) {

@@ -12,7 +12,7 @@ static void add(struct store *store, const char *name, double seconds)
 {
         struct catalog_service service = CATALOG_SERVICE_INIT;
         struct catalog_node node = CATALOG_NODE_INIT;
-        struct catalog_coordinate place = {.node = name, .segment = "", .at = {{seconds}}};
+        struct catalog_coordinate place = {.node = name, .segment = "", .at.vec = {seconds}};
         struct store_error error;
 
         node.name = service.node = name;

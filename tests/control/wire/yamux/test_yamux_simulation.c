@@ -114,7 +114,7 @@ static void handle(struct world *w, unsigned side, const struct yamux_event *eve
         case YAMUX_ACCEPTED:
                 return;
         case YAMUX_GO_AWAY:
-                CHECK(w, !"nobody goes away");
+                CHECK(w, false && "nobody goes away");
         }
 }
 
