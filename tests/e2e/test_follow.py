@@ -115,7 +115,7 @@ class Follow(TestCase):
             "429": lambda *_: (429, {"Connection": "close"}, b"too many connections"),
             "302": lambda *_: (302, {"Location": f"{self.proxy.url}/v1/health/service/web"}, b""),
             "not JSON": lambda status, headers, body: (status, headers, body[:-5]),
-            "remaining": lambda status, headers, _: (
+            "97 bytes": lambda status, headers, _: (
                 status, {**headers, "Content-Length": 99, "Connection": "close"}, b"[]"),
             "no X-Consul-Index": lambda *_: (200, {}, b"[]"),
             "another form": second_is_broken}

@@ -263,7 +263,9 @@ class Jumbo(TestCase):
         self.check("net_vhost0,iface={}/s", "net_virtio_user0,path={}/s")
 
     def test_memif(self):
-        self.check("net_memif0,role=server,socket-abstract=no,socket={}/s", "net_memif0,socket-abstract=no,socket={}/s")
+        # With buffers as large as its mbufs, DPDK 24.11's net_memif overruns them with net_pcap's longer segments.
+        self.check("net_memif0,role=server,socket-abstract=no,socket={}/s",
+                   "net_memif0,bsize=1024,socket-abstract=no,socket={}/s")
 
 
 if __name__ == "__main__":
