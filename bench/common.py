@@ -291,7 +291,11 @@ class Lictor(Server):
 
 def cpu_model():
     with open("/proc/cpuinfo", encoding="utf-8") as file:
-        found = re.search(r"^model name\s*:\s*(.*)$", file.read(), re.MULTILINE)
+        text = file.read()
+    # arm64 has no model name, only the numbers of its maker and its core.
+    if arm := re.search(r"^CPU implementer\s*: (\w+)$.*?^CPU part\s*: (\w+)$", text, re.MULTILINE | re.DOTALL):
+        return f"arm64 implementer {arm.group(1)} part {arm.group(2)}"
+    found = re.search(r"^model name\s*:\s*(.*)$", text, re.MULTILINE)
     return found.group(1) if found else "unknown processor"
 
 

@@ -3,21 +3,19 @@
 
 /**
  * Time for micro-benchmarks. Cycles are those of the time stamp counter, which ticks at one rate
- * whatever the core's clock does.
+ * whatever the core's clock does. Other processors than x86 count nanoseconds in their place: the
+ * counter that arm64 gives a process may tick only every 40 ns.
  */
 
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <time.h>
+#ifdef __x86_64__
 #include <x86intrin.h>
+#endif
 
 #include "lictor/random.h"
-
-static inline uint64_t cycles_now(void)
-{
-        return __rdtsc();
-}
 
 static inline uint64_t clock_now_ns(void)
 {
@@ -25,6 +23,15 @@ static inline uint64_t clock_now_ns(void)
 
         clock_gettime(CLOCK_MONOTONIC, &now);
         return (uint64_t)now.tv_sec * 1000000000u + (uint64_t)now.tv_nsec;
+}
+
+static inline uint64_t cycles_now(void)
+{
+#ifdef __x86_64__
+        return __rdtsc();
+#else
+        return clock_now_ns();
+#endif
 }
 
 /* Ticks of the counter in a nanosecond, over 50 ms. */

@@ -5,8 +5,6 @@
 #include <stdatomic.h>
 #include <stdlib.h>
 
-#include <urcu-qsbr.h>
-
 #include "dataplane/dns/dns_compile.h"
 #include "dataplane/plane/arguments.h"
 #include "dataplane/table/svc_reader.h"

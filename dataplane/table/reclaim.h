@@ -14,9 +14,8 @@
 #include <stddef.h>
 #include <threads.h>
 
-#include <urcu-qsbr.h>
-
 #include "dataplane/table/slab.h"
+#include "dataplane/table/svc_reader.h"
 #include "dataplane/table/svc_table.h"
 
 /* Opens every block of the index that readers follow; readers do not read it. */

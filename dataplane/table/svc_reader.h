@@ -8,6 +8,8 @@
 
 #include <stdint.h>
 
+// Except on x86, liburcu would define a cycle counter from POSIX's clock, which strict C17 hides.
+#define HAS_CAA_GET_CYCLES
 #include <urcu-qsbr.h>
 
 #include "dataplane/table/sanitizer.h"

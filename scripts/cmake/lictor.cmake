@@ -34,6 +34,16 @@ target_compile_options(lictor_flags INTERFACE
   -fno-omit-frame-pointer -fno-strict-aliasing -fno-plt ${lictor_hardening})
 # Linking options of the folder do not reach a project that includes this one.
 add_link_options(${lictor_hardening_link})
+# Servers on different processors must compute the same state: char has x86's sign, and a product
+# is rounded before it is added. x86 without FMA needs neither flag.
+check_c_source_compiles("
+  #if !defined(__x86_64__) || defined(__FMA__)
+  #error other arithmetic
+  #endif
+  int main(void) { return 0; }" LICTOR_BASELINE_X86)
+if(NOT LICTOR_BASELINE_X86)
+  target_compile_options(lictor_flags INTERFACE -fsigned-char -ffp-contract=off)
+endif()
 if(LICTOR_WERROR)
   target_compile_options(lictor_flags INTERFACE -Werror)
 endif()
