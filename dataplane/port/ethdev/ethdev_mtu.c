@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <rte_ethdev.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <unistd.h>
 
 #include "dataplane/port/ethdev/ethdev_internal.h"
@@ -38,14 +39,17 @@ unsigned ethdev_mtu_buffer_bytes(const struct ethdev_port *p)
 static int size_packet_ring(struct ethdev_port *p, const struct port_error *error)
 {
         const unsigned needed = p->config.mtu + PACKET_RING_OVERHEAD;
-        const unsigned size = RTE_ALIGN_CEIL(needed, (unsigned)getpagesize());
+        const unsigned page = (unsigned)getpagesize();
+        // Frames fill a block of whole pages without a gap; one of 64 KiB would fit no mbuf.
+        const unsigned size =
+            needed < page ? rte_align32pow2(RTE_MAX(needed, 4096u)) : RTE_ALIGN_CEIL(needed, page);
         const size_t length = strlen(p->device);
         char given[16] = "2048";
 
         if (!device_argument(p->device, "framesz", given, sizeof(given)) &&
             !device_argument(p->device, "blocksz", NULL, 0))
                 snprintf(p->device + length, sizeof(p->device) - length, ",framesz=%u,blocksz=%u",
-                         size, size);
+                         size, RTE_MAX(size, page));
         else if (strtoul(given, NULL, 10) < needed)
                 return port_fail(error, -EINVAL, "dataplane: port %s: \"mtu\" %u needs framesz=%u",
                                  p->device, p->config.mtu, size);
