@@ -1,7 +1,7 @@
 #ifndef LICTOR_DNS_VECTOR_H
 #define LICTOR_DNS_VECTOR_H
 
-/** Sixteen bytes of a name at once: an SSE2 register, or two words on other processors. */
+/** Sixteen bytes of a name at once: an SSE2 or NEON register, or two words on other processors. */
 
 #include "dataplane/dns/dns_name.h"
 
@@ -40,6 +40,40 @@ static inline dns_vector dns_vector_lower(dns_vector v)
         const __m128i capital = _mm_cmpgt_epi8(moved, _mm_set1_epi8(INT8_MAX - 26));
 
         return _mm_or_si128(v, _mm_and_si128(capital, _mm_set1_epi8('a' - 'A')));
+}
+
+#elif defined(__aarch64__) && defined(__ARM_NEON)
+
+#include <arm_neon.h>
+
+typedef uint8x16_t dns_vector;
+
+static inline dns_vector dns_vector_and(dns_vector a, dns_vector b)
+{
+        return vandq_u8(a, b);
+}
+
+static inline dns_vector dns_vector_or(dns_vector a, dns_vector b)
+{
+        return vorrq_u8(a, b);
+}
+
+static inline dns_vector dns_vector_xor(dns_vector a, dns_vector b)
+{
+        return veorq_u8(a, b);
+}
+
+static inline bool dns_vector_is_zero(dns_vector v)
+{
+        // Pairwise maxima fold the vector into one word, without a reduction across all lanes.
+        return vgetq_lane_u64(vreinterpretq_u64_u8(vpmaxq_u8(v, v)), 0) == 0;
+}
+
+static inline dns_vector dns_vector_lower(dns_vector v)
+{
+        const uint8x16_t capital = vcltq_u8(vsubq_u8(v, vdupq_n_u8('A')), vdupq_n_u8(26));
+
+        return vorrq_u8(v, vandq_u8(capital, vdupq_n_u8('a' - 'A')));
 }
 
 #else

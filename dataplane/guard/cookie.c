@@ -1,5 +1,6 @@
 #include "dataplane/guard/cookie.h"
 
+#include "dataplane/guard/cookie_lanes.h"
 #include "lictor/siphash.h"
 
 enum { AT_VERSION = 8, AT_TIME = 12, AT_HASH = 16 };
@@ -72,84 +73,6 @@ enum cookie_verdict cookie_check(const struct guard_settings *settings, struct f
         if (secret >= 0)
                 return COOKIE_VALID;
         return length == COOKIE_CLIENT_SIZE ? COOKIE_CLIENT_ONLY : COOKIE_INVALID;
-}
-
-// What a burst's hashes cover, word by word, so that one vector instruction serves several.
-struct lanes {
-        uint64_t own[SVC_BURST_MAX], stamp[SVC_BURST_MAX], address[2][SVC_BURST_MAX];
-        uint64_t hashes[SVC_BURST_MAX];
-};
-
-// Four fill 256 bits. Wider registers would lower some processors' clocks.
-#define LANES_AT_ONCE 4u
-
-// SipHash's last word has the input's length in its top byte.
-#define LAST_WORD(length) ((uint64_t)(length) << 56)
-
-// hash_of() in a form that compilers vectorize.
-__attribute__((always_inline)) static inline void
-hash_lanes_of(const uint8_t *secret, struct lanes *restrict l, size_t first, bool is_ipv4)
-{
-        uint64_t start[4];
-
-        lictor_sip_start(start, secret, 0);
-        for (size_t k = 0; k < LANES_AT_ONCE; k++) {
-                const size_t i = first + k;
-                uint64_t v[4] = {start[0], start[1], start[2], start[3]};
-
-                lictor_sip_compress(v, l->own[i]);
-                lictor_sip_compress(v, l->stamp[i]);
-                if (is_ipv4) {
-                        lictor_sip_compress(v, l->address[1][i] >> 32 | LAST_WORD(AT_HASH + 4));
-                } else {
-                        lictor_sip_compress(v, l->address[0][i]);
-                        lictor_sip_compress(v, l->address[1][i]);
-                        lictor_sip_compress(v, LAST_WORD(AT_HASH + 16));
-                }
-                v[2] ^= 0xff;
-                l->hashes[i] = lictor_sip_squeeze(v);
-        }
-}
-
-__attribute__((always_inline)) static inline void
-hash_lanes(const uint8_t *secret, struct lanes *restrict l, size_t n, bool is_ipv4)
-{
-        for (size_t first = 0; first < n; first += LANES_AT_ONCE) {
-                if (is_ipv4)
-                        hash_lanes_of(secret, l, first, true);
-                else
-                        hash_lanes_of(secret, l, first, false);
-        }
-}
-
-#ifdef __x86_64__
-
-// AVX-512 is wanted for its rotations.
-__attribute__((target("avx512vl"), flatten)) static void
-hash_lanes_avx512(const uint8_t *secret, struct lanes *l, size_t n, bool is_ipv4)
-{
-        hash_lanes(secret, l, n, is_ipv4);
-}
-
-__attribute__((target("avx2"), flatten)) static void
-hash_lanes_avx2(const uint8_t *secret, struct lanes *l, size_t n, bool is_ipv4)
-{
-        hash_lanes(secret, l, n, is_ipv4);
-}
-
-#endif
-
-__attribute__((flatten)) static void hash_lanes_best(const uint8_t *secret, struct lanes *l,
-                                                     size_t n, bool is_ipv4)
-{
-#ifdef __x86_64__
-        if (__builtin_cpu_supports("avx512vl"))
-                hash_lanes_avx512(secret, l, n, is_ipv4);
-        else if (__builtin_cpu_supports("avx2"))
-                hash_lanes_avx2(secret, l, n, is_ipv4);
-        else
-#endif
-                hash_lanes(secret, l, n, is_ipv4);
 }
 
 // One hash signs a new cookie or proves a young one of the first secret. Others are checked singly.

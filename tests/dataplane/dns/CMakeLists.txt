@@ -18,10 +18,14 @@ endforeach()
 set(frames_sources test_dns_frames.c ../packet/frame_builder.c)
 lictor_test(test_dns_frames SOURCES ${frames_sources} LIBS dns_world)
 
-# The same with the responder as other processors than x86 compile it.
+# The same with the responder as processors without SSE2 or NEON compile it.
 add_library(portable_responder OBJECT ${PROJECT_SOURCE_DIR}/dataplane/dns/dns_burst.c)
-target_compile_options(portable_responder PRIVATE -U__SSE2__)
+target_compile_options(portable_responder PRIVATE -U__SSE2__ -U__ARM_NEON)
 target_link_libraries(portable_responder PRIVATE lictor_flags)
 lictor_test(test_dns_frames_portable
   SOURCES ${frames_sources} dns_world.c "$<FILTER:$<TARGET_OBJECTS:dp_dns>,EXCLUDE,dns_burst>"
   LIBS portable_responder dns_text dp_worker dp_capture dp_guard dp_plane dp_packet dp_table)
+
+lictor_test(test_dns_vector SOURCES test_dns_vector.c)
+lictor_test(test_dns_vector_portable SOURCES test_dns_vector.c)
+target_compile_options(test_dns_vector_portable PRIVATE -U__SSE2__ -U__ARM_NEON)
