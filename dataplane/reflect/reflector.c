@@ -91,7 +91,8 @@ static unsigned announce_next(struct handler *self, struct worker *w)
         if (lcore->announce_index == 0) {
                 if (!atomic_load_explicit(&lcore->must_announce, memory_order_acquire))
                         return 0;
-                atomic_store(&lcore->must_announce, false);
+                // An exchange acquires the table of an order that came since the load.
+                (void)atomic_exchange(&lcore->must_announce, false);
         } else if (worker_cycles() - lcore->announced_cycles < ANNOUNCE_INTERVAL_CYCLES) {
                 return 1;
         }

@@ -300,8 +300,7 @@ static unsigned serve_queue(struct worker *w, const struct worker_unit *u)
                 answer(w, u, &env, &b);
                 deliver(w, u, &b);
         }
-        // Counted last: a reader that sees a packet received then sees its fate, too.
-        counter_add(&w->counters.received, b.count);
+        counter_add_release(&w->counters.received, b.count);
         counter_add(&w->counters.bursts, 1);
         counter_add(&w->counters.busy_cycles, worker_cycles() - start);
         return b.count;

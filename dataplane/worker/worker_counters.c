@@ -5,6 +5,7 @@
 #include "dataplane/worker/worker.h"
 
 static_assert(sizeof(struct runtime_counters) % sizeof(uint64_t) == 0, "nothing but counters");
+static_assert(offsetof(struct runtime_counters, received) == 0, "read before the packets' fates");
 
 void worker_counters_add(struct runtime_counters *sum, const struct runtime_counters *from)
 {
@@ -13,7 +14,7 @@ void worker_counters_add(struct runtime_counters *sum, const struct runtime_coun
         const uint64_t *counters = (const uint64_t *)(const void *)from;
 
         for (size_t i = 0; i < sizeof(*sum) / sizeof(*to); i++)
-                to[i] += counter_read(&counters[i]);
+                to[i] += __atomic_load_n(&counters[i], __ATOMIC_ACQUIRE);
 }
 
 void worker_counters_read(const struct worker *w, struct runtime_counters *out)

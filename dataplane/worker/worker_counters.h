@@ -38,6 +38,12 @@ static inline void counter_add(uint64_t *counter, uint64_t n)
         __atomic_store_n(counter, *counter + n, __ATOMIC_RELAXED);
 }
 
+/* For `received`, counted last: a reader that sees a packet received then sees its fate, too. */
+static inline void counter_add_release(uint64_t *counter, uint64_t n)
+{
+        __atomic_store_n(counter, *counter + n, __ATOMIC_RELEASE);
+}
+
 static inline uint64_t counter_read(const uint64_t *counter)
 {
         return __atomic_load_n(counter, __ATOMIC_RELAXED);
