@@ -1,6 +1,7 @@
 #include "control/cluster/subscribe/settings_codec.h"
 
 #include <jansson.h>
+#include <math.h>
 #include <string.h>
 
 #include "control/base/text/duration.h"
@@ -240,8 +241,11 @@ static void put_plain(struct byte_buffer *b, const struct setting *setting, json
 {
         if (setting->kind == SETTING_TEXT && json_is_string(value))
                 put_text(b, setting->number, value);
-        else if (setting->kind == SETTING_INT && json_is_number(value))
-                pb_put_int(b, setting->number, (int64_t)json_number_value(value));
+        else if (setting->kind == SETTING_INT && json_is_integer(value))
+                pb_put_int(b, setting->number, json_integer_value(value));
+        else if (setting->kind == SETTING_INT && json_is_real(value) &&
+                 fabs(json_real_value(value)) < 9e18) // beyond, processors convert differently
+                pb_put_int(b, setting->number, (int64_t)json_real_value(value));
         else if (setting->kind == SETTING_BOOL)
                 pb_put_uint(b, setting->number, json_is_true(value));
         else if (setting->kind == SETTING_TEXTS)
