@@ -16,7 +16,8 @@ add_executable(raft-sim)
 target_link_libraries(raft-sim PRIVATE raft_sim_parts raft_core)
 
 # 2,000 clusters, each from its own seed; README.md says how to run more by hand.
-add_test(NAME raft_simulation COMMAND raft-sim --seeds 2000 --events 25000)
+set(LICTOR_RAFT_SEEDS 2000 CACHE STRING "How many clusters the Raft simulation tests")
+add_test(NAME raft_simulation COMMAND raft-sim --seeds ${LICTOR_RAFT_SEEDS} --events 25000)
 set_tests_properties(raft_simulation PROPERTIES LABELS slow TIMEOUT 1800)
 
 if(LICTOR_SANITIZE)

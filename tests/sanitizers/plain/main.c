@@ -4,11 +4,16 @@
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/mman.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "tests/sanitizers/plain/criterion/redirect.h"
+
 static struct plain_test *tests;
+static const struct plain_test *running;
 static atomic_bool failed;
+static FILE *real_stderr, *redirected_stderr;
 
 void plain_register(struct plain_test *test)
 {
@@ -19,16 +24,61 @@ void plain_register(struct plain_test *test)
 void plain_fail(const char *file, int line, bool fatal, const char *condition, const char *format,
                 ...)
 {
+        FILE *out = real_stderr != NULL ? real_stderr : stderr;
         va_list arguments;
 
         atomic_store(&failed, true);
-        fprintf(stderr, "%s:%d: %s ", file, line, condition);
+        fprintf(out, "%s:%d: %s ", file, line, condition);
         va_start(arguments, format);
-        vfprintf(stderr, format, arguments);
+        vfprintf(out, format, arguments);
         va_end(arguments);
-        fputc('\n', stderr);
+        fputc('\n', out);
+        fflush(out);
         if (fatal)
                 exit(1);
+}
+
+void cr_skip_test(const char *format, ...)
+{
+        va_list arguments;
+
+        printf("skipped: %s::%s: ", running->suite, running->name);
+        va_start(arguments, format);
+        vprintf(format, arguments);
+        va_end(arguments);
+        putchar('\n');
+        exit(atomic_load(&failed) ? 1 : 0);
+}
+
+// returns  a stream with an offset of its own, which reads what is written from now on.
+static FILE *redirect(FILE *stream)
+{
+        const int fd = memfd_create("output", MFD_CLOEXEC);
+        char path[32];
+        FILE *reader;
+
+        fflush(stream);
+        snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
+        reader = fopen(path, "re");
+        cr_assert(reader != NULL && dup2(fd, fileno(stream)) >= 0, "cannot redirect");
+        close(fd);
+        return reader;
+}
+
+void cr_redirect_stdout(void)
+{
+        fclose(redirect(stdout));
+}
+
+void cr_redirect_stderr(void)
+{
+        real_stderr = fdopen(dup(STDERR_FILENO), "w");
+        redirected_stderr = redirect(stderr);
+}
+
+FILE *cr_get_redirected_stderr(void)
+{
+        return redirected_stderr;
 }
 
 static const struct plain_options *suite_options(const char *suite)
@@ -50,6 +100,7 @@ static void run(const struct plain_test *test, void *row)
 {
         const struct plain_options *suite = suite_options(test->suite);
 
+        running = test;
         if (suite != NULL)
                 call(suite->init);
         call(test->options.init);

@@ -2,8 +2,9 @@
 #define LICTOR_PLAIN_CRITERION_H
 
 /**
- * The part of Criterion our tests use, for ThreadSanitizer builds: Criterion's arena wants
- * addresses that ThreadSanitizer keeps for its shadow memory, so it cannot start there.
+ * The part of Criterion our tests use, for where Criterion cannot start: its arena wants addresses
+ * that ThreadSanitizer keeps for its shadow memory, and it executes the test program anew, which
+ * leaves qemu-user.
  *
  * Each test runs in a process of its own, as with Criterion. An expectation of Criterion's that is
  * missing here fails to compile, and is added here.
@@ -43,6 +44,9 @@ void plain_register(struct plain_test *test);
 /** @fatal  the test ends here. @format  may be empty. */
 void plain_fail(const char *file, int line, bool fatal, const char *condition, const char *format,
                 ...);
+
+/** End the test as skipped. */
+_Noreturn void cr_skip_test(const char *format, ...);
 
 #define PLAIN_REGISTER(id, suite_text, name_text, function, ...)                                   \
         static struct plain_test plain_##id = {                                                    \
@@ -97,6 +101,13 @@ void plain_fail(const char *file, int line, bool fatal, const char *condition, c
 #define cr_expect_str_eq(a, b, ...)  cr_expect(strcmp(a, b) == 0, __VA_ARGS__)
 #define cr_assert_str_neq(a, b, ...) cr_assert(strcmp(a, b) != 0, __VA_ARGS__)
 #define cr_expect_str_neq(a, b, ...) cr_expect(strcmp(a, b) != 0, __VA_ARGS__)
+
+#define cr_assert_str_empty(a, ...)     cr_assert_str_eq(a, "", __VA_ARGS__)
+#define cr_expect_str_empty(a, ...)     cr_expect_str_eq(a, "", __VA_ARGS__)
+#define cr_assert_str_not_empty(a, ...) cr_assert_str_neq(a, "", __VA_ARGS__)
+
+#define cr_expect_float_eq(a, b, epsilon, ...)                                                     \
+        cr_expect(__builtin_fabs((a) - (b)) <= (epsilon), __VA_ARGS__)
 
 #define cr_assert_arr_eq(a, b, n, ...) cr_assert(memcmp(a, b, n) == 0, __VA_ARGS__)
 #define cr_expect_arr_eq(a, b, n, ...) cr_expect(memcmp(a, b, n) == 0, __VA_ARGS__)
