@@ -43,8 +43,9 @@ void api_agent_checks(struct http_request *request, void *app)
                 write_listed(api, &w, check);
         }
         json_writer_end_object(&w);
+        if (api_check_filtered(request, filter, &w))
+                http_reply_json(request, 200, &w);
         filter_destroy(filter);
-        http_reply_json(request, 200, &w);
 }
 
 void api_agent_check_register(struct http_request *request, void *app)

@@ -128,8 +128,9 @@ void api_agent_members(struct http_request *request, void *app)
                         write_member(&w, serf_member_at(serf, i));
         }
         json_writer_end_array(&w);
+        if (api_check_filtered(request, filter, &w))
+                http_reply_json(request, 200, &w);
         filter_destroy(filter);
-        http_reply_json(request, 200, &w);
 }
 
 static void put_number(struct json_writer *w, const char *key, uint64_t value)

@@ -86,8 +86,9 @@ void api_agent_services(struct http_request *request, void *app)
                 write_listed(api, &w, service);
         }
         json_writer_end_object(&w);
+        if (api_check_filtered(request, filter, &w))
+                http_reply_json(request, 200, &w);
         filter_destroy(filter);
-        http_reply_json(request, 200, &w);
 }
 
 // A hash of the service's JSON, so that it changes with anything shown.

@@ -70,6 +70,14 @@ static bool is_same_service(const struct service_record *a, const struct service
         return strcmp((const char *)a->name_key, (const char *)b->name_key) == 0;
 }
 
+// Filters and ?node-meta tell of an instance's node, so they need the right to that, too.
+static bool is_selected(const struct api_read *read, const struct service_record *record)
+{
+        return api_sees(read->request, &record->head) &&
+               api_node_matches(read, record->service.node) &&
+               api_filter_keeps(read->api, read->filter, api_write_service_node, record);
+}
+
 // One pass over all instances, which the store orders by their services' names.
 static void write_services(const struct api_read *read, struct json_writer *w)
 {
@@ -89,10 +97,9 @@ static void write_services(const struct api_read *read, struct json_writer *w)
                 set.count = 0;
                 do {
                         // Spellings of a name share an entry, but not their rules.
-                        if ((shows_all || (api_node_matches(read, record->service.node) &&
-                                           api_filter_keeps(read->api, read->filter,
-                                                            api_write_service_node, record))) &&
-                            api_may_list(read->request, ACL_SERVICE, record->service.name)) {
+                        if (shows_all
+                                ? api_may_list(read->request, ACL_SERVICE, record->service.name)
+                                : is_selected(read, record)) {
                                 name = name != NULL ? name : record->service.name;
                                 tag_set_add(&set, &record->service.tags);
                         }

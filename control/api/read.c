@@ -216,6 +216,18 @@ bool api_compile_filter(struct http_request *request, const char *const *selecto
         return false;
 }
 
+bool api_check_filtered(struct http_request *request, const struct filter *filter,
+                        struct json_writer *w)
+{
+        size_t len;
+
+        if (filter_failure(filter) == NULL)
+                return true;
+        free(json_writer_take(w, &len));
+        http_reply_text(request, 500, FILTER_FAILED_TEXT "%s", filter_failure(filter));
+        return false;
+}
+
 bool api_filter_keeps(const struct api *api, const struct filter *filter, api_item_fn write,
                       const void *item)
 {
@@ -227,6 +239,8 @@ bool api_filter_keeps(const struct api *api, const struct filter *filter, api_it
 
         if (filter == NULL)
                 return true;
+        if (filter_failure(filter) != NULL)
+                return false;
         json_writer_init(&w, false);
         write(api, &w, item);
         text = json_writer_take(&w, &len);

@@ -101,6 +101,10 @@ bool api_parse_wait(struct api *api, struct http_request *request, uint64_t *min
 bool api_compile_filter(struct http_request *request, const char *const *selectors,
                         struct filter **out);
 
+// After the last row: if the filter could not be evaluated, refuses, frees @w and returns false.
+bool api_check_filtered(struct http_request *request, const struct filter *filter,
+                        struct json_writer *w);
+
 // A parameter's first value; "" without one.
 const char *api_param(const struct http_request *request, const char *key);
 // The datacenter that is asked, "" for this one: ?datacenter, or its older name ?dc.

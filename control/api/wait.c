@@ -79,32 +79,38 @@ void api_reply_index(const struct api_read *read)
                 api_reply_cached(read->api, request);
 }
 
-// returns  the size of the body.
-static size_t reply_written(const struct api_read *read)
+// returns  false when the read has been refused instead. @size  of the body.
+static bool reply_written(const struct api_read *read, size_t *size)
 {
         struct http_request *request = read->request;
         struct json_writer w;
-        size_t size;
 
         json_writer_init(&w, http_request_pretty(request));
         read->query->write(read, &w);
+        if (!api_check_filtered(request, read->filter, &w))
+                return false;
         api_reply_index(read);
-        size = w.len;
+        *size = w.len;
         http_reply_json(request, 200, &w);
-        return size;
+        return true;
 }
 
 void api_reply_read(const struct api_read *read)
 {
-        api_cache_keep(read, reply_written(read), NULL);
+        size_t size;
+
+        if (reply_written(read, &size))
+                api_cache_keep(read, size, NULL);
 }
 
 void api_reply_counted(const struct api_read *read, enum service_endpoint endpoint)
 {
-        const size_t size = reply_written(read);
-        const struct service_tally tally =
-            service_counts_add_http(read, endpoint, size <= sizeof("[]"));
+        struct service_tally tally;
+        size_t size;
 
+        if (!reply_written(read, &size))
+                return;
+        tally = service_counts_add_http(read, endpoint, size <= sizeof("[]"));
         api_cache_keep(read, size, &tally);
 }
 

@@ -1,3 +1,3 @@
-foreach(module IN ITEMS late bytes log text pack process access names)
+foreach(module IN ITEMS late bytes log pattern text pack process access names)
   add_subdirectory(${module})
 endforeach()

@@ -93,6 +93,6 @@ lictor_shell(ct_cli
     validate.c
     version.c
     watch.c
-  DEPENDS PkgConfig::JANSSON PkgConfig::CURL PkgConfig::PCRE2 PkgConfig::UV PkgConfig::GNUTLS PkgConfig::LIBARCHIVE)
+  DEPENDS PkgConfig::JANSSON PkgConfig::CURL PkgConfig::UV PkgConfig::GNUTLS PkgConfig::LIBARCHIVE)
 
 add_subdirectory(traffic)

@@ -1,10 +1,8 @@
-#define PCRE2_CODE_UNIT_WIDTH 8
-
 #include <jansson.h>
-#include <pcre2.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "control/base/pattern/pattern.h"
 #include "control/base/text/json_text.h"
 #include "control/cli/client_flags.h"
 #include "lictor/bytes.h"
@@ -57,21 +55,17 @@ const struct flag_set event_flag_set = {
 
 static int check_pattern(const char *what, const char *pattern)
 {
-        PCRE2_UCHAR reason[128];
-        pcre2_code *code;
-        size_t offset;
-        int error;
+        struct pattern_budget budget = PATTERN_BUDGET(0);
+        char reason[PATTERN_ERROR_MAX];
+        struct pattern *code;
 
         if (pattern == NULL)
                 return 0;
-        code = pcre2_compile((PCRE2_SPTR)pattern, PCRE2_ZERO_TERMINATED, 0, &error, &offset, NULL);
-        if (code == NULL) {
-                pcre2_get_error_message(error, reason, sizeof(reason));
-                fprintf(stderr, "Failed to compile %s filter regexp: %s\n", what,
-                        (const char *)reason);
+        if (pattern_compile(pattern, strlen(pattern), &budget, &code, reason) < 0) {
+                fprintf(stderr, "Failed to compile %s filter regexp: %s\n", what, reason);
                 return 1;
         }
-        pcre2_code_free(code);
+        pattern_destroy(code);
         return 0;
 }
 

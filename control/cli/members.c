@@ -1,10 +1,8 @@
-#define PCRE2_CODE_UNIT_WIDTH 8
-
 #include <jansson.h>
-#include <pcre2.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "control/base/pattern/pattern.h"
 #include "control/cli/client_flags.h"
 #include "lictor/bytes.h"
 
@@ -176,29 +174,33 @@ static int print_members(const struct options *options, const json_t **members, 
         return columns_print(rows, count + 1);
 }
 
-static int print_matching(const struct options *options, const json_t *list, pcre2_code *pattern)
+static int print_matching(const struct options *options, const json_t *list,
+                          const struct pattern *pattern, struct pattern_budget *budget)
 {
-        pcre2_match_data *match = pcre2_match_data_create_from_pattern(pattern, NULL);
         const json_t **members = calloc(json_array_size(list) + 1, sizeof(const json_t *));
         const json_t *member;
         size_t count = 0, i;
         int status = 1;
 
-        if (match == NULL || members == NULL)
+        if (members == NULL)
                 goto out;
         json_array_foreach(list, i, member)
         {
                 const char *text = status_name(member);
+                int found = pattern_match(pattern, text, strlen(text), budget, NULL, 0);
 
-                if (json_is_string(json_object_get(member, "Name")) &&
-                    pcre2_match(pattern, (PCRE2_SPTR)text, strlen(text), 0, 0, match, NULL) > 0)
+                if (found < 0) {
+                        fprintf(stderr, "Failed to match status regexp: %s\n",
+                                pattern_strerror(found));
+                        goto out;
+                }
+                if (found > 0 && json_is_string(json_object_get(member, "Name")))
                         members[count++] = member;
         }
         qsort(members, count, sizeof(const json_t *), compare);
         status = count > 0 ? print_members(options, members, count) : 2;
 out:
         free(members);
-        pcre2_match_data_free(match);
         return status;
 }
 
@@ -207,21 +209,19 @@ int command_members(int argc, char *const argv[])
         struct options options = {.status = ".*", .segment = "_all", .filter = ""};
         struct client_call call = {.method = "GET"};
         struct client_reply reply;
-        pcre2_code *pattern;
-        PCRE2_UCHAR reason[128];
-        size_t offset;
+        struct pattern_budget budget = PATTERN_BUDGET(PATTERN_REQUEST_STEPS);
+        struct pattern *pattern;
+        char reason[PATTERN_ERROR_MAX];
         char *segment, *filter, *path;
-        int rest = 0, status, code;
+        int rest = 0, status;
         json_t *list;
         enum flags_outcome outcome = flags_parse(&members_flag_set, argc, argv, &options, &rest);
 
         if (outcome != FLAGS_OK)
                 return outcome == FLAGS_HELP ? 0 : 1;
-        pattern = pcre2_compile((PCRE2_SPTR)options.status, PCRE2_ZERO_TERMINATED, 0, &code,
-                                &offset, NULL);
-        if (pattern == NULL) {
-                pcre2_get_error_message(code, reason, sizeof(reason));
-                fprintf(stderr, "Failed to compile status regexp: %s\n", (const char *)reason);
+        if (pattern_compile(options.status, strlen(options.status), &budget, &pattern, reason) <
+            0) {
+                fprintf(stderr, "Failed to compile status regexp: %s\n", reason);
                 return 1;
         }
         segment = client_escape(options.segment);
@@ -234,13 +234,13 @@ int command_members(int argc, char *const argv[])
         status = client_ask(&options.client, &call, "Error retrieving members", false, &reply);
         if (status == 0) {
                 list = json_loadb(reply.body, reply.length, 0, NULL);
-                status = print_matching(&options, list, pattern);
+                status = print_matching(&options, list, pattern, &budget);
                 json_decref(list);
                 free(reply.body);
         }
         free(segment);
         free(filter);
         free(path);
-        pcre2_code_free(pattern);
+        pattern_destroy(pattern);
         return status;
 }

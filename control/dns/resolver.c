@@ -219,6 +219,10 @@ static void resolve_query(struct dns_job *job, const struct publisher_name *name
                 dns_job_chase_hosts(job);
                 return;
         }
+        if (publisher != NULL && publisher_query_failed(publisher)) {
+                finish_refused(job);
+                return;
+        }
         // Other datacenters would be asked with this agent's token.
         if (publisher != NULL && failover->ask != NULL && job->identity == NULL)
                 job->failover = failover->ask(failover->arg, name->name, on_failover, job);

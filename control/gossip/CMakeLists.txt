@@ -23,7 +23,7 @@ lictor_core(ct_gossip
     swim_suspicion.c
     swim_table.c
     tags.c
-  DEPENDS PkgConfig::ZLIB PkgConfig::GNUTLS PkgConfig::PCRE2 PkgConfig::XXHASH m)
+  DEPENDS PkgConfig::ZLIB PkgConfig::GNUTLS PkgConfig::XXHASH m)
 
 add_subdirectory(pool)
 add_subdirectory(member)

@@ -180,6 +180,7 @@ static int start_events(struct agent *agent, char *error, size_t error_size)
         (void)error;
         (void)error_size;
         agent->events = events_create(agent->config->node_name, agent->local);
+        events_set_log(agent->events, agent->log);
         events_set_carrier(agent->events, agent_carry_event, agent);
         return 0;
 }

@@ -6,6 +6,7 @@
 
 #include "control/agent/connect/connect.h"
 #include "control/agent/tokens/login.h"
+#include "control/base/pattern/pattern.h"
 #include "control/config/settings.h"
 #include "control/state/acl/identity.h"
 #include "control/state/login/auth_type.h"
@@ -35,14 +36,16 @@ static int assert_claims(const struct config *config, const json_t *method, cons
             json_pack("{ss ss ss}", "node", node, "segment", "", "partition", "default");
         json_t *fields = auth_complete_fields(method, claims, "");
         struct arena arena = ARENA_INIT;
+        struct pattern_budget budget = PATTERN_BUDGET(PATTERN_REQUEST_STEPS);
         int verdict = 1;
 
         for (size_t i = 0; verdict >= 0 && i < json_array_size(assertions); i++) {
                 const char *selector =
                     auth_interpolate(json_string_value(json_array_get(assertions, i)), variables,
                                      true, &arena, error);
-                int holds =
-                    selector != NULL ? auth_selects(method, selector, fields, error) : -EINVAL;
+                int holds = selector != NULL
+                                ? auth_selects_within(method, selector, fields, &budget, error)
+                                : -EINVAL;
 
                 if (holds < verdict)
                         verdict = holds;

@@ -89,6 +89,9 @@ static void put_tags(struct byte_buffer *b, const char *service, struct tag_set 
 // The tags of a service's instances that match, as do their nodes. returns  whether there are any.
 static bool collect_tags(const struct consul_read *read, const char *name, struct tag_set *set)
 {
+        // Filters and node metadata tell of an instance's node, so they need the right to that,
+        // too.
+        const bool selects = read->filter != NULL || read->query.node_meta.count > 0;
         const struct service_record *service;
         struct store_iter it;
         bool any = false;
@@ -96,10 +99,11 @@ static bool collect_tags(const struct consul_read *read, const char *name, struc
         set->count = 0;
         store_instances(read->store, name, &it);
         while ((service = store_next_service(&it)) != NULL) {
-                if (!consul_node_matches(read, service->service.node) ||
+                if (!(selects ? consul_sees(read, &service->head)
+                              : consul_may_list(read, ACL_SERVICE, service->service.name)) ||
+                    !consul_node_matches(read, service->service.node) ||
                     !api_filter_keeps(read->service->agent->api, read->filter,
-                                      api_write_service_node, service) ||
-                    !consul_may_list(read, ACL_SERVICE, service->service.name))
+                                      api_write_service_node, service))
                         continue;
                 any = true;
                 tag_set_add(set, &service->service.tags);

@@ -125,6 +125,12 @@ static void answer(struct consul_call *take_call, const struct consul_read *read
                 wire_put_name(&body, kind->pair);
                 byte_buffer_append(&body, &kind->empty, 1);
         }
+        if (filter_failure(read->filter) != NULL) {
+                byte_buffer_fini(&body);
+                consul_call_refuse(take_call, FILTER_FAILED_TEXT "%s",
+                                   filter_failure(read->filter));
+                return;
+        }
         meta.is_filtered = *read->is_filtered && *read->query.token != '\0';
         consul_put_meta(&body, &meta);
         consul_call_answer(take_call, &body);

@@ -20,4 +20,4 @@ lictor_core(ct_text
     uri.c
     utf8.c
     wide_json.c
-  DEPENDS PkgConfig::JANSSON PkgConfig::PCRE2)
+  DEPENDS PkgConfig::JANSSON)

@@ -6,7 +6,10 @@
 #include <jansson.h>
 #include <stdbool.h>
 
-#define FILTER_ERROR_MAX 512
+#include "control/base/pattern/pattern.h"
+
+#define FILTER_ERROR_MAX   512
+#define FILTER_FAILED_TEXT "Failed to evaluate the filter: "
 // Nesting of parentheses and "not"; deeper expressions are refused.
 #define FILTER_DEPTH_MAX 64
 
@@ -25,10 +28,21 @@ struct filter;
 int filter_compile(const char *text, const char *const *selectors, struct filter **out,
                    char error[FILTER_ERROR_MAX]);
 
+/** Likewise, for one of several filters of a request. @budget  must outlive the filter. */
+int filter_compile_within(const char *text, const char *const *selectors,
+                          struct pattern_budget *budget, struct filter **out,
+                          char error[FILTER_ERROR_MAX]);
+
 /** Free a filter; NULL is allowed and does nothing. */
 void filter_destroy(struct filter *take_filter);
 
-/** Whether an object, shown as the API shows it, satisfies the expression. */
+/**
+ * Whether an object, shown as the API shows it, satisfies the expression. All calls share one
+ * budget for backtracking, so a filter serves one request; ask filter_failure() before answering.
+ */
 bool filter_matches(const struct filter *filter, const json_t *object);
+
+/** Why filter_matches() could not decide, and has been false since; else NULL, also for NULL. */
+const char *filter_failure(const struct filter *filter);
 
 #endif

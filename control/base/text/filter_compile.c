@@ -160,8 +160,7 @@ static int refuse_value(struct parser *parser, const struct filter_node *node, c
 
 static int convert_value(struct parser *parser, struct filter_node *node)
 {
-        int code;
-        size_t at;
+        char why[PATTERN_ERROR_MAX];
         char *end;
 
         if (node->type == FILTER_NUMBER) {
@@ -175,9 +174,12 @@ static int convert_value(struct parser *parser, struct filter_node *node)
         if (node->type == FILTER_BOOL && !go_parse_bool(node->value, &node->flag))
                 return refuse_value(parser, node, "Bool", "invalid syntax");
         if (node->op == FILTER_MATCHES || node->op == FILTER_NOT_MATCHES) {
-                node->regexp = pcre2_compile((PCRE2_SPTR)node->value, PCRE2_ZERO_TERMINATED,
-                                             PCRE2_UTF, &code, &at, NULL);
-                if (node->regexp == NULL)
+                int ret = pattern_compile(node->value, strlen(node->value),
+                                          parser->filter->work->budget, &node->regexp, why);
+
+                if (ret < 0 && ret != -EINVAL)
+                        return fail(parser, "%s", why);
+                if (ret < 0)
                         return fail(parser, "Failed to compile regular expression \"%.60s\"",
                                     node->value);
         }
@@ -219,7 +221,7 @@ static int finish_test(struct parser *parser, const struct filter_token *field,
         if (op != FILTER_EMPTY && op != FILTER_NOT_EMPTY && convert_value(parser, &node) < 0)
                 return -EINVAL;
         if (emit(parser, &node) < 0) {
-                pcre2_code_free(node.regexp);
+                pattern_destroy(node.regexp);
                 return -EINVAL;
         }
         return 0;
@@ -316,8 +318,9 @@ static int parse(struct parser *parser)
         return parser->stack_len == 0 ? 0 : fail(parser, "missing \")\"");
 }
 
-int filter_compile(const char *text, const char *const *selectors, struct filter **out,
-                   char error[FILTER_ERROR_MAX])
+int filter_compile_within(const char *text, const char *const *selectors,
+                          struct pattern_budget *budget, struct filter **out,
+                          char error[FILTER_ERROR_MAX])
 {
         struct parser parser = {.selectors = selectors, .error = error};
         struct filter *filter = calloc(1, sizeof(*filter));
@@ -333,11 +336,14 @@ int filter_compile(const char *text, const char *const *selectors, struct filter
         }
         // A word is stored whole and in parts, and twice when the parser looks ahead.
         filter->strings = malloc(4 * strlen(text) + 16);
-        if (filter->strings == NULL) {
+        filter->work = calloc(1, sizeof(*filter->work));
+        if (filter->strings == NULL || filter->work == NULL) {
                 snprintf(error, FILTER_ERROR_MAX, "out of memory");
-                free(filter);
+                filter_destroy(filter);
                 return -ENOMEM;
         }
+        filter->work->own = PATTERN_BUDGET(PATTERN_REQUEST_STEPS);
+        filter->work->budget = budget != NULL ? budget : &filter->work->own;
         parser.filter = filter;
         parser.lexer = (struct filter_lexer){text, filter->strings};
         if (parse(&parser) < 0) {
@@ -348,12 +354,19 @@ int filter_compile(const char *text, const char *const *selectors, struct filter
         return 0;
 }
 
+int filter_compile(const char *text, const char *const *selectors, struct filter **out,
+                   char error[FILTER_ERROR_MAX])
+{
+        return filter_compile_within(text, selectors, NULL, out, error);
+}
+
 void filter_destroy(struct filter *take_filter)
 {
         if (take_filter == NULL)
                 return;
         for (size_t i = 0; i < take_filter->node_count; i++)
-                pcre2_code_free(take_filter->nodes[i].regexp);
+                pattern_destroy(take_filter->nodes[i].regexp);
+        free(take_filter->work);
         free(take_filter->nodes);
         free(take_filter->strings);
         free(take_filter);

@@ -1,8 +1,6 @@
 #ifndef CONTROL_BASE_TEXT_FILTER_INTERNAL_H
 #define CONTROL_BASE_TEXT_FILTER_INTERNAL_H
 
-#define PCRE2_CODE_UNIT_WIDTH 8
-#include <pcre2.h>
 #include <stddef.h>
 
 #include "control/base/text/filter.h"
@@ -48,10 +46,17 @@ struct filter_node {
         const char *value;
         long long number;
         bool flag;
-        pcre2_code *regexp;
+        struct pattern *regexp;
+};
+
+// What matching changes. It lies outside the filter, which callers hold as const.
+struct filter_work {
+        struct pattern_budget own, *budget;
+        int error; // of pattern_match()
 };
 
 struct filter {
+        struct filter_work *work;
         char *strings; // holds the texts of paths and values
         size_t node_count, node_capacity;
         struct filter_node *nodes;

@@ -3,23 +3,15 @@
 
 #include "control/base/text/filter_internal.h"
 
-// Steps after which a regular expression counts as not matching.
-#define REGEXP_MATCH_LIMIT 100000
-
-static bool regexp_matches(const pcre2_code *regexp, const char *text)
+static bool regexp_matches(struct filter_work *work, const struct pattern *regexp, const char *text)
 {
-        pcre2_match_data *match = pcre2_match_data_create(1, NULL);
-        pcre2_match_context *context = pcre2_match_context_create(NULL);
-        bool matches = false;
+        int ret = work->error < 0
+                      ? work->error
+                      : pattern_match(regexp, text, strlen(text), work->budget, NULL, 0);
 
-        if (match != NULL && context != NULL) {
-                pcre2_set_match_limit(context, REGEXP_MATCH_LIMIT);
-                matches =
-                    pcre2_match(regexp, (PCRE2_SPTR)text, strlen(text), 0, 0, match, context) >= 0;
-        }
-        pcre2_match_context_free(context);
-        pcre2_match_data_free(match);
-        return matches;
+        if (ret < 0)
+                work->error = ret;
+        return ret > 0;
 }
 
 // A field that is not shown is empty.
@@ -66,7 +58,8 @@ static bool is_empty(const json_t *value)
         return json_is_object(value) ? json_object_size(value) == 0 : json_array_size(value) == 0;
 }
 
-static bool test_value(const struct filter_node *node, const json_t *value)
+static bool test_value(struct filter_work *work, const struct filter_node *node,
+                       const json_t *value)
 {
         // For a key that a map lacks Consul fails ==, in and "is not empty", and passes the rest.
         if (value == NULL && node->in_map)
@@ -82,9 +75,9 @@ static bool test_value(const struct filter_node *node, const json_t *value)
         case FILTER_NOT_IN:
                 return !is_in(node, value);
         case FILTER_MATCHES:
-                return regexp_matches(node->regexp, text_of(value));
+                return regexp_matches(work, node->regexp, text_of(value));
         case FILTER_NOT_MATCHES:
-                return !regexp_matches(node->regexp, text_of(value));
+                return !regexp_matches(work, node->regexp, text_of(value));
         case FILTER_EMPTY:
                 return is_empty(value);
         case FILTER_NOT_EMPTY:
@@ -104,19 +97,19 @@ static const json_t *descend(const json_t *value, const struct filter_node *node
 }
 
 // A field of a list's members passes when it does in one of them. A selector has at most one list.
-static bool run_test(const struct filter_node *node, const json_t *object)
+static bool run_test(struct filter_work *work, const struct filter_node *node, const json_t *object)
 {
         size_t depth = 0, i;
         const json_t *value = descend(object, node, &depth);
         const json_t *item;
 
         if (depth == node->path_len)
-                return test_value(node, value);
+                return test_value(work, node, value);
         json_array_foreach(value, i, item)
         {
                 size_t below = depth;
 
-                if (test_value(node, descend(item, node, &below)))
+                if (test_value(work, node, descend(item, node, &below)))
                         return true;
         }
         return false;
@@ -137,9 +130,15 @@ bool filter_matches(const struct filter *filter, const json_t *object)
                         stack[len - 1] = node->op == FILTER_AND ? stack[len - 1] && stack[len]
                                                                 : stack[len - 1] || stack[len];
                 } else {
-                        stack[len++] = run_test(node, object);
+                        stack[len++] = run_test(filter->work, node, object);
                 }
         }
         assert(len == 1);
-        return stack[0];
+        return stack[0] && filter->work->error == 0;
+}
+
+const char *filter_failure(const struct filter *filter)
+{
+        return filter != NULL && filter->work->error < 0 ? pattern_strerror(filter->work->error)
+                                                         : NULL;
 }

@@ -1,3 +1,2 @@
 lictor_core(ct_sockaddr
-  SOURCES sockaddr_filter.c sockaddr_steps.c sockaddr_template.c
-  DEPENDS PkgConfig::PCRE2)
+  SOURCES sockaddr_filter.c sockaddr_steps.c sockaddr_template.c)

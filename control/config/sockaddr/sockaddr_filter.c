@@ -1,10 +1,8 @@
-#define PCRE2_CODE_UNIT_WIDTH 8
-
 #include <errno.h>
-#include <pcre2.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "control/base/pattern/pattern.h"
 #include "control/config/sockaddr/sockaddr_internal.h"
 #include "lictor/bytes.h"
 
@@ -258,8 +256,8 @@ static int read_network(const char *text, struct network *out)
 // A filter with its parameter parsed, for use on all addresses.
 struct matcher {
         const char *by, *parameter;
-        pcre2_code *pattern;
-        pcre2_match_data *match;
+        struct pattern *pattern;
+        struct pattern_budget budget;
         struct network network;
         unsigned size;
 };
@@ -267,16 +265,14 @@ struct matcher {
 static int matcher_init(struct matcher *matcher, const struct sockaddr_error *error)
 {
         const char *by = matcher->by, *parameter = matcher->parameter;
-        size_t offset;
-        int code;
+        char why[PATTERN_ERROR_MAX];
 
         if (strcmp(by, "address") == 0 || strcmp(by, "name") == 0) {
-                matcher->pattern = pcre2_compile((PCRE2_SPTR)parameter, PCRE2_ZERO_TERMINATED,
-                                                 PCRE2_NEVER_BACKSLASH_C, &code, &offset, NULL);
-                if (matcher->pattern == NULL)
+                matcher->budget = PATTERN_BUDGET(PATTERN_REQUEST_STEPS);
+                if (pattern_compile(parameter, strlen(parameter), &matcher->budget,
+                                    &matcher->pattern, why) < 0)
                         return sockaddr_fail(error, "invalid regular expression \"%s\"", parameter);
-                matcher->match = pcre2_match_data_create_from_pattern(matcher->pattern, NULL);
-                return matcher->match != NULL ? 0 : -ENOMEM;
+                return 0;
         }
         if (strcmp(by, "network") == 0 && read_network(parameter, &matcher->network) < 0)
                 return sockaddr_fail(error, "invalid network \"%s\"", parameter);
@@ -286,7 +282,7 @@ static int matcher_init(struct matcher *matcher, const struct sockaddr_error *er
         return 0;
 }
 
-static int matches(const struct matcher *matcher, const struct sockaddr_entry *entry)
+static int matches(struct matcher *matcher, const struct sockaddr_entry *entry)
 {
         const char *by = matcher->by;
         char text[SOCKADDR_TEXT_MAX];
@@ -307,8 +303,7 @@ static int matches(const struct matcher *matcher, const struct sockaddr_entry *e
                 return sockaddr_in_rfc(entry, matcher->parameter);
         else
                 return -ENOENT;
-        return pcre2_match(matcher->pattern, (PCRE2_SPTR)text, PCRE2_ZERO_TERMINATED, 0, 0,
-                           matcher->match, NULL) > 0;
+        return pattern_match(matcher->pattern, text, strlen(text), &matcher->budget, NULL, 0);
 }
 
 int sockaddr_filter(struct sockaddr_value *value, const char *by, const char *parameter,
@@ -323,6 +318,9 @@ int sockaddr_filter(struct sockaddr_value *value, const char *by, const char *pa
 
                 if (found == -ENOENT)
                         ret = sockaddr_fail(error, "invalid filter argument: \"%s\"", by);
+                else if (found < 0 && matcher.pattern != NULL)
+                        ret =
+                            sockaddr_fail(error, "\"%s\": %s", parameter, pattern_strerror(found));
                 else if (found < 0)
                         ret = sockaddr_fail(error, "invalid %s: \"%s\"", by, parameter);
                 else if ((found != 0) == wanted)
@@ -330,7 +328,6 @@ int sockaddr_filter(struct sockaddr_value *value, const char *by, const char *pa
         }
         if (ret == 0)
                 value->count = kept;
-        pcre2_match_data_free(matcher.match);
-        pcre2_code_free(matcher.pattern);
+        pattern_destroy(matcher.pattern);
         return ret;
 }

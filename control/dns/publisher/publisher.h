@@ -172,4 +172,7 @@ void publisher_stats(const struct publisher *p, struct publisher_stats *out);
 uint32_t publisher_service_ttl_s(const struct publisher_config *config, const char *service,
                                  bool as_asked);
 
+/** Whether the query compiled last gave nothing because its template could not be rendered. */
+bool publisher_query_failed(const struct publisher *p);
+
 #endif

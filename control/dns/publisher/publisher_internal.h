@@ -56,6 +56,7 @@ struct takeover {
 };
 
 struct publisher {
+        bool has_query_failed; // the one compiled last
         struct store *store;
         struct lictor_dataplane *dp;
         struct publisher_config config; /* owns its texts */

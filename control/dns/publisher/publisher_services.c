@@ -245,13 +245,24 @@ static struct svc_entry *compile_query(struct publisher *p, const char *name, bo
         struct query_plan plan;
         struct svc_entry *entry;
 
-        if (query == NULL || query_plan_init(query, name, "", &plan, error) < 0)
+        p->has_query_failed = query != NULL && query_plan_init(query, name, "", &plan, error) < 0;
+        // A template that is asked for by its ID does not exist.
+        if (p->has_query_failed && text_equal_fold(query->query.id, name)) {
+                p->has_query_failed = false;
+                return NULL;
+        }
+        if (query == NULL || p->has_query_failed)
                 return NULL;
         fill_query_set(p, &plan.query, wan, plan.connect, &set);
         set.name = name;
         entry = plane_compile_service(p->dp, &set);
         query_plan_fini(&plan);
         return entry;
+}
+
+bool publisher_query_failed(const struct publisher *p)
+{
+        return p->has_query_failed;
 }
 
 struct svc_entry *publisher_compile(struct publisher *p, const struct publisher_name *name,

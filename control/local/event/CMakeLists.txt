@@ -1,2 +1,2 @@
 lictor_shell(ct_event SOURCES event_filter.c events.c
-  DEPENDS PkgConfig::JANSSON PkgConfig::UV PkgConfig::PCRE2 PkgConfig::XXHASH)
+  DEPENDS PkgConfig::JANSSON PkgConfig::UV PkgConfig::XXHASH)

@@ -6,8 +6,17 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+#include "control/base/pattern/pattern.h"
+
+/* Shared by the filters of one event. */
+struct event_filter_work {
+        struct pattern_budget budget;
+        int error; /* of pattern_match() */
+};
+
 struct event_filter {
-        void *code; /* NULL: everything matches */
+        void *code;                     /* NULL: everything matches */
+        struct event_filter_work *work; /* NULL: each match has a budget of its own */
 };
 
 /**
@@ -25,7 +34,7 @@ static inline bool event_filter_is_open(const struct event_filter *filter)
         return filter->code == NULL;
 }
 
-/** Whether the text contains a match; false also when that takes too long. */
+/** Whether the text contains a match; false also after an error, which goes to its work. */
 bool event_filter_matches(const struct event_filter *filter, const char *text);
 
 #endif

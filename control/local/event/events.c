@@ -18,6 +18,7 @@ struct events {
         void (*order)(void *arg, const struct event *event);
         void *order_arg;
         struct watch_hub *watches;
+        const struct log *log; // may be NULL
         uint64_t clock;
         struct event *ring[EVENTS_MAX]; // each allocated as one block
         size_t first;
@@ -32,6 +33,11 @@ struct events *events_create(const char *node_name, const struct local_state *lo
         events->local = local;
         events->watches = watch_hub_create(0);
         return events;
+}
+
+void events_set_log(struct events *events, const struct log *log)
+{
+        events->log = log;
 }
 
 void events_destroy(struct events *take_events)
@@ -134,14 +140,20 @@ static bool concerns(const struct events *events, const struct event *event)
 {
         struct event_filter filters[3];
         char error[EVENT_ERROR_MAX];
+        struct event_filter_work work = {PATTERN_BUDGET(PATTERN_MESSAGE_STEPS), 0};
         bool fits;
 
         if (compile_filters(event, filters, error) < 0)
                 return false;
+        for (int i = 0; i < 3; i++)
+                filters[i].work = &work;
         fits = event_filter_matches(&filters[0], events->node_name) &&
                (event_filter_is_open(&filters[1]) || has_service(events, &filters[1], &filters[2]));
         for (int i = 0; i < 3; i++)
                 event_filter_fini(&filters[i]);
+        if (work.error < 0 && events->log != NULL)
+                log_warn(events->log, "event", "cannot evaluate the filters of event %s: %s",
+                         event->id, pattern_strerror(work.error));
         return fits;
 }
 

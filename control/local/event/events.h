@@ -29,6 +29,7 @@ struct event {
 
 struct events;
 struct local_state;
+struct log;
 struct watch_hub;
 
 /**
@@ -36,6 +37,8 @@ struct watch_hub;
  * returns     never NULL.
  */
 struct events *events_create(const char *node_name, const struct local_state *local);
+/** Where to warn of an event that is dropped because its filters could not be evaluated. */
+void events_set_log(struct events *events, const struct log *log);
 /** Free them; NULL is allowed. */
 void events_destroy(struct events *take_events);
 

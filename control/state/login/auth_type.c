@@ -186,22 +186,34 @@ json_t *auth_complete_fields(const json_t *method, const json_t *fields, const c
         return all;
 }
 
-int auth_selects(const json_t *method, const char *selector, const json_t *fields,
-                 struct acl_error *error)
+int auth_selects_within(const json_t *method, const char *selector, const json_t *fields,
+                        struct pattern_budget *budget, struct acl_error *error)
 {
         const struct auth_type *type = auth_type_of(method);
         struct filter *filter;
-        bool matches;
+        int matches;
 
         if (type == NULL)
                 return error_set(error->text, sizeof(error->text), "unknown type of auth method");
         if (*selector == '\0')
                 return 1;
-        if (filter_compile(selector, type->selectors, &filter, error->text) < 0)
-                return -EINVAL;
+        if (filter_compile_within(selector, type->selectors, budget, &filter, error->text) < 0)
+                return budget->compile_steps == 0 ? -E2BIG : -EINVAL;
         matches = filter_matches(filter, fields);
+        if (filter_failure(filter) != NULL) {
+                error_set(error->text, sizeof(error->text), "%s", filter_failure(filter));
+                matches = -E2BIG;
+        }
         filter_destroy(filter);
         return matches;
+}
+
+int auth_selects(const json_t *method, const char *selector, const json_t *fields,
+                 struct acl_error *error)
+{
+        struct pattern_budget budget = PATTERN_BUDGET(PATTERN_REQUEST_STEPS);
+
+        return auth_selects_within(method, selector, fields, &budget, error);
 }
 
 // "group.name" or "name", with blanks around it. returns  NULL for an unknown one.

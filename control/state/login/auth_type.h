@@ -31,6 +31,8 @@ struct auth_attempt {
         bool lacks_key;         /* none of its keys fits */
 };
 
+struct pattern_budget;
+
 struct auth_type {
         const char *name;
         struct json_schema schema;
@@ -53,9 +55,12 @@ bool auth_method_check(const json_t *method, struct acl_error *error);
 
 /** @fields, which may be NULL, and @value for the variables they lack. returns  a new reference. */
 json_t *auth_complete_fields(const json_t *method, const json_t *fields, const char *value);
-/** Whether a selector holds; an empty one does. returns  1, 0, or -EINVAL and @error. */
+/** Whether a selector holds; an empty one does. returns  1, 0, or a negative errno and @error. */
 int auth_selects(const json_t *method, const char *selector, const json_t *fields,
                  struct acl_error *error);
+/** Likewise within a login's budget. returns  also -E2BIG and @error if it cannot be decided. */
+int auth_selects_within(const json_t *method, const char *selector, const json_t *fields,
+                        struct pattern_budget *budget, struct acl_error *error);
 /** Replace each ${variable} by its field. returns  a text in the arena, or NULL and @error. */
 const char *auth_interpolate(const char *text, const json_t *fields, bool lower_case,
                              struct arena *arena, struct acl_error *error);

@@ -8,4 +8,4 @@ lictor_core(ct_query
     query_select.c
     query_template.c
     wan_json.c
-  DEPENDS PkgConfig::JANSSON PkgConfig::PCRE2)
+  DEPENDS PkgConfig::JANSSON)

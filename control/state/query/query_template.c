@@ -1,17 +1,13 @@
-#define PCRE2_CODE_UNIT_WIDTH 8
-
 #include <errno.h>
-#include <pcre2.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "control/base/bytes/ascii.h"
 #include "control/base/bytes/msgpack.h"
+#include "control/base/pattern/pattern.h"
 #include "control/state/query/query.h"
 
 #define GROUP_MAX 32u
-// Steps of a regular expression. Names are short, so an expression that needs more is a runaway.
-#define MATCH_LIMIT 100000u
 // The largest size of a text after all interpolations.
 #define TEXT_MAX_LENGTH (1u << 20)
 
@@ -20,10 +16,9 @@ struct rendering {
         const char *full;
         size_t prefix_len;
         const char *segment;
-        const char *groups[GROUP_MAX]; // of the regular expression, slices of `full`
-        size_t group_lens[GROUP_MAX];
-        uint32_t group_count;
-        char *error; // QUERY_ERROR_MAX
+        struct pattern_span groups[GROUP_MAX]; // of the regular expression, in `full`
+        bool is_check;                         // only whether the template is valid matters
+        char *error;                           // QUERY_ERROR_MAX
 };
 
 static int append(struct byte_buffer *text, const char *bytes, size_t len)
@@ -61,9 +56,9 @@ static int put_match(const struct rendering *r, const char *at, size_t len, stru
                 at++;
         if (at + 1 != end || *at != ')')
                 return fail(r, "match: expected one argument and a closing parenthesis");
-        if (group >= r->group_count)
+        if (group >= GROUP_MAX)
                 return 0;
-        return append(out, r->groups[group], r->group_lens[group]);
+        return append(out, r->full + r->groups[group].start, r->groups[group].length);
 }
 
 // The expression between "${" and "}".
@@ -238,49 +233,33 @@ static void remove_empty(json_t *tags)
 
 static int match_groups(struct rendering *r, const char *regexp)
 {
-        pcre2_match_context *context;
-        pcre2_match_data *match;
-        const PCRE2_SIZE *offsets;
-        PCRE2_UCHAR reason[160];
-        PCRE2_SIZE at;
-        pcre2_code *code;
-        int error, count = -1;
+        struct pattern_budget budget = PATTERN_BUDGET(PATTERN_MESSAGE_STEPS);
+        char reason[PATTERN_ERROR_MAX];
+        struct pattern *pattern;
+        int ret = pattern_compile(regexp, strlen(regexp), &budget, &pattern, reason);
 
-        code =
-            pcre2_compile((PCRE2_SPTR)regexp, PCRE2_ZERO_TERMINATED, PCRE2_UTF, &error, &at, NULL);
-        if (code == NULL) {
-                pcre2_get_error_message(error, reason, sizeof(reason));
-                return fail(r, "Bad Regexp: error parsing regexp: %s: `%.200s`",
-                            (const char *)reason, regexp);
-        }
-        match = pcre2_match_data_create_from_pattern(code, NULL);
-        context = pcre2_match_context_create(NULL);
-        if (match != NULL && context != NULL) {
-                pcre2_set_match_limit(context, MATCH_LIMIT);
-                count =
-                    pcre2_match(code, (PCRE2_SPTR)r->full, strlen(r->full), 0, 0, match, context);
-                offsets = pcre2_get_ovector_pointer(match);
-                for (int i = 0; i < count && i < (int)GROUP_MAX; i++) {
-                        bool unset = offsets[2 * i] == PCRE2_UNSET;
-
-                        r->groups[i] = unset ? "" : r->full + offsets[2 * i];
-                        r->group_lens[i] = unset ? 0 : offsets[2 * i + 1] - offsets[2 * i];
-                        r->group_count = (uint32_t)i + 1;
-                }
-        }
-        pcre2_match_context_free(context);
-        pcre2_match_data_free(match);
-        pcre2_code_free(code);
-        return match != NULL && context != NULL ? 0 : -ENOMEM;
+        if (ret == -ENOMEM)
+                return ret;
+        if (ret < 0)
+                return fail(r, "Bad Regexp: error parsing regexp: %s: `%.200s`", reason, regexp);
+        // A stored template stays valid whatever matching its own name would cost.
+        if (!r->is_check)
+                ret =
+                    pattern_match(pattern, r->full, strlen(r->full), &budget, r->groups, GROUP_MAX);
+        pattern_destroy(pattern);
+        if (ret == -E2BIG)
+                return fail(r, "Failed to match the template's Regexp: %s", pattern_strerror(ret));
+        return ret < 0 ? ret : 0;
 }
 
-int query_template_render(const json_t *definition, const char *name, const char *segment,
-                          json_t **out, char error[QUERY_ERROR_MAX])
+static int render_template(const json_t *definition, const char *name, const char *segment,
+                           bool is_check, json_t **out, char error[QUERY_ERROR_MAX])
 {
         const json_t *shape = json_object_get(definition, "Template");
         const char *prefix = json_string_value(json_object_get(definition, "Name"));
         const char *regexp = json_string_value(json_object_get(shape, "Regexp"));
-        struct rendering r = {.full = name, .segment = segment, .error = error};
+        struct rendering r = {
+            .full = name, .segment = segment, .is_check = is_check, .error = error};
         json_t *rendered, *service;
         int ret = 0;
 
@@ -304,6 +283,12 @@ int query_template_render(const json_t *definition, const char *name, const char
         return 0;
 }
 
+int query_template_render(const json_t *definition, const char *name, const char *segment,
+                          json_t **out, char error[QUERY_ERROR_MAX])
+{
+        return render_template(definition, name, segment, false, out, error);
+}
+
 int query_template_check(const json_t *definition, char error[QUERY_ERROR_MAX])
 {
         const json_t *shape = json_object_get(definition, "Template");
@@ -318,7 +303,7 @@ int query_template_check(const json_t *definition, char error[QUERY_ERROR_MAX])
                 snprintf(error, QUERY_ERROR_MAX, "Bad Template.Type '%.100s'", type);
                 return -EINVAL;
         }
-        ret = query_template_render(definition, name != NULL ? name : "", "", &rendered, error);
+        ret = render_template(definition, name != NULL ? name : "", "", true, &rendered, error);
         if (ret == 0)
                 json_decref(rendered);
         return ret;

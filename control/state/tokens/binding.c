@@ -1,5 +1,6 @@
 // Auth methods, their binding rules, and the tokens that those give at a login.
 
+#include <errno.h>
 #include <stdlib.h>
 
 #include "control/base/bytes/ascii.h"
@@ -160,12 +161,18 @@ static void add_item(json_t *token, const char *list, json_t *take_item)
 
 // Adds what a rule gives to the token in the answer.
 static enum acl_outcome bind_rule(struct acl_request *r, const json_t *rule,
-                                  const json_t *variables)
+                                  const json_t *variables, struct pattern_budget *budget)
 {
         struct acl_error error;
         struct target to;
+        int holds = auth_selects_within(r->input_for, json_text(rule, "Selector"), r->input, budget,
+                                        &error);
 
-        if (auth_selects(r->input_for, json_text(rule, "Selector"), r->input, &error) <= 0)
+        // Skipping the rule could grant more than was meant: its role may hold a denial.
+        if (holds == -E2BIG)
+                return acl_fail(r, ACL_DENIED_TEXT ": cannot evaluate a binding rule: %s",
+                                error.text);
+        if (holds <= 0)
                 return ACL_DONE;
         if (!find_target(r, rule, variables, &to, &error))
                 return acl_fail(r, "cannot compute %s bind name for bind target: %s",
@@ -191,6 +198,7 @@ static enum acl_outcome bind_rule(struct acl_request *r, const json_t *rule,
 static enum acl_outcome bind_rules(struct acl_request *r, const json_t *method)
 {
         json_t *variables = auth_complete_fields(method, r->input, "");
+        struct pattern_budget budget = PATTERN_BUDGET(PATTERN_REQUEST_STEPS);
         enum acl_outcome outcome = acl_answer(r, json_object());
         const struct acl_entry *entry;
         struct store_iter it;
@@ -201,7 +209,7 @@ static enum acl_outcome bind_rules(struct acl_request *r, const json_t *method)
                 if (text_equal_fold(entry->method, json_text(method, "Name"))) {
                         json_t *rule = acl_parse(entry->row);
 
-                        outcome = bind_rule(r, rule, variables);
+                        outcome = bind_rule(r, rule, variables, &budget);
                         json_decref(rule);
                 }
         }

@@ -56,6 +56,7 @@ bool mesh_reply_list(struct mesh_run *run, const struct mesh_listing *listing, j
 {
         char why[FILTER_ERROR_MAX];
         struct filter *filter = NULL;
+        const char *failure;
         json_t *kept, *item;
 
         if (listing->selectors != NULL && mesh_has(run->args, "Filter") &&
@@ -74,8 +75,11 @@ bool mesh_reply_list(struct mesh_run *run, const struct mesh_listing *listing, j
         }
         if (strcmp(acl_identity_accessor(run->identity), ACL_ANONYMOUS_ACCESSOR) == 0)
                 json_object_del(run->reply, "ResultsFilteredByACLs");
+        failure = filter_failure(filter);
+        if (failure != NULL)
+                json_array_clear(kept);
         json_object_set_new(run->reply, listing->member, kept);
         filter_destroy(filter);
         json_decref(take_items);
-        return true;
+        return failure == NULL || mesh_fail(&run->error, FILTER_FAILED_TEXT "%s", failure);
 }
