@@ -21,6 +21,7 @@ foreach(module
   base/log
   base/names
   base/pack
+  base/pattern
   base/process
   base/text
   config

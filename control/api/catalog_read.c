@@ -38,7 +38,7 @@ static void write_nodes(const struct api_read *read, struct json_writer *w)
         json_writer_begin_array(w);
         api_near_begin(&near, read, w, api_write_node);
         store_nodes(read->api->agent->store, &it);
-        while ((record = store_next_node(&it)) != NULL) {
+        while (api_near_wants_more(&near) && (record = store_next_node(&it)) != NULL) {
                 if (api_matches_node_meta(read->request, &record->node))
                         api_near_put(&near, record->node.name, record);
         }
@@ -83,6 +83,8 @@ static void write_services(const struct api_read *read, struct json_writer *w)
 {
         const bool shows_all =
             read->filter == NULL && http_request_param(read->request, "node-meta") == NULL;
+        const bool is_barred = api_is_barred(read->request, ACL_SERVICE) ||
+                               (!shows_all && api_is_barred(read->request, ACL_NODE));
         const struct service_record *record;
         struct tag_set set = {0};
         struct store_iter it;
@@ -90,7 +92,7 @@ static void write_services(const struct api_read *read, struct json_writer *w)
         json_writer_begin_object(w);
         store_services(read->api->agent->store, &it);
         record = store_next_service(&it);
-        while (record != NULL) {
+        while (!api_list_is_settled(read->request, is_barred) && record != NULL) {
                 const struct service_record *first = record;
                 const char *name = NULL;
 
@@ -104,7 +106,8 @@ static void write_services(const struct api_read *read, struct json_writer *w)
                                 tag_set_add(&set, &record->service.tags);
                         }
                         record = store_next_service(&it);
-                } while (record != NULL && is_same_service(first, record));
+                } while (record != NULL && is_same_service(first, record) &&
+                         !api_list_is_settled(read->request, is_barred));
                 if (name != NULL)
                         write_tags(w, name, &set);
         }
@@ -184,7 +187,7 @@ static void write_instances(const struct api_read *read, struct json_writer *w, 
                 store_mesh_instances(store, read->name, &it);
         else
                 store_instances(store, read->name, &it);
-        while ((record = store_next_service(&it)) != NULL) {
+        while (api_near_wants_more(&near) && (record = store_next_service(&it)) != NULL) {
                 // ?tag does not apply to proxies, which have tags of their own.
                 if ((connect ? query_is_mesh_of(record, read->name)
                              : api_matches_tags(read->request, &record->service)) &&

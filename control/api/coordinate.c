@@ -73,6 +73,7 @@ static uint64_t coordinates_index(const struct store *store, const char *name)
 
 static void write_coordinates(const struct api_read *read, struct json_writer *w)
 {
+        const bool is_barred = api_is_barred(read->request, ACL_NODE);
         const char *segment = http_request_param(read->request, "segment");
         const struct coordinate_record *record;
         struct store_iter it;
@@ -82,7 +83,8 @@ static void write_coordinates(const struct api_read *read, struct json_writer *w
                 store_coordinates(read->api->agent->store, &it);
         else
                 store_coordinates_of_node(read->api->agent->store, read->name, &it);
-        while ((record = store_next_coordinate(&it)) != NULL) {
+        while (!api_list_is_settled(read->request, is_barred) &&
+               (record = store_next_coordinate(&it)) != NULL) {
                 const struct catalog_coordinate *c = &record->coordinate;
 
                 if ((segment == NULL || strcmp(segment, c->segment) == 0) &&

@@ -18,7 +18,7 @@ static void write_checks(const struct api_read *read, struct json_writer *w, str
 
         json_writer_begin_array(w);
         api_near_begin(&near, read, w, api_write_check);
-        while ((record = store_next_check(it)) != NULL) {
+        while (api_near_wants_more(&near) && (record = store_next_check(it)) != NULL) {
                 if (status != NULL && strcasecmp(record->check.status, status) != 0)
                         continue;
                 if (api_node_matches(read, record->check.node))
@@ -136,7 +136,7 @@ static void write_entries(const struct api_read *read, struct json_writer *w, bo
                 store_mesh_instances(store, read->name, &it);
         else
                 store_instances(store, read->name, &it);
-        while ((record = store_next_service(&it)) != NULL) {
+        while (api_near_wants_more(&near) && (record = store_next_service(&it)) != NULL) {
                 if (connect && !query_is_mesh_of(record, read->name))
                         continue;
                 if (only_passing && store_instance_health(store, record, NULL) != STORE_PASSING)

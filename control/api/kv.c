@@ -71,6 +71,7 @@ static size_t shown_len(const struct kv_record *row, size_t prefix_len, const ch
 
 static void reply_keys(const struct api_read *read)
 {
+        const bool is_barred = api_is_barred(read->request, ACL_KEY);
         const char *separator = http_request_param(read->request, "separator");
         size_t prefix_len = strlen(read->name), last_len = SIZE_MAX;
         const struct kv_record *row;
@@ -84,7 +85,8 @@ static void reply_keys(const struct api_read *read)
         json_writer_init(&w, http_request_pretty(read->request));
         json_writer_begin_array(&w);
         store_kv(read->api->agent->store, read->name, &it);
-        while ((row = store_next_kv(&it)) != NULL) {
+        while (!api_list_is_settled(read->request, is_barred) &&
+               (row = store_next_kv(&it)) != NULL) {
                 size_t len = shown_len(row, prefix_len, separator != NULL ? separator : "");
 
                 if (!api_sees(read->request, &row->head))

@@ -104,6 +104,8 @@ static const struct kv_record *next_readable(struct http_request *request, struc
 {
         const struct kv_record *row = store_next_kv(it);
 
+        if (row != NULL && !api_sees(request, &row->head) && api_is_barred(request, ACL_KEY))
+                return NULL;
         while (row != NULL && !api_sees(request, &row->head))
                 row = store_next_kv(it);
         return row;

@@ -10,7 +10,10 @@ void api_near_begin(struct api_near *near, const struct api_read *read, struct j
 {
         const char *from = http_request_param(read->request, "near");
 
-        *near = (struct api_near){.read = read, .w = w, .write = write};
+        *near = (struct api_near){.read = read,
+                                  .w = w,
+                                  .write = write,
+                                  .is_barred = api_is_barred(read->request, ACL_NODE)};
         if (from != NULL && strcmp(from, "_agent") == 0)
                 from = api_asking_node(read->api, read->request);
         nearest_init(&near->list, read->api->agent->store, from);
@@ -24,6 +27,11 @@ void api_near_put(struct api_near *near, const char *node, const void *item)
                 api_write_item(near->read, near->w, NULL, near->write, item);
         else
                 nearest_add(&near->list, node, item);
+}
+
+bool api_near_wants_more(const struct api_near *near)
+{
+        return !api_list_is_settled(near->read->request, near->is_barred);
 }
 
 void api_near_end(struct api_near *near)

@@ -10,6 +10,7 @@ struct api_near {
         const struct api_read *read;
         struct json_writer *w;
         api_item_fn write;
+        bool is_barred;      // from all nodes, and so from all items
         struct nearest list; // without ?near it stays empty, as items are written at once
 };
 
@@ -18,6 +19,8 @@ struct api_near {
 void api_near_begin(struct api_near *near, const struct api_read *read, struct json_writer *w,
                     api_item_fn write);
 void api_near_put(struct api_near *near, const char *node, const void *item);
+// Whether more items could change the answer.
+bool api_near_wants_more(const struct api_near *near);
 void api_near_end(struct api_near *near);
 
 #endif

@@ -124,13 +124,15 @@ static void write_versioned(const struct api *api, struct json_writer *w, const 
 
 static void write_nodes(const struct api_read *read, struct json_writer *w)
 {
+        const bool is_barred = api_is_barred(read->request, ACL_NODE);
         json_t *versions = NULL;
         const struct node_record *node;
         struct store_iter it;
 
         json_writer_begin_array(w);
         store_nodes(read->api->agent->store, &it);
-        while ((node = store_next_node(&it)) != NULL) {
+        while (!api_list_is_settled(read->request, is_barred) &&
+               (node = store_next_node(&it)) != NULL) {
                 if (api_sees(read->request, &node->head))
                         api_write_item(
                             read, w, NULL, write_versioned,
@@ -390,12 +392,16 @@ static void sum_up(const struct ui_services *services, const char *name, struct 
 
 void ui_write_summaries(const struct ui_services *services, struct json_writer *w)
 {
+        struct http_request *request = services->read != NULL ? services->read->request : NULL;
+        const bool is_barred = request != NULL && (api_is_barred(request, ACL_NODE) ||
+                                                   api_is_barred(request, ACL_SERVICE));
         struct summary sum = {.peer = services->peer};
         struct store_iter it;
         const char *name;
 
         store_service_names(services->store, &it);
-        while ((name = store_next_service_name(&it)) != NULL) {
+        while (!(is_barred && api_list_is_settled(request, is_barred)) &&
+               (name = store_next_service_name(&it)) != NULL) {
                 sum.edge = json_object_get(services->edges, name);
                 if (services->edges != NULL && sum.edge == NULL)
                         continue;

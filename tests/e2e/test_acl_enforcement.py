@@ -12,6 +12,7 @@ import re
 import socket
 import struct
 import subprocess
+import urllib.parse
 import uuid
 
 import grpc_client
@@ -30,6 +31,8 @@ KINDS = {name: int(number) for name, number in re.findall(
 # What may be declared ANYONE: public facts, and endpoints that authenticate by themselves.
 OPEN = re.compile(r"/(ui/)?$|/v1/(status/|acl/|internal/acl/|agent/(version|token/)|\w+/datacenters)"
                   r"|.*/ca/roots|Status\.|ACL\.|Auto\w+\.|\w+\.ListDatacenters|ConnectCA\.Roots")
+# Only PCRE2 understands it, and it uses up a request's budget on any text of 40 letters.
+RUNAWAY, LONG, GAVE_UP = r"^(?=.)(\w+)+\W", "a" * 40, "too many steps"
 CHECKED_BEFORE = re.compile("(AGENT|OPERATOR|KEYRING|MESH|PEERING|ACLS)_")
 
 
@@ -228,6 +231,73 @@ class Enforcement(TestCase):
             answer = rpc.ask("Internal.NodeInfo", {**common, "Token": node_reader})[1]
             self.assertTrue(answer["ResultsFilteredByACLs"])
             self.assertFalse(answer["Dump"][0]["Services"] or answer["Dump"][0]["Checks"])
+
+    def runaway_filters(self):
+        """Adds rows on which RUNAWAY gives up, and returns a filter for each shape of row."""
+        meta = {"long": LONG}
+        self.root("PUT", "/v1/catalog/register", {
+            "Node": "hidden", "Address": "10.9.9.9", "NodeMeta": {"note": CANARY, **meta},
+            "Service": {"ID": LONG, "Service": "hidden", "Meta": meta, "Connect": {"Native": True}},
+            "Check": {"Name": LONG, "ServiceID": LONG, "Status": "passing"}})
+        self.addCleanup(self.root, "PUT", "/v1/catalog/deregister", {"Node": "hidden", "ServiceID": LONG})
+        self.root("PUT", "/v1/agent/service/register",
+                  {"Name": LONG, "Meta": meta, "Check": {"Name": LONG, "TTL": "1h"}}, self.follower)
+        self.addCleanup(self.root, "PUT", f"/v1/agent/service/deregister/{LONG}", None, self.follower)
+        self.root("PUT", "/v1/connect/intentions/exact?source=x&destination=hidden", {"Action": "deny", "Meta": meta})
+        self.addCleanup(self.root, "DELETE", "/v1/connect/intentions/exact?source=x&destination=hidden")
+        return [f'"long" in {field} and {field}.long matches `{RUNAWAY}`'
+                for field in ("Meta", "NodeMeta", "Node.Meta")] + [f"Name matches `{RUNAWAY}`"]
+
+    def half_blind_tokens(self):
+        """None may see the node or the instances that runaway_filters() puts into the catalog."""
+        return "", self.nobody, self.token(rule("node", "other", "read") + rule("service", "other", "read"))
+
+    def test_no_route_filters_hidden_rows(self):
+        filters, tokens, gave_up = self.runaway_filters(), self.half_blind_tokens(), set()
+        for pattern in re.findall(r'\{HTTP_GET,\s*"([^"]+)",\s*\w+,\s*(?:NODE_READ|SERVICE_READ|BY_HANDLER)',
+                                  (CONTROL / "api/routes.c").read_text()):
+            for text in filters:
+                path = next(self.paths_of(pattern)) + "&filter=" + urllib.parse.quote(text)
+                status, body, _ = ask(self.follower, ROOT, "GET", path)
+                if GAVE_UP in body:
+                    self.assertEqual(status, 500, path)
+                    gave_up.add(pattern)
+                    for token in tokens:
+                        self.assertIn(ask(self.follower, token, "GET", path)[0], (200, 403), path)
+        self.assertLessEqual({"/v1/" + path for path in (
+            "agent/services", "agent/checks", "catalog/nodes", "catalog/services", "catalog/service/", "catalog/connect/",
+            "catalog/node/", "catalog/node-services/", "health/node/", "health/checks/", "health/service/",
+            "health/connect/", "health/state/", "connect/intentions", "internal/ui/nodes", "internal/ui/services")}, gave_up)
+        services = self.token(rule("service_prefix", "", "read"))
+        path = "/v1/catalog/services?cached&filter=" + urllib.parse.quote(filters[1])
+        self.assertEqual(ask(self.follower, services, "GET", path)[:2], (200, "{}"))
+        self.assertEqual([ask(self.client, ROOT, "GET", path)[0] for _ in range(2)], [500, 500])
+
+    def test_no_method_filters_hidden_rows(self):
+        filters, tokens, gave_up = self.runaway_filters(), self.half_blind_tokens(), set()
+        methods = re.findall(r'"((?:Catalog|Health|Internal|Intention)\.\w+)",[^()]*?(?:_READ|BY_HANDLER)\)',
+                             (CONTROL / "api/consul/methods.c").read_text())
+        with Plain(self.port) as rpc:
+            rpc.unpacker = msgpack.Unpacker(unicode_errors="replace")
+            for method in methods:
+                for text in filters:
+                    args = {"Datacenter": "dc1", "Node": "hidden", "ServiceName": "hidden", "State": "any", "Filter": text}
+                    if GAVE_UP in rpc.ask(method, {**args, "Token": ROOT})[0]["Error"]:
+                        gave_up.add(method)
+                        for token in tokens:
+                            self.assertEqual(rpc.ask(method, {**args, "Token": token})[0]["Error"], "", method)
+        self.assertLessEqual({"Catalog.ListNodes", "Catalog.ListServices", "Catalog.ServiceNodes", "Catalog.NodeServices",
+                              "Health.ServiceNodes", "Health.ChecksInState", "Internal.NodeDump", "Intention.List"}, gave_up)
+
+    def test_a_template_that_gives_up_is_an_error(self):
+        query = self.root("POST", "/v1/query", {"Name": "aaaa", "Service": {"Service": "${match(1)}"},
+                                                "Template": {"Type": "name_prefix_match", "Regexp": RUNAWAY}})["ID"]
+        self.addCleanup(self.root, "DELETE", f"/v1/query/{query}")
+        status, text, _ = ask(self.leader, ROOT, "GET", f"/v1/query/{LONG}/execute")
+        self.assertEqual(status, 500)
+        self.assertIn(GAVE_UP, text)
+        self.assertEqual(self.leader.dig(f"{LONG}.query.consul").status, "SERVFAIL")
+        self.assertEqual(self.leader.dig("aaaa.query.consul").status, "NXDOMAIN")
 
     def relay(self, kind, token, message):
         """The first message that comes back, beats of the feed aside."""

@@ -101,6 +101,13 @@ class Logins(TokenCase):
         for name, status in (("web", 200), ("db", 403)):
             self.assertEqual(ask(self.agent, "PUT", "agent/service/register", {"Name": name}, secret)[0], status)
 
+    def test_a_selector_that_gives_up_denies_the_login(self):
+        self.method("jwt", {**SUBJECT, "JWTValidationPubKeys": [self.key.pem]},
+                    Selector=r"value.name not matches `^(?=.)(\w+)+\W`")
+        put(self.agent, "acl/binding-rule", {"AuthMethod": "m", "BindType": "node", "BindName": "any"})
+        self.assertEqual(self.login(self.key.jwt()), "web")
+        self.assertRegex(self.login(self.key.jwt(sub="a" * 40)), "^403 .*too many steps")
+
     def test_a_missing_list_claim_is_absent_and_empty(self):
         config = {**SUBJECT, "JWTValidationPubKeys": [self.key.pem], "ListClaimMappings": {"groups": "groups"}}
         bearers = self.key.jwt(), self.key.jwt(groups=["staff"])

@@ -14,6 +14,7 @@ lictor_fuzz(command SOURCES command.c LIBS ct_fsm ct_pack ct_store ct_text ct_pa
 lictor_fuzz(dns SOURCES dns.c LIBS dns_text lictor-dataplane-static)
 lictor_fuzz(api_body SOURCES api_body.c LIBS lictor-control)
 lictor_fuzz(json_plain SOURCES json_plain.c LIBS ct_text ct_pattern ct_bytes m)
+lictor_fuzz(pattern SOURCES pattern.c LIBS ct_pattern ct_text ct_bytes m)
 lictor_fuzz(request_target SOURCES request_target.c LIBS lictor-control)
 lictor_fuzz(request_url SOURCES request_url.c LIBS lictor-control)
 lictor_fuzz(http_request SOURCES http_request.c LIBS ct_http_core ct_bytes)

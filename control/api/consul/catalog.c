@@ -64,7 +64,7 @@ static void write_nodes(const struct consul_read *read, struct byte_buffer *b)
 
         consul_items_begin(&items, read, b, "Nodes", api_write_node, put_node);
         store_nodes(read->store, &it);
-        while ((node = store_next_node(&it)) != NULL) {
+        while (consul_items_want_more(&items) && (node = store_next_node(&it)) != NULL) {
                 if (consul_node_matches(read, node->node.name))
                         consul_items_add(&items, node->node.name, node);
         }
@@ -113,6 +113,7 @@ static bool collect_tags(const struct consul_read *read, const char *name, struc
 
 static void write_services(const struct consul_read *read, struct byte_buffer *b)
 {
+        const bool is_barred = consul_is_barred(read, ACL_SERVICE);
         struct byte_buffer pairs = BYTE_BUFFER_INIT;
         struct tag_set set = {NULL, 0, 0};
         struct store_iter names;
@@ -120,7 +121,8 @@ static void write_services(const struct consul_read *read, struct byte_buffer *b
         uint32_t count = 0;
 
         store_service_names(read->store, &names);
-        while ((name = store_next_service_name(&names)) != NULL) {
+        while (!consul_list_is_settled(read, is_barred) &&
+               (name = store_next_service_name(&names)) != NULL) {
                 if (!consul_may_list(read, ACL_SERVICE, name) || !collect_tags(read, name, &set))
                         continue;
                 put_tags(&pairs, name, &set);
@@ -220,7 +222,7 @@ static void write_service_nodes(const struct consul_read *read, struct byte_buff
         consul_items_begin(&items, read, b, "ServiceNodes", api_write_service_node,
                            put_service_node);
         walk_instances(read, &it);
-        while ((service = store_next_service(&it)) != NULL) {
+        while (consul_items_want_more(&items) && (service = store_next_service(&it)) != NULL) {
                 if (consul_is_wanted(read, service))
                         consul_items_add(&items, service->service.node, service);
         }
@@ -326,7 +328,7 @@ static void write_node_service_list(const struct consul_read *read, struct byte_
         consul_put_node(b, consul_readable_node(read));
         consul_items_begin(&items, read, b, "Services", api_write_service, put_service);
         store_services_of_node(read->store, read->query.node, &it);
-        while ((service = store_next_service(&it)) != NULL)
+        while (consul_items_want_more(&items) && (service = store_next_service(&it)) != NULL)
                 consul_items_add(&items, read->query.node, service);
         consul_items_end(&items);
 }

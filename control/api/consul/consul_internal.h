@@ -214,7 +214,14 @@ struct consul_items {
         struct nearest list;
         size_t at;
         uint32_t count;
+        bool is_barred; // from all nodes, and so from all items
 };
+
+// As api_is_barred() and api_list_is_settled().
+bool consul_is_barred(const struct consul_read *read, enum acl_resource resource);
+bool consul_list_is_settled(const struct consul_read *read, bool is_barred);
+// Whether more items could change the answer.
+bool consul_items_want_more(const struct consul_items *items);
 
 void consul_items_begin(struct consul_items *items, const struct consul_read *read,
                         struct byte_buffer *b, const char *name, api_item_fn shape,

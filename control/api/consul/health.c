@@ -20,7 +20,7 @@ static void write_checks(const struct consul_read *read, struct byte_buffer *b,
         struct consul_items items;
 
         consul_items_begin(&items, read, b, "HealthChecks", api_write_check, put_check);
-        while ((check = store_next_check(it)) != NULL) {
+        while (consul_items_want_more(&items) && (check = store_next_check(it)) != NULL) {
                 if (status != NULL && strcasecmp(check->check.status, status) != 0)
                         continue;
                 if (consul_node_matches(read, check->check.node))
@@ -89,7 +89,8 @@ static void write_instances(const struct consul_read *read, struct byte_buffer *
         consul_items_begin(&items, read, b, "Nodes", api_write_instance, put_instance);
         consul_walk_service(read, &it);
         // There are no ingress gateways.
-        while (!read->query.ingress && (service = store_next_service(&it)) != NULL) {
+        while (consul_items_want_more(&items) && !read->query.ingress &&
+               (service = store_next_service(&it)) != NULL) {
                 if (consul_is_wanted(read, service))
                         consul_items_add(&items, service->service.node, service);
         }
@@ -138,13 +139,15 @@ const struct consul_read_kind consul_node_info = {
 
 static void write_node_dump(const struct consul_read *read, struct byte_buffer *b)
 {
+        const bool is_barred = consul_is_barred(read, ACL_NODE);
         struct ui_node node = {.identity = read->identity};
         size_t at = consul_begin_list(b, "Dump");
         struct store_iter it;
         uint32_t count = 0;
 
         store_nodes(read->store, &it);
-        while (*read->query.peer == '\0' && (node.record = store_next_node(&it)) != NULL) {
+        while (!consul_list_is_settled(read, is_barred) && *read->query.peer == '\0' &&
+               (node.record = store_next_node(&it)) != NULL) {
                 if (!consul_sees(read, &node.record->head) ||
                     !api_filter_keeps(read->service->agent->api, read->filter, ui_write_node,
                                       &node))
@@ -168,7 +171,7 @@ static void write_service_dump(const struct consul_read *read, struct byte_buffe
 
         consul_items_begin(&items, read, b, "Nodes", api_write_instance, put_instance);
         store_services(read->store, &it);
-        while ((service = store_next_service(&it)) != NULL) {
+        while (consul_items_want_more(&items) && (service = store_next_service(&it)) != NULL) {
                 if (!query->use_service_kind ||
                     strcmp(service->service.kind, query->service_kind) == 0)
                         consul_items_add(&items, service->service.node, service);

@@ -59,12 +59,13 @@ static void watch_prefix(const struct consul_read *read)
 
 static void write_tree(const struct consul_read *read, struct byte_buffer *b)
 {
+        const bool is_barred = consul_is_barred(read, ACL_KEY);
         const struct kv_record *row;
         struct store_iter it;
         uint32_t count = 0;
         size_t at = consul_begin_list(b, "Entries");
         store_kv(read->store, read->query.key, &it);
-        while ((row = store_next_kv(&it)) != NULL) {
+        while (!consul_list_is_settled(read, is_barred) && (row = store_next_kv(&it)) != NULL) {
                 if (!consul_sees(read, &row->head))
                         continue;
                 consul_put_kv(b, row, true);
@@ -94,6 +95,7 @@ static size_t shown_len(const struct kv_record *row, size_t prefix_len, const ch
 
 static void write_keys(const struct consul_read *read, struct byte_buffer *b)
 {
+        const bool is_barred = consul_is_barred(read, ACL_KEY);
         size_t prefix_len = strlen(read->query.prefix);
         struct pack_slice last = {NULL, 0};
         const struct kv_record *row;
@@ -101,7 +103,7 @@ static void write_keys(const struct consul_read *read, struct byte_buffer *b)
         uint32_t count = 0;
         size_t at = consul_begin_list(b, "Keys");
         store_kv(read->store, read->query.prefix, &it);
-        while ((row = store_next_kv(&it)) != NULL) {
+        while (!consul_list_is_settled(read, is_barred) && (row = store_next_kv(&it)) != NULL) {
                 const struct pack_slice key = {
                     (const uint8_t *)kv_record_key(row),
                     (uint32_t)shown_len(row, prefix_len, read->query.separator)};
@@ -122,6 +124,7 @@ const struct consul_read_kind consul_kvs_keys = {
 
 static void write_sessions(const struct consul_read *read, struct byte_buffer *b)
 {
+        const bool is_barred = consul_is_barred(read, ACL_SESSION);
         size_t at = consul_begin_list(b, "Sessions");
         const struct session_record *session;
         struct store_iter it;
@@ -131,7 +134,8 @@ static void write_sessions(const struct consul_read *read, struct byte_buffer *b
                 store_sessions_of_node(read->store, read->query.node, &it);
         else
                 store_sessions(read->store, &it);
-        while ((session = store_next_session(&it)) != NULL) {
+        while (!consul_list_is_settled(read, is_barred) &&
+               (session = store_next_session(&it)) != NULL) {
                 if (!consul_sees(read, &session->head))
                         continue;
                 consul_put_session(b, session);
@@ -185,6 +189,7 @@ static void watch_node_coordinates(const struct consul_read *read)
 
 static void write_coordinates(const struct consul_read *read, struct byte_buffer *b)
 {
+        const bool is_barred = consul_is_barred(read, ACL_NODE);
         size_t at = consul_begin_list(b, "Coordinates");
         const struct coordinate_record *record;
         struct store_iter it;
@@ -194,7 +199,8 @@ static void write_coordinates(const struct consul_read *read, struct byte_buffer
                 store_coordinates_of_node(read->store, read->query.node, &it);
         else
                 store_coordinates(read->store, &it);
-        while ((record = store_next_coordinate(&it)) != NULL) {
+        while (!consul_list_is_settled(read, is_barred) &&
+               (record = store_next_coordinate(&it)) != NULL) {
                 if (!consul_sees(read, &record->head))
                         continue;
                 consul_put_coordinate(b, &record->coordinate);

@@ -345,11 +345,30 @@ static const char *near_of(const struct consul_read *read)
         return source->node;
 }
 
+bool consul_is_barred(const struct consul_read *read, enum acl_resource resource)
+{
+        return !acl_allows_any(read->identity, resource, ACL_READ);
+}
+
+bool consul_list_is_settled(const struct consul_read *read, bool is_barred)
+{
+        return is_barred && (*read->is_filtered || *read->query.token == '\0');
+}
+
+bool consul_items_want_more(const struct consul_items *items)
+{
+        return !consul_list_is_settled(items->read, items->is_barred);
+}
+
 void consul_items_begin(struct consul_items *items, const struct consul_read *read,
                         struct byte_buffer *b, const char *name, api_item_fn shape,
                         void (*put)(const struct consul_items *items, const void *record))
 {
-        *items = (struct consul_items){.read = read, .b = b, .shape = shape, .put = put};
+        *items = (struct consul_items){.read = read,
+                                       .b = b,
+                                       .shape = shape,
+                                       .put = put,
+                                       .is_barred = consul_is_barred(read, ACL_NODE)};
         nearest_init(&items->list, read->store, near_of(read));
         items->at = consul_begin_list(b, name);
 }

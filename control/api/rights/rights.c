@@ -110,6 +110,18 @@ bool api_sees(struct http_request *request, const struct record *record)
         return false;
 }
 
+bool api_is_barred(const struct http_request *request, enum acl_resource resource)
+{
+        return !acl_allows_any(api_identity(request), resource, ACL_READ);
+}
+
+bool api_list_is_settled(const struct http_request *request, bool is_barred)
+{
+        const struct api_caller *caller = http_request_attached(request);
+
+        return is_barred && (caller->is_marked || caller->is_anonymous);
+}
+
 bool api_is_marked_filtered(const struct http_request *request)
 {
         const struct api_caller *caller = http_request_attached(request);

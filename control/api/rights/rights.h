@@ -35,6 +35,14 @@ bool api_sees(struct http_request *request, const struct record *record);
 void api_mark_filtered(struct http_request *request);
 bool api_is_marked_filtered(const struct http_request *request);
 
+/** Whether the caller may read no name of a resource. Ask once for a list, not for each row. */
+bool api_is_barred(const struct http_request *request, enum acl_resource resource);
+/**
+ * Whether a list needs no more rows. For a caller who is barred from them, that is when the first
+ * has set the header, or at once for one who never gets the header.
+ */
+bool api_list_is_settled(const struct http_request *request, bool is_barred);
+
 /** Answer with an error: 403 if acl_is_refusal(), otherwise 500. */
 void api_reply_refusal(struct http_request *request, const char *text);
 
