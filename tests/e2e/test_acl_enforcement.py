@@ -243,10 +243,11 @@ class Enforcement(TestCase):
         self.root("PUT", "/v1/agent/service/register",
                   {"Name": LONG, "Meta": meta, "Check": {"Name": LONG, "TTL": "1h"}}, self.follower)
         self.addCleanup(self.root, "PUT", f"/v1/agent/service/deregister/{LONG}", None, self.follower)
-        self.root("PUT", "/v1/connect/intentions/exact?source=x&destination=hidden", {"Action": "deny", "Meta": meta})
+        self.root("PUT", "/v1/connect/intentions/exact?source=x&destination=hidden", {"Action": "deny", "Description": LONG})
         self.addCleanup(self.root, "DELETE", "/v1/connect/intentions/exact?source=x&destination=hidden")
         return [f'"long" in {field} and {field}.long matches `{RUNAWAY}`'
-                for field in ("Meta", "NodeMeta", "Node.Meta")] + [f"Name matches `{RUNAWAY}`"]
+                for field in ("Meta", "NodeMeta", "Node.Meta")] + [
+                    f"{field} matches `{RUNAWAY}`" for field in ("Name", "Description")]
 
     def half_blind_tokens(self):
         """None may see the node or the instances that runaway_filters() puts into the catalog."""
@@ -275,7 +276,7 @@ class Enforcement(TestCase):
 
     def test_no_method_filters_hidden_rows(self):
         filters, tokens, gave_up = self.runaway_filters(), self.half_blind_tokens(), set()
-        methods = re.findall(r'"((?:Catalog|Health|Internal|Intention)\.\w+)",[^()]*?(?:_READ|BY_HANDLER)\)',
+        methods = re.findall(r'\b(?:READ|MESH)\("((?:Catalog|Health|Internal|Intention)\.\w+)"',
                              (CONTROL / "api/consul/methods.c").read_text())
         with Plain(self.port) as rpc:
             rpc.unpacker = msgpack.Unpacker(unicode_errors="replace")

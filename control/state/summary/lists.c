@@ -135,6 +135,8 @@ bool summary_write_row(struct summary_view *view, enum summary_kind kind, const 
 
 void summary_write_list(struct summary_view *view, enum summary_kind kind, struct json_writer *w)
 {
+        // A caller who may read no node sees no row, and the first hidden one settles the answer.
+        const bool is_barred = !acl_allows_any(view->identity, ACL_NODE, ACL_READ);
         struct store_iter it;
 
         json_writer_put_bool(w, "Full", true);
@@ -144,13 +146,14 @@ void summary_write_list(struct summary_view *view, enum summary_kind kind, struc
                 const char *name;
 
                 store_service_names(view->store, &it);
-                while ((name = store_next_service_name(&it)) != NULL)
+                while (!(is_barred && view->is_filtered) &&
+                       (name = store_next_service_name(&it)) != NULL)
                         write_service_row(view, name, w);
         } else {
                 const struct node_record *node;
 
                 store_nodes(view->store, &it);
-                while ((node = store_next_node(&it)) != NULL)
+                while (!(is_barred && view->is_filtered) && (node = store_next_node(&it)) != NULL)
                         write_node_row(view, node, w);
         }
         json_writer_end_array(w);

@@ -52,6 +52,14 @@ static bool keeps(const struct filter *filter, const struct shape_field *shape, 
         return matches;
 }
 
+json_t *mesh_placeholder_list(const struct mesh_run *run, const char *kind)
+{
+        struct store_iter it;
+
+        store_documents(run->view.store, kind, &it);
+        return store_next_document(&it) != NULL ? json_pack("[{ss}]", "Kind", kind) : json_array();
+}
+
 bool mesh_reply_list(struct mesh_run *run, const struct mesh_listing *listing, json_t *take_items)
 {
         char why[FILTER_ERROR_MAX];

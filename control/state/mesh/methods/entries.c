@@ -136,9 +136,15 @@ static bool get(struct mesh_run *run)
         return true;
 }
 
-static void add_kind(struct mesh_run *run, const char *kind, json_t *entries)
+static void add_kind(struct mesh_run *run, const struct entry_kind *kind, json_t *entries)
 {
-        json_t *more = mesh_view_list(&run->view, kind, NULL);
+        // Other guards do not depend on the name, and have few entries.
+        const bool is_barred = kind->read != ENTRY_UNGUARDED &&
+                               kind->read != ENTRY_BY_MESH_OR_PROXY &&
+                               acl_resource_has_names(resource_of(kind->read)) &&
+                               !acl_allows_any(run->identity, resource_of(kind->read), ACL_READ);
+        json_t *more = is_barred ? mesh_placeholder_list(run, kind->name)
+                                 : mesh_view_list(&run->view, kind->name, NULL);
 
         json_array_extend(entries, more);
         json_decref(more);
@@ -160,7 +166,7 @@ static bool list(struct mesh_run *run)
         entries = json_array();
         for (size_t i = 0; i < entry_kind_count; i++) {
                 if (kind == NULL || kind == entry_kinds[i])
-                        add_kind(run, entry_kinds[i]->name, entries);
+                        add_kind(run, entry_kinds[i], entries);
         }
         mesh_put_text(run->reply, "Kind", name);
         return mesh_reply_list(run, &listing, entries);
@@ -175,7 +181,7 @@ static bool list_all(struct mesh_run *run)
                 const char *kind = entry_kinds[i]->name;
 
                 if (kinds != NULL ? mesh_list_has(kinds, kind) : mesh_is_among(kind, FIRST_KINDS))
-                        add_kind(run, kind, entries);
+                        add_kind(run, entry_kinds[i], entries);
         }
         return mesh_reply_list(run, &listing, entries);
 }

@@ -104,9 +104,12 @@ static bool list(struct mesh_run *run)
 
         // Consul's secondary datacenters stop their older kind of replication by this word.
         mesh_put_text(run->reply, "DataOrigin", "config");
+        if (mesh_has(run->args, "Legacy"))
+                return mesh_reply_list(run, &listing, json_array());
         return mesh_reply_list(run, &listing,
-                               mesh_has(run->args, "Legacy") ? json_array()
-                                                             : intention_list(&run->view));
+                               acl_allows_any(run->identity, ACL_INTENTION, ACL_READ)
+                                   ? intention_list(&run->view)
+                                   : mesh_placeholder_list(run, ENTRY_INTENTIONS));
 }
 
 static bool match(struct mesh_run *run)

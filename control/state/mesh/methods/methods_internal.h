@@ -36,6 +36,9 @@ struct mesh_listing {
         bool (*may_read)(const struct acl_identity *identity, const json_t *item);
 };
 
+// For a caller who may read no entry of a kind: a list with one empty entry if any is stored, which
+// is enough for mesh_reply_list() to mark the reply.
+json_t *mesh_placeholder_list(const struct mesh_run *run, const char *kind);
 // Replies with the items that the caller may read and that its filter keeps.
 bool mesh_reply_list(struct mesh_run *run, const struct mesh_listing *listing, json_t *take_items);
 
