@@ -34,7 +34,10 @@ class Closed(Exception):
 class Connection:
     """A TCP connection to the server port."""
 
-    def __init__(self, port, first=b"", timeout=PATIENCE_S, host="127.0.0.1", source=None):
+    def __init__(self, port, first=b"", timeout=PATIENCE_S, host="127.0.0.1", source=None, link=None):
+        if link:  # its leading bytes have been sent
+            self.socket = link
+            return
         self.socket = socket.create_connection((host, port), timeout, source and (source, 0))
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         self.send(first)

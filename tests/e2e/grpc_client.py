@@ -1,5 +1,6 @@
 """A client of subscribe.StateChangeSubscription: gRPC on the server port, behind its leading byte,
 and the little of protobuf that its messages need."""
+import contextlib
 import socket
 import struct
 import sys
@@ -62,6 +63,38 @@ def texts(*numbered):
                     for number, text in numbered if text)
 
 
+def decode(data):
+    """A message without its schema, as [number, value] in the order sent. Bytes that are no message become a text."""
+    found, at = [], 0
+    while at < len(data):
+        tag, at = take_varint(data, at)
+        if tag < 8 or tag & 7 not in (0, 2):
+            raise ValueError("no field of a known type")
+        value, at = take_varint(data, at)
+        if tag & 7 == 2:
+            value, at = decode_bytes(data[at:at + value]), at + value
+        found.append([tag >> 3, value])
+    return found
+
+
+def decode_bytes(data):
+    with contextlib.suppress(ValueError, IndexError):
+        if min(data) < 0x20 and encode(message := decode(data)) == data:
+            return message
+    return data.decode(errors="surrogateescape")
+
+
+def encode(message):
+    out = b""
+    for number, value in message:
+        if isinstance(value, int):
+            out += varint(number << 3) + varint(value)
+        else:
+            data = encode(value) if isinstance(value, list) else value.encode(errors="surrogateescape")
+            out += varint(number << 3 | 2) + varint(len(data)) + data
+    return out
+
+
 def request(key, index=0, topic=HEALTH, datacenter="", peer=None):
     """With a peer, perhaps "", in the form of Consul 1.13 and later; else in that of 1.10."""
     name = ((2, key.encode()) if peer is None else
@@ -101,20 +134,24 @@ class Update:
 class Proxy:
     """Lets a gRPC client through to the server port: sends the leading byte first."""
 
-    def __init__(self, port):
-        self.port = port
+    def __init__(self, port, connect=None):
+        self.port, self.connect = port, connect or self.connect_plainly
         self.listener = socket.create_server(("127.0.0.1", 0))
         self.address = "127.0.0.1:%d" % self.listener.getsockname()[1]
         threading.Thread(target=self.accept, daemon=True).start()
+
+    def connect_plainly(self):
+        far = socket.create_connection(("127.0.0.1", self.port))
+        far.sendall(BYTE_GRPC)
+        return far
 
     def accept(self):
         while True:
             try:
                 near = self.listener.accept()[0]
-                far = socket.create_connection(("127.0.0.1", self.port))
+                far = self.connect()
             except OSError:
                 return
-            far.sendall(BYTE_GRPC)
             for pair in ((near, far), (far, near)):
                 threading.Thread(target=self.copy, args=pair, daemon=True).start()
 

@@ -13,8 +13,8 @@ import subprocess
 import tempfile
 import threading
 import time
-import unittest.mock
 
+from consul_peer import Consul, needs_consul
 from lictor_e2e import BINARY, DIES_WITH_TEST, PATIENCE_S, Agent, TestCase, eventually, free_port, main
 from upgrading import installed, roll_back
 
@@ -22,17 +22,6 @@ LEAF = "/v1/agent/connect/ca/leaf/"
 CONFIGURATION = "/v1/connect/ca/configuration"
 COMMON = {"leave_on_terminate": False, "disable_update_check": True,
           "connect": {"test_ca_leaf_root_change_spread": "1ms"}}
-
-
-class Consul(Agent):
-    def start(self):
-        self.config["ports"]["grpc_tls"] = -1
-        self.config["performance"] = {"raft_multiplier": 1}
-        with unittest.mock.patch("lictor_e2e.BINARY", os.environ["LICTOR_CONSUL"]):
-            return super().start()
-
-
-with_consul = unittest.skipUnless(os.environ.get("LICTOR_CONSUL"), "LICTOR_CONSUL names no Consul")
 
 
 def address(agent, port):
@@ -354,17 +343,17 @@ class Enrollment(TestCase):
             self.assert_renews(client)
 
 
-@with_consul
+@needs_consul
 class EnrollmentOfConsulsClients(Enrollment):
     CLIENT = Consul
 
 
-@with_consul
+@needs_consul
 class EnrollmentAtConsulsServer(Enrollment):
     SERVER = Consul
 
 
-@with_consul
+@needs_consul
 class BesideConsul(TestCase):
     def test_either_is_the_primary_of_the_other(self):
         for first, second in ((Agent, Consul), (Consul, Agent)):

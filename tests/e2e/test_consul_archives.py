@@ -11,7 +11,7 @@ import os
 import subprocess
 import tarfile
 
-from consul_peer import CONSUL, RECORDS, STORED, Consul, pack, unpacker
+from consul_peer import CONSUL, RECORDS, STORED, Consul, needs_consul, pack, unpacker
 from lictor_e2e import BINARY, PATIENCE_S, Agent, TestCase, eventually, main
 
 ARCHIVE = os.path.join(STORED, "consul-1.16.snap")
@@ -163,22 +163,36 @@ class Archives(TestCase):
         leaf = f"/v1/agent/connect/ca/leaf/s{os.urandom(4).hex()}"
         self.assertTrue(eventually(lambda: agent.get(leaf)[0] == 200), agent.get(leaf))
 
-    def test_consul_s_state_comes_and_goes_back(self):
+    def check_round_trip(self, kind):
         self.assertEqual(self.restore(self.agent, self.archive), "")
         self.assertWorks(self.agent, self.shown)
         back = self.save(self.agent)
-        for kind in 2, 3, 7, 9, 13, 15, 25, 32:
-            self.assertCountEqual(*(essence(records(a, kind), kind < 13) for a in (back, self.archive)))
+        for number in 2, 3, 7, 9, 13, 15, 25, 32:
+            self.assertCountEqual(*(essence(records(a, number), number < 13) for a in (back, self.archive)))
         self.assertIn(essence(records(back, 14), False)[0], essence(records(self.archive, 14), False))
-        with (Consul if CONSUL else Agent)(SECURED) as other:
+        with kind(SECURED) as other:
             self.restore(other, back)
             self.assertWorks(other, self.shown)
 
-    def test_a_state_made_here_works_in_consul(self):
-        with Agent(SECURED) as agent, (Consul if CONSUL else Agent)(SECURED) as consul:
+    def test_consul_s_state_comes_and_is_written_again(self):
+        self.check_round_trip(Agent)
+
+    @needs_consul
+    def test_consul_s_state_comes_and_goes_back(self):
+        self.check_round_trip(Consul)
+
+    def check_own_state(self, kind):
+        with Agent(SECURED) as agent, kind(SECURED) as consul:
             fill(agent)
             self.restore(consul, self.save(agent))
             self.assertWorks(consul, answers(agent))
+
+    def test_a_state_made_here_survives_consul_s_format(self):
+        self.check_own_state(Agent)
+
+    @needs_consul
+    def test_a_state_made_here_works_in_consul(self):
+        self.check_own_state(Consul)
 
     def test_a_peer_s_services_are_left_out(self):
         imported = {"Node": "p", "Address": "10.0.0.2", "PeerName": "peer",

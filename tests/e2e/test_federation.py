@@ -2,15 +2,13 @@
 """A datacenter of ours beside one of Consul's. Without a Consul its side is played from the calls
 recorded in stored/, and a server of ours only gossips in its place."""
 import base64
-import json
-import os
 import urllib.request
 
-from consul_peer import CONSUL, RECORDS, STORED, Consul, Tap, ask
+from consul_peer import CONSUL, RECORDS, Consul, ServerPort, Tap, needs_consul
+from consul_recording import Answers
 from grpc_client import Client
 from lictor_e2e import Agent, TestCase, eventually, main
 
-RECORDING = os.path.join(STORED, "consul-1.16-calls.jsonl")
 KEY = base64.b64encode(bytes(range(32))).decode()
 
 
@@ -21,26 +19,16 @@ def instance(datacenter, node, address, service, status="passing"):
             "Check": {"Name": service, "ServiceID": service, "Status": status}}
 
 
-def includes(sent, recorded):
-    """IDs are random, and an event's payload holds one."""
-    if not isinstance(recorded, dict):
-        return sent == recorded
-    return isinstance(sent, dict) and all(
-        key in ("ID", "Payload") or includes(sent.get(key), value) for key, value in recorded.items())
-
-
 class Federation(TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.calls, cls.running = [], None
-        if not CONSUL:
-            with open(RECORDING, encoding="ascii") as file:
-                cls.calls = [json.loads(line) for line in file]
         common = {"encrypt": KEY, "leave_on_terminate": False, "retry_interval": "100ms"}
         cls.far = (Consul if CONSUL else Agent)({**common, "datacenter": "far", "node_name": "f"})
         cls.server = Agent({**common, "consul_rpc": not CONSUL})
-        cls.addClassCleanup(Tap(cls.far, "127.0.0.2", cls.to_consul).close)
-        cls.addClassCleanup(Tap(cls.server, "127.0.0.3", cls.to_lictor).close)
+        cls.recording = Answers("calls", CONSUL and ServerPort(cls.far))
+        cls.addClassCleanup(cls.recording.save if RECORDS else cls.recording.close)
+        cls.addClassCleanup(Tap.before(cls.far, "wan", "127.0.0.2", cls.recording).close)
+        cls.addClassCleanup(Tap.before(cls.server, "wan", "127.0.0.3", cls).close)
         join = [f"127.0.0.1:{cls.server.config['ports']['serf_lan']}"]
         client = {**common, "server": False, "bootstrap": False, "retry_join": join}
         cls.client = Agent({**client, "node_name": "ours"})
@@ -55,33 +43,14 @@ class Federation(TestCase):
             assert eventually(lambda a=agent: len(a.get("/v1/catalog/datacenters")[1]) == 2)
             assert agent.dig_until(["127.0.0.1"], "consul.service.consul").data
 
-    @classmethod
-    def tearDownClass(cls):
-        if RECORDS:
-            with open(RECORDING, "w", encoding="ascii") as file:
-                file.writelines(json.dumps(call, separators=(",", ":")) + "\n"
-                                for call in cls.calls)
-
     def setUp(self):
-        Federation.running = self.id().rpartition(".")[2]
+        self.recording.test = self.id().rpartition(".")[2]
 
     @classmethod
-    def to_consul(cls, method, args):
-        if CONSUL:
-            answer = ask(cls.far, method, args)
-            cls.calls.append({"test": cls.running, "method": method, "args": args, "answer": answer})
-            return answer
-        fitting = [call for call in cls.calls if "answer" in call and includes(args, call["args"])
-                   and (call["test"], call["method"]) == (cls.running, method)]
-        # The last answer stays, for a question that is asked again.
-        if len(fitting) > 1:
-            cls.calls.remove(fitting[0])
-        return fitting[0]["answer"] if fitting else (f"not recorded: {method} {args!a}", None)
-
-    @classmethod
-    def to_lictor(cls, method, args):
-        cls.calls.append({"test": cls.running, "method": method, "args": args})
-        cls.answered = ask(cls.server, method, args)
+    def ask(cls, method, args, via):
+        """A call of Consul's to our server."""
+        cls.recording.add(test=cls.recording.test, method=method, args=args)
+        cls.answered = ServerPort(cls.server).ask(method, args, via)
         return cls.answered
 
     def consul_calls(self, method, *request):
@@ -90,8 +59,8 @@ class Federation(TestCase):
             status, body, _headers = self.far.request(*request)
             self.assertEqual(status, 200, body)
             return self.answered[1]
-        error, body = ask(self.server, method, next(
-            call["args"] for call in self.calls if call["method"] == method and "answer" not in call))
+        error, body = ServerPort(self.server).ask(method, next(
+            call["args"] for call in self.recording.lines if call["method"] == method and "answer" not in call))
         self.assertEqual(error, "")
         return body
 
@@ -155,8 +124,12 @@ class Federation(TestCase):
         self.consul_calls("Internal.EventFire", "PUT", "/v1/event/fire/in?dc=dc1", 2)
         heard = eventually(lambda: self.server.get("/v1/event/list")[1])
         self.assertEqual([(event["Name"], event["Payload"]) for event in heard], [("in", "Mg==")])
-        if CONSUL:
-            self.assertTrue(eventually(lambda: len(self.far.get("/v1/event/list")[1]) == 3))
+
+    @needs_consul
+    def test_our_events_are_heard_there(self):
+        for agent in self.agents:
+            agent.put("/v1/event/fire/heard?dc=far", 1)
+        self.assertTrue(eventually(lambda: len(self.far.get("/v1/event/list?name=heard")[1]) == 3))
 
     def test_operators_see_and_change_the_servers_there(self):
         path = "/v1/operator/autopilot/configuration?dc=far"

@@ -12,9 +12,10 @@ from unittest import mock
 
 import lictor_e2e
 from certificates import CA, CLIENT, SERVER, Certificate, SecureAgent
+from consul_peer import CONSUL, needs_consul
 from lictor_e2e import BINARY, PATIENCE_S, TestCase, eventually, main
 
-CONSUL, PREVIOUS = os.environ.get("LICTOR_CONSUL"), os.environ.get("LICTOR_PREVIOUS")
+PREVIOUS = os.environ.get("LICTOR_PREVIOUS")
 NUMBERS = itertools.count()
 
 
@@ -126,7 +127,7 @@ class Cluster(TestCase):
         for change in (("/v1/acl/bootstrap",), ("/v1/config", {"Kind": "service-defaults", "Name": "web"})):
             self.assertIn("upgrade all servers first", str(new.request("PUT", *change)[1]))
 
-    @unittest.skipUnless(CONSUL, "LICTOR_CONSUL is not set")
+    @needs_consul
     def test_consul_as_client_as_server_and_as_another_datacenter(self):
         ours = self.member("ours", bootstrap=True, tls=SERVER.strict())
         theirs = self.member("theirs", [], CONSUL, bootstrap=True, datacenter="dc2",

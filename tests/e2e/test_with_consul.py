@@ -1,22 +1,22 @@
 #!/usr/bin/env python3
 """A datacenter of Consul's and one of ours, each with a client of the other kind, and with ACLs and
-TLS. It needs a real Consul; test_federation.py has what can be played back."""
+TLS. It needs a real Consul; test_consul_frames.py and test_federation.py have what can be played back."""
 import base64
 import concurrent.futures
 import json
 import os
 import re
 import subprocess
-import sys
 import tempfile
 
-from consul_peer import CONSUL, Consul
+from consul_peer import Consul, needs_consul
 from lictor_e2e import BINARY, Agent, TestCase, eventually, free_port, main
 
 ROOT = "0b1c5a52-6f0e-4b7e-8d55-6a1f6a0b0a01"
 KEY = base64.b64encode(bytes(range(32))).decode()
 
 
+@needs_consul
 class Mixed(TestCase):
     primary, secondary = "far", "near"
 
@@ -149,6 +149,7 @@ class OursIsPrimary(Mixed):
     primary, secondary = "near", "far"
 
 
+@needs_consul
 class Peered(TestCase):
     def test_our_clients_peer_two_clusters_of_consul(self):
         def cluster(name):
@@ -183,7 +184,4 @@ class Peered(TestCase):
 
 
 if __name__ == "__main__":
-    if not CONSUL:
-        print("skipped: LICTOR_CONSUL names no Consul")
-        sys.exit(77)
     main()
