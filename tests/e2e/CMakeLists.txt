@@ -43,6 +43,8 @@ if(TARGET lictor)
     grpc
     with_consul
     consul_cluster
+    consul_coverage
+    consul_frames
     consul_methods
     consul_rpc
     subscriptions

@@ -144,7 +144,10 @@ class Answers(Recording):
         """An ID that Consul never said is one that the agent drew."""
         if isinstance(args, dict):
             args = {name: value for name, value in args.items() if name not in BLOCKING}
-        return test, method, via, UUID.sub(lambda found: found[0] if found[0] in self.given_ids else "<id>", as_text(steady(args)))
+            if "metadata" in args:
+                args["metadata"] = {**args["metadata"], "max-query-time": "<with jitter>"}
+        text = as_text(steady(args))
+        return test, method, via, UUID.sub(lambda found: found[0] if found[0] in self.given_ids else "<id>", text)
 
     def advance(self):
         with self.changed:
@@ -185,8 +188,7 @@ class Answers(Recording):
 
     def choose(self, lines, beyond):
         """The answers of this step in their order; the last stays, for a question that is asked again."""
-        due = [line for line in lines if line.get("step", 0) <= self.step and (
-            not beyond or line["answer"][0] or line["answer"][1].get("Index", 0) > beyond)]
+        due = [line for line in lines if line.get("step", 0) <= self.step and (not beyond or is_news(line, beyond))]
         fresh = [line for line in due if line.get("step", 0) == self.step and id(line) not in self.used]
         for line in fresh[:1] or due[-1:]:
             self.used.add(id(line))
@@ -218,25 +220,30 @@ class Answers(Recording):
         yield {"status": ["INTERNAL", f"not recorded: {path} {args!a}"]}
 
     def reissued(self, body, recorded_args, args):
-        """A certificate in an answer is for the key of the recorded request, and has expired since. It is signed again,
-        by the same root and with the same extensions, for the key that asks now."""
-        def request_key(value):
-            found = []
-            each_text(value, lambda text: found.extend(pem[0] for pem in PEM.finditer(text) if "REQUEST" in pem[1]) or text)
-            return found and openssl("req", "-noout", "-pubkey", given=found[0])
-
+        """A certificate in an answer is for the key of the recorded request, and expires. The same root signs the request
+        of now in its place."""
         def reissue(found):
             if found[1] != "CERTIFICATE" or openssl("x509", "-noout", "-pubkey", given=found[0]) != old_key:
                 return found[0]
+            uses = ("basicConstraints=critical,CA:TRUE\nkeyUsage=keyCertSign" if "CA:TRUE" in describe(found[0], found[1])
+                    else "extendedKeyUsage=serverAuth,clientAuth")
+            words = ["x509", "-req", "-days", "30", "-copy_extensions", "copy"]
             with tempfile.TemporaryDirectory() as folder:
-                files = {**self.note("authority", None), "force_pubkey": request_key(args), "extfile": "subjectKeyIdentifier=hash"}
-                for option, text in files.items():
-                    with open(f"{folder}/{option}", "w", encoding="ascii") as file:
+                for option, text in {**self.note("authority", None), "extfile": uses}.items():
+                    words += f"-{option}", f"{folder}/{option}"
+                    with open(words[-1], "w", encoding="ascii") as file:
                         file.write(text)
-                return openssl("x509", "-days", "30", *itertools.chain(*((f"-{option}", f"{folder}/{option}") for option in files)),
-                               given=found[0]).strip()
-        old_key = request_key(recorded_args)
-        return each_text(body, lambda text: PEM.sub(reissue, text)) if old_key else body
+                return openssl(*words, given=args["CSR"]).strip()
+        if "CSR" not in recorded_args:
+            return body
+        old_key = openssl("req", "-noout", "-pubkey", given=recorded_args["CSR"])
+        return each_text(body, lambda text: PEM.sub(reissue, text))
+
+
+def is_news(line, beyond):
+    """Whether a call that waits beyond an index gets this answer. Config entries have their index inside bytes."""
+    body = line["answer"][1]
+    return line["args"].get("MinQueryIndex", 0) >= beyond or (isinstance(body, dict) and body.get("Index", 0) > beyond)
 
 
 def is_change(method):
@@ -341,7 +348,8 @@ class Calls(Recording):
                 in_background(received.extend, self.server.call(line["method"], args, line["via"]))
             elif "reply" in line:
                 received = streams[line["stream"]]
-                yield where, *self.matched(self.shown(received.popleft()) if eventually(received.__len__) else None, line["reply"])
+                reply = self.shown(received.popleft()) if eventually(received.__len__) else None
+                yield where, *self.matched(reply, line["reply"])
 
     def repeat(self, line, args):
         """A read may wait for what the leader does by itself."""

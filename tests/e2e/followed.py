@@ -50,7 +50,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         proxy = self.server
         proxy.requests.append((self.path, self.headers["X-Consul-Token"]))
         try:
-            status, headers, body = proxy.fetch(self.path)
+            status, headers, body = exchange(proxy.agent, "GET", self.path)
         except (OSError, http.client.HTTPException):
             self.send_error(502)
             return
@@ -83,9 +83,6 @@ class Proxy(http.server.ThreadingHTTPServer):
             self.socket = tls.wrap_socket(self.socket, server_side=True, do_handshake_on_connect=False)
         self.url = f"{'https' if tls else 'http'}://127.0.0.1:{self.server_port}"
         threading.Thread(target=self.serve_forever, args=[0.02], daemon=True).start()
-
-    def fetch(self, path):
-        return exchange(self.agent, "GET", path)
 
     def handle_error(self, *_):
         pass

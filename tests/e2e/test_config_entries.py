@@ -8,7 +8,7 @@ import re
 import subprocess
 from concurrent.futures import ThreadPoolExecutor
 
-from consul_peer import RECORDS, STORED, Consul, needs_consul
+from consul_peer import CONSUL, RECORDS, STORED, Consul, needs_consul
 from lictor_e2e import BINARY, PATIENCE_S, Agent, TestCase, eventually, main
 
 RECORDING = os.path.join(STORED, "config_entries.jsonl")
@@ -90,7 +90,7 @@ class Recorded(TestCase):
                 if named[0] != "bound-api-gateway":
                     with self.subTest(named):
                         self.assertEqual(config_read(server, *named),
-                                         config_read(server, *named, os.environ["LICTOR_CONSUL"]))
+                                         config_read(server, *named, CONSUL))
 
     def test_a_server_answers_as_consul(self):
         with Agent() as server:
