@@ -2,9 +2,15 @@
 
 A stored sample is never replaced. For a new format, `test_data_folder.py record PATH` writes PATH.tar.gz and PATH.json.
 """
+import contextlib
 import glob
+import hashlib
+import http.client
 import json
 import os
+import signal
+import socket
+import struct
 import subprocess
 import sys
 
@@ -66,6 +72,92 @@ def as_in_0_1_0(value):
         return {key: as_in_0_1_0(item) for key, item in sorted(value.items())
                 if key not in ("CreateIndex", "ModifyIndex") and (key, item) not in added}
     return sorted(map(as_in_0_1_0, value), key=json.dumps) if isinstance(value, list) else value
+
+
+def holds(now, was):
+    """Whether an answer has all that an earlier one had: objects may gain members, lists keep their rows in any order."""
+    if isinstance(was, dict) and isinstance(now, dict):
+        # A server writes its own node and service anew when it starts.
+        own = was.get("Node") == "old" and "Address" in was or was.get("Service") == "consul"
+        return all(key in now and (own and key in ("CreateIndex", "ModifyIndex") or holds(now[key], item))
+                   for key, item in was.items())
+    if isinstance(was, list) and isinstance(now, list):
+        return len(was) == len(now) and all(any(holds(other, row) for other in now) for row in was)
+    return type(was) is type(now) and was == now
+
+
+class FolderInUse(e2e.TestCase):
+    """Format 2 with logins, locks, queries, heartbeat grants and a certificate authority. Its answers name default ports."""
+    ADDRESS = "127.0.15.92"
+
+    def ask(self, method, path, body=None, token=None):
+        with contextlib.closing(http.client.HTTPConnection(self.ADDRESS, 8500, timeout=e2e.PATIENCE_S)) as connection:
+            connection.request(method, path, None if body is None else json.dumps(body),
+                               {"X-Consul-Token": self.stored["root"] if token is None else token})
+            response = connection.getresponse()
+            text = response.read().decode(errors="replace")
+        try:
+            return response.status, json.loads(text)
+        except ValueError:
+            return response.status, text
+
+    def assertAnswers(self):
+        for path, was in self.stored["answers"].items():
+            self.assertTrue(e2e.eventually(lambda: holds(self.ask("GET", path)[1], was)), f"{path}: {self.ask('GET', path)}")
+            if isinstance(was, dict) and path.endswith(("/services", "/checks")):  # here members are rows
+                self.assertEqual(self.ask("GET", path)[1].keys(), was.keys())
+
+    def assertRights(self, agent, name, secrets):
+        def read(key, token):
+            return self.ask("GET", f"/v1/kv/{name}/{key}", token=token)[0]
+        self.assertEqual([read("txn", secrets["reader"]), read("binary", secrets["reader"]), read("txn", secrets["revoked"]),
+                          read("txn", "")], [200, 403, 403, 403])
+        login = self.ask("POST", "/v1/acl/login", {"AuthMethod": name, "BearerToken": self.stored["jwt"]}, "")[1]
+        self.assertEqual(read("txn", login["SecretID"]), 200)
+        self.assertEqual(agent.dig(f"{name}-best.query.consul", server=self.ADDRESS).data, ["192.0.2.1", "192.0.2.4"])
+        # Locks end with their session's check.
+        self.ask("PUT", "/v1/catalog/deregister", {"Node": name + "0", "CheckID": "c0"})
+        self.assertNotIn("Session", self.ask("GET", f"/v1/kv/{name}/lock0")[1][0])
+        self.assertEqual(read("lock1", None), 404)
+
+    def assertGrants(self):
+        grant = self.stored["grants"]["check"]
+        self.ask("PUT", "/v1/agent/check/fail/db-alive")
+        sequence = self.ask("PUT", "/v1/agent/check/beat/db-alive")[1]["Sequence"]
+        head = struct.pack("!4sIIBBxxQ", b"LB\1\1", grant["Slot"], grant["Generation"], 1, 0, sequence + 1)
+        with socket.socket(type=socket.SOCK_DGRAM) as udp:
+            udp.sendto(head + hashlib.blake2s(head, key=bytes.fromhex(grant["Key"]), digest_size=16).digest(),
+                       (grant["Address"], grant["Port"]))
+        self.assertTrue(e2e.eventually(lambda: self.ask("GET", "/v1/agent/checks")[1]["db-alive"]["Status"] == "passing"))
+        self.assertEqual(self.ask("PUT", "/v1/agent/beat/host/box", {"Checks": ["node-ttl"]})[1]["Key"],
+                         self.stored["grants"]["host"]["Key"])
+
+    def test_all_is_honoured_also_from_a_snapshot_of_this_release(self):
+        def snapshots():
+            return set(glob.glob(f"{agent.folder}/data/raft/snapshots/*.snapshot"))
+        agent = e2e.Agent({"node_name": "old", "bind_addr": self.ADDRESS, "client_addr": self.ADDRESS, "ports": {},
+                           "server_rejoin_age_max": "876000h", "leave_on_terminate": False,
+                           "raft_snapshot_threshold": 1, "raft_snapshot_interval": "1s"})
+        subprocess.run(["tar", "-xf", os.path.join(STORED, "data-format-2-in-use.tar.gz"), "--no-same-owner",
+                        "-C", agent.folder], check=True)
+        with open(os.path.join(agent.folder, "expected.json"), encoding="utf-8") as file:
+            self.stored = json.load(file)
+        agent.args, agent.dns_port, before = self.stored["flags"], 8600, snapshots()
+        agent.get = lambda path: self.ask("GET", path)
+        with agent:
+            self.assertAnswers()
+            self.assertTrue(e2e.eventually(lambda: snapshots() - before))
+            agent.signal(signal.SIGTERM)
+            agent.wait()
+            agent.start()
+            self.assertAnswers()
+            for name, secrets in self.stored["tokens"].items():
+                self.assertRights(agent, name, secrets)
+            self.assertGrants()
+            root = next(root for root in self.stored["answers"]["/v1/connect/ca/roots"]["Roots"] if root["Active"])
+            leaf = self.ask("GET", "/v1/agent/connect/ca/leaf/db")[1]["CertPEM"]
+            subprocess.run(["openssl", "verify", "-no_check_time", "-CAfile", agent.write("root.pem", root["RootCert"]),
+                            agent.write("leaf.pem", leaf)], check=True)
 
 
 class DataFolder(e2e.TestCase):
