@@ -68,6 +68,7 @@ foreach(module
   add_subdirectory(control/${module})
 endforeach()
 add_subdirectory(bench)
+add_subdirectory(lib)
 add_subdirectory(fuzz)
 add_subdirectory(hardening)
 if(LICTOR_DPDK)

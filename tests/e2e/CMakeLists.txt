@@ -62,6 +62,8 @@ if(TARGET lictor)
     tokens
     logins
     data_folder
+    programs
+    releases
     hostile_gossip
     watches
     exec

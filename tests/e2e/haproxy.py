@@ -6,7 +6,7 @@ import socket
 import subprocess
 import tempfile
 
-from lictor_e2e import DIES_WITH_TEST, PATIENCE_S, eventually
+from lictor_e2e import DIES_WITH_TEST, PATIENCE_S, eventually, need_programs
 
 CONFIG = """
 global
@@ -32,6 +32,7 @@ def haproxy(address, http_port, agent_port, inter="100ms"):
 
     HAProxy also gives up connecting after `inter`.
     """
+    need_programs("haproxy")
     with tempfile.TemporaryDirectory(prefix="lictor-haproxy-") as folder:
         stats, config = os.path.join(folder, "stats"), os.path.join(folder, "config")
         with open(config, "w", encoding="ascii") as file:

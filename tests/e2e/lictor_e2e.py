@@ -12,9 +12,13 @@ import shutil
 import signal
 import socket
 import subprocess
+import sys
 import tempfile
 import time
 import unittest
+
+sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
+from cases import main, skip  # noqa: E402, F401 - for the tests
 
 BINARY = os.path.abspath(os.environ.get("LICTOR_BINARY", "build/lictor"))
 # How long to wait for what has to happen. Only a failure takes so long, however slow the machine is.
@@ -235,5 +239,8 @@ class TestCase(unittest.TestCase):
         self.assertTrue(eventually(lambda: text in agent.log()), f"no {text!r} in:\n{agent.log()}")
 
 
-def main():
-    unittest.main(verbosity=2)
+def need_programs(*names):
+    """Skips unless these programs, which only `scripts/test all` installs, are there."""
+    for name in names:
+        if shutil.which(name) is None:
+            skip(f"{name} is not installed")

@@ -8,6 +8,8 @@ import sys
 import tempfile
 import threading
 
+from lictor_e2e import skip
+
 ADDRESS = "127.0.0.53"
 SETTINGS = {"resolv.conf": f"nameserver {ADDRESS}\n", "nsswitch.conf": "hosts: files dns\n",
             "hosts": "127.0.0.1 localhost\n"}
@@ -23,8 +25,7 @@ def enter_namespace_or_skip():
         return
     command = ["unshare", "--net", "--mount"] + ([] if os.geteuid() == 0 else ["--map-root-user"])
     if subprocess.run(command + ["true"], capture_output=True).returncode != 0:
-        print("SKIPPED: cannot make namespaces")
-        sys.exit(77)
+        skip("needs root, or user namespaces")
     with tempfile.TemporaryDirectory(prefix="lictor-etc-") as folder:
         for name, text in SETTINGS.items():
             with open(f"{folder}/{name}", "w", encoding="utf-8") as file:

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """Programs written for Consul, against an agent: python3-consul, npm's consul, and consul_sd_configs
-as Prometheus has them, in vmagent: Debian's Prometheus is built without them. scripts/setup --with tests installs them; what is missing is skipped."""
+as Prometheus has them, in vmagent: Debian's Prometheus is built without them. scripts/setup --with all-tests installs them; what is missing is skipped."""
 import http.client
 import http.server
 import json

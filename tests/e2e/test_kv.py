@@ -11,15 +11,14 @@ import sys
 import threading
 import time
 
-from lictor_e2e import BINARY, PATIENCE_S, Agent, TestCase, eventually, main
+from lictor_e2e import BINARY, PATIENCE_S, Agent, TestCase, eventually, main, skip
 
 # Debian's modules, for an interpreter that is not Debian's.
 sys.path.append("/usr/lib/python3/dist-packages")
 try:
     import consul
 except ImportError:
-    print("python3-consul is not installed; scripts/setup --with tests does it")
-    sys.exit(77)
+    consul = None
 
 CONTENDERS = 12
 ROUNDS = 3
@@ -229,4 +228,6 @@ class CommandLine(TestCase):
 
 
 if __name__ == "__main__":
+    if consul is None:
+        skip("python3-consul is not installed")
     main()

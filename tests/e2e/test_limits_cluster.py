@@ -1,22 +1,21 @@
 #!/usr/bin/env python3
 """The block `limits` among several agents, and the addresses that their connections come from.
 
-LICTOR_PREVIOUS may name release 0.1.0, which has no limits; the case that needs it is skipped otherwise.
+Release 0.1.0 has no limits.
 """
 import contextlib
 import http.client
-import os
 import socket
 import struct
-import unittest
 from unittest import mock
 
 import lictor_e2e
 from certificates import CA, SERVER, Certificate
 from consul_rpc import Plain
 from lictor_e2e import BINARY, PATIENCE_S, Agent, TestCase, eventually, main
+from releases import needs_release, program_of
 
-PREVIOUS = os.environ.get("LICTOR_PREVIOUS")
+PREVIOUS = program_of("0.1.0")
 CLOSED = {"mode": "enforcing", "write_rate": 0}
 
 
@@ -167,7 +166,7 @@ class Pairs(TestCase):
         self.assertTrue(eventually(lambda: "this agent's certificate" in client.get("/v1/kv/k")[1]))
         self.assertLogged("this agent's certificate", client)
 
-    @unittest.skipUnless(PREVIOUS, "LICTOR_PREVIOUS is not set")
+    @needs_release("0.1.0")
     def test_writes_are_forwarded_between_releases(self):
         for number, (first, second) in ((2, (PREVIOUS, BINARY)), (4, (BINARY, PREVIOUS))):
             leader = self.member(number, binary=first, bootstrap=True)

@@ -90,7 +90,7 @@ class Privileges(TestCase):
 if __name__ == "__main__":
     if "LICTOR_UNSHARED" not in os.environ:
         if subprocess.run(["unshare", "--net", "--mount", "true"], check=False).returncode != 0:
-            sys.exit(77)
+            lictor_e2e.skip("needs root, for network namespaces")
         os.execvpe("unshare", ["unshare", "--net", "--mount", sys.executable, *sys.argv],
                    {**os.environ, "LICTOR_UNSHARED": "1"})
     subprocess.run(["ip", "link", "set", "lo", "up"], check=True)

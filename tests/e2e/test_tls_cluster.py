@@ -1,21 +1,21 @@
 #!/usr/bin/env python3
 """TLS between agents: its roll-out on three servers and two clients, datacenters, and other programs.
 
-LICTOR_PREVIOUS may name release 0.1.0, which has no TLS, and LICTOR_CONSUL a Consul; cases that need them are skipped otherwise.
+Release 0.1.0 has no TLS.
 """
 import http.client
 import itertools
 import os
 import signal
-import unittest
 from unittest import mock
 
 import lictor_e2e
 from certificates import CA, CLIENT, SERVER, Certificate, SecureAgent
 from consul_peer import CONSUL, needs_consul
 from lictor_e2e import BINARY, PATIENCE_S, TestCase, eventually, main
+from releases import needs_release, program_of
 
-PREVIOUS = os.environ.get("LICTOR_PREVIOUS")
+PREVIOUS = program_of("0.1.0")
 NUMBERS = itertools.count()
 
 
@@ -70,7 +70,7 @@ class Cluster(TestCase):
     def test_tls_is_rolled_out_one_agent_at_a_time(self):
         self.roll_out(self.five_agents(BINARY))
 
-    @unittest.skipUnless(PREVIOUS, "LICTOR_PREVIOUS is not set")
+    @needs_release("0.1.0")
     def test_tls_is_rolled_out_after_a_release_that_passed_over_its_keys(self):
         agents = self.five_agents(PREVIOUS, **SERVER.settings(verify_incoming=True, verify_outgoing=True))
         for agent in agents:
@@ -119,7 +119,7 @@ class Cluster(TestCase):
         client.reload(verify_server_hostname=True)
         self.assertLogged("certificate is not valid for server.dc1.consul", client)
 
-    @unittest.skipUnless(PREVIOUS, "LICTOR_PREVIOUS is not set")
+    @needs_release("0.1.0")
     def test_a_change_that_an_older_leader_cannot_read_asks_for_the_upgrade(self):
         old = self.member("old", binary=PREVIOUS, bootstrap=True)
         new = self.member("new", [old], acl={"enabled": True})

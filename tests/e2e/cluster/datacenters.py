@@ -385,8 +385,8 @@ class World:
             for line in lines.values():
                 if line.state != UP:
                     line.set(UP)
-        self.say(f"{what}: everybody tells all again after {time.monotonic() - since:.1f} s, "
-                 f"the last being {behind[-1].member.name} by {behind[-1].what()}")
+        last = f", the last being {behind[-1].member.name} by {behind[-1].what()}" if behind else ""
+        self.say(f"{what}: everybody tells all again after {time.monotonic() - since:.1f} s{last}")
 
     def registered(self, member):
         """What is wrong with the services the agent lists."""

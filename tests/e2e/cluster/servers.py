@@ -31,8 +31,7 @@ def run(*command):
 
 def need_root_or_skip():
     if os.geteuid() != 0:
-        print("SKIPPED: needs root, for network namespaces")
-        sys.exit(77)
+        lictor_e2e.skip("needs root, for network namespaces")
 
 
 class Network:

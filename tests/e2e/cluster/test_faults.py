@@ -14,7 +14,7 @@ import time
 import unittest
 
 from linearizable import explain
-from servers import Cluster, eventually, need_root_or_skip, run
+from servers import Cluster, eventually, lictor_e2e, need_root_or_skip, run
 from workload import Workload
 
 ROUNDS = int(os.environ.get("LICTOR_FAULT_ROUNDS", "2"))
@@ -192,4 +192,4 @@ class Faults(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    lictor_e2e.main()

@@ -99,4 +99,4 @@ class Lock(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main(verbosity=2)
+    lictor_e2e.main()

@@ -32,9 +32,10 @@ def binaries():
 
 
 def need_or_skip():
-    if not os.path.exists(PATRONI) or binaries() is None or os.geteuid() != 0:
-        print("SKIPPED: needs patroni, postgresql and root (scripts/setup --with tests)")
-        sys.exit(77)
+    if not os.path.exists(PATRONI) or binaries() is None:
+        lictor_e2e.skip("patroni and postgresql are not installed")
+    if os.geteuid() != 0:
+        lictor_e2e.skip("needs root, to be another user")
 
 
 class Member:
@@ -176,4 +177,4 @@ class Patroni(unittest.TestCase):
 
 if __name__ == "__main__":
     need_or_skip()
-    unittest.main()
+    lictor_e2e.main()

@@ -6,7 +6,7 @@ import os
 import shutil
 import unittest
 
-from servers import PATIENCE_S, Cluster, eventually
+from servers import PATIENCE_S, Cluster, eventually, lictor_e2e
 
 KEYS = 60
 OTHER = "8b6dda82-3103-11e7-93ae-92361f002671"
@@ -106,4 +106,4 @@ class Recovery(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main(verbosity=2)
+    lictor_e2e.main()

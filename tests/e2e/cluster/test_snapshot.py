@@ -12,7 +12,7 @@ import threading
 import time
 import unittest
 
-from servers import PATIENCE_S, Cluster, eventually
+from servers import PATIENCE_S, Cluster, eventually, lictor_e2e
 
 MIB = 1 << 20
 
@@ -191,4 +191,4 @@ class Snapshot(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    lictor_e2e.main()

@@ -23,10 +23,9 @@ PATIENCE_S = 60.0
 
 
 def need_root_or_skip():
-    """Ends the test as skipped (77) when namespaces cannot be made."""
+    """Skips when namespaces cannot be made."""
     if os.geteuid() != 0:
-        print("SKIPPED: needs root, for network namespaces")
-        sys.exit(77)
+        lictor_e2e.skip("needs root, for network namespaces")
     for tool in ("ip", "ethtool", "dig", "dnsperf", "ping", "dpdk-testpmd"):
         if shutil.which(tool) is None:
             print(f"{tool} is missing: scripts/setup --with tests")

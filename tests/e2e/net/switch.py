@@ -3,7 +3,7 @@ import subprocess
 import tempfile
 from contextlib import ExitStack
 
-from namespaces import DIES_WITH_TEST, PATIENCE_S, eventually
+from namespaces import DIES_WITH_TEST, PATIENCE_S, eventually, lictor_e2e
 
 
 def succeeds(namespace, *command):
@@ -28,6 +28,7 @@ class Switch(ExitStack):
     """The bridge br0 in a namespace, for the length of a with block."""
 
     def __init__(self, namespace):
+        lictor_e2e.need_programs("ovs-vswitchd")
         super().__init__()
         self.namespace = namespace
         self.folder = self.enter_context(tempfile.TemporaryDirectory())

@@ -7,7 +7,7 @@ import unittest
 from pathlib import Path
 
 from namespaces import DIES_WITH_TEST, need_root_or_skip
-from lictor_e2e import TestCase, main
+from lictor_e2e import TestCase, main, need_programs
 
 ROOT = Path(__file__).resolve().parents[3]
 RECIPES = ROOT / "scripts/net"
@@ -26,21 +26,24 @@ class Recipes(TestCase):
 
     @needs_huge_pages
     def test_ovs_with_a_trunk(self):
+        need_programs("ovs-vswitchd", "/usr/lib/openvswitch-switch-dpdk/ovs-vswitchd-dpdk")
         self.output_of("ovs-trunk")
 
     def test_memif_as_for_vpp(self):
         self.output_of("vpp-memif")
 
     def test_a_pod_without_privileges(self):
+        need_programs("/usr/lib/cni/macvlan")
         self.assertRegex(self.output_of("multus", "sockets"), r"(?s)Uid:\s8500.*\nCapEff:\s0+\n")
 
     @needs_huge_pages
     def test_a_pod_with_a_port_has_two_capabilities_and_huge_pages(self):
+        need_programs("/usr/lib/cni/macvlan")
         output = self.output_of("multus")
         self.assertRegex(output, r"CapEff:\s0+3000\n")
         self.assertRegex(output, r"HugetlbPages:\s+131072 kB", "the manifest's limit")
 
-    @unittest.skipUnless((PYPI / "kubernetes_validate").is_dir(), "scripts/setup --with tests")
+    @unittest.skipUnless((PYPI / "kubernetes_validate").is_dir(), "kubernetes-validate is not installed")
     def test_the_manifests_fit_the_schemas_of_kubernetes(self):
         sys.path.insert(0, str(PYPI))
         import kubernetes_validate
@@ -51,7 +54,7 @@ class Recipes(TestCase):
         for item in items:
             kubernetes_validate.validate(item, "1.34", strict=True)
 
-    @unittest.skipUnless(os.environ.get("LICTOR_TEST_GUEST"), "takes minutes")
+    @unittest.skipUnless(os.environ.get("LICTOR_TEST_GUEST"), "takes minutes in qemu: set LICTOR_TEST_GUEST=1")
     def test_a_vf_in_a_guest(self):
         self.output_of("sriov-vf")
 

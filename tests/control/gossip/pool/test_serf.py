@@ -14,6 +14,9 @@ import threading
 import time
 import unittest
 
+sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../../lib"))
+import cases  # noqa: E402
+
 PEER = os.environ.get("LICTOR_GOSSIP_PEER", "build/tests/control/gossip/pool/gossip-peer")
 DIES_WITH_TEST = ["setpriv", "--pdeathsig", "KILL"]
 PATIENCE_S = 60.0  # only a failure takes so long
@@ -237,6 +240,5 @@ class RealSerf(unittest.TestCase):
 
 if __name__ == "__main__":
     if shutil.which("serf") is None:
-        print("SKIPPED: serf is missing: scripts/setup --with tests")
-        sys.exit(77)
-    unittest.main()
+        cases.skip("serf is not installed")
+    cases.main()
