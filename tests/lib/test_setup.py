@@ -28,14 +28,14 @@ class Setup(unittest.TestCase):
         return done.returncode, done.stdout
 
     def test_dnf_installs_only_what_is_missing(self):
-        status, said = self.run_with(rpm=LACKING.format("re2-devel"), dnf='echo "dnf $*"', pkg_config=":")
+        status, said = self.run_with(rpm=LACKING.format("jansson"), dnf='echo "dnf $*"', pkg_config=":")
         self.assertEqual(status, 0, said)
-        self.assertIn("dnf install -y re2-devel\n", said)
+        self.assertIn("dnf install -y jansson-devel\n", said)
 
     def test_a_failure_of_dnf_names_the_repositories(self):
-        status, said = self.run_with(rpm=LACKING.format("re2-devel"), dnf="exit 1", pkg_config=":")
+        status, said = self.run_with(rpm=LACKING.format("jansson"), dnf="exit 1", pkg_config=":")
         self.assertEqual(status, 1)
-        self.assertRegex(said, "re2-devel.*CRB.*EPEL")
+        self.assertRegex(said, "jansson-devel.*CRB.*EPEL")
 
     def test_a_dpdk_from_elsewhere_is_used(self):
         status, said = self.run_with(rpm=LACKING.format("dpdk"), dnf="exit 1", pkg_config=":")
