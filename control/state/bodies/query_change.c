@@ -125,7 +125,7 @@ int query_change_set(struct query_change *out, enum query_op op, const struct st
                      const json_t *body, const char *id, struct store_error *error)
 {
         struct catalog_query *query = &out->command.query_set.query;
-        int32_t ttl_s;
+        int32_t ttl_s = 0;
 
         *out = (struct query_change){.command = {.type = COMMAND_QUERY_SET}, .arena = ARENA_INIT};
         out->command.query_set.create = op == QUERY_CREATE;
