@@ -10,6 +10,8 @@
 #include "control/base/late/late.h"
 #include "control/base/text/uri.h"
 #include "control/cli/environment.h"
+#include "control/local/ask/backend.h"
+#include "control/local/ask/trust.h"
 #include "control/wire/tls/purpose.h"
 #include "lictor/bytes.h"
 
@@ -252,8 +254,10 @@ static int check_purpose(void *curl, char *peer, char *own, int peer_port, int o
         return tls_peer_is_for_servers(tls->internals) ? CURL_PREREQFUNC_OK : CURL_PREREQFUNC_ABORT;
 }
 
-static int set_tls(CURL *curl, const struct client_options *options, char *error, size_t error_size)
+static int set_tls(struct exchange *x, const struct client_options *options, char *error,
+                   size_t error_size)
 {
+        CURL *curl = x->curl;
         const struct {
                 CURLoption option;
                 const char *value, *failed;
@@ -281,6 +285,12 @@ static int set_tls(CURL *curl, const struct client_options *options, char *error
                         return -EINVAL;
                 }
                 curl_easy_setopt(curl, rows[i].option, rows[i].value);
+        }
+        // OpenSSL finds a folder's files only if they are named by their hashes.
+        if (rows[1].value != NULL && !backend_is_gnutls(curl)) {
+                x->authorities = trust_of_folder(rows[1].value, rows[0].value);
+                if (x->authorities == NULL || backend_verify_by(curl, x->authorities, NULL) < 0)
+                        return -ENOMEM;
         }
         if (!environment_flag("HTTP_SSL_VERIFY", true)) {
                 curl_easy_setopt(curl, CURLOPT_SSL_VERIFYPEER, 0L);
@@ -348,7 +358,7 @@ int exchange_open(struct exchange *x, const struct client_options *options,
         if (ret == 0)
                 ret = set_target(x, options, call->path);
         if (ret == 0)
-                ret = set_tls(x->curl, options, error, error_size);
+                ret = set_tls(x, options, error, error_size);
         if (ret == 0)
                 set_request(x);
         return ret;
@@ -364,7 +374,7 @@ static void describe_failure(const struct exchange *x, CURLcode code, char *out,
                 snprintf(out, size, "dial %s: connect: connection refused", x->target);
         else if (code == CURLE_COULDNT_CONNECT && os_error != 0)
                 snprintf(out, size, "dial %s: connect: %s", x->target, why_unread((int)-os_error));
-        else if (code == CURLE_ABORTED_BY_CALLBACK)
+        else if (code == CURLE_ABORTED_BY_CALLBACK || backend_refused_purpose(x->reason))
                 snprintf(out, size,
                          "tls: failed to verify certificate: x509: certificate specifies an "
                          "incompatible key usage");
@@ -407,6 +417,7 @@ void exchange_close(struct exchange *x)
         curl_slist_free_all(x->headers);
         curl_easy_cleanup(x->curl);
         curl_slist_free_all(x->connect_to);
+        trust_release(x->authorities);
         free(x->url);
         *x = (struct exchange){0};
 }

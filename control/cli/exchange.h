@@ -12,6 +12,7 @@ struct exchange {
         struct curl_slist *headers, *connect_to;
         struct client_call call; /* the path borrowed by exchange_open(), the body until the end */
         struct client_reply *reply;
+        struct trust_store *authorities; /* of -ca-path, unless libcurl reads that itself */
         char *url;
         char target[256];             /* for messages: "tcp 127.0.0.1:8500" */
         char reason[CURL_ERROR_SIZE]; /* libcurl's */

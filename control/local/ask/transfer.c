@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "control/local/ask/backend.h"
 #include "control/local/ask/transfer_internal.h"
 #include "control/wire/tls/purpose.h"
 
@@ -46,30 +47,38 @@ static int refuse_lookup(void *resolver, void *reserved, void *arg)
         return 1;
 }
 
+// The host of the URL, which a certificate has to name; "" for a URL that cannot be read.
+static struct route find_server(const struct transfer *transfer)
+{
+        static const struct route_proxies none;
+        struct route server = {0};
+        char *url = NULL;
+
+        curl_easy_getinfo(transfer->easy, CURLINFO_EFFECTIVE_URL, &url);
+        if (url == NULL || route_find(&none, url, false, &server) < 0)
+                server.is_https = true;
+        return server;
+}
+
 // The server is known and has not been told anything yet.
 static int on_connected(void *arg, char *peer, char *own, int peer_port, int own_port)
 {
-        static const struct route_proxies none;
         struct transfer *transfer = arg;
         const struct curl_tlssessioninfo *tls = NULL;
-        struct route server = {0};
-        char *url = NULL;
+        const struct route server = find_server(transfer);
+        const bool has_authorities = transfer->store != NULL || transfer->has_ca_file;
 
         (void)peer;
         (void)own;
         (void)peer_port;
         (void)own_port;
-        curl_easy_getinfo(transfer->easy, CURLINFO_EFFECTIVE_URL, &url);
-        if (url == NULL || route_find(&none, url, false, &server) < 0)
-                server.is_https = true;
         if (transfer->is_trusting || !server.is_https)
                 return CURL_PREREQFUNC_OK;
+        // Other backends have verified chain, name and purpose in the handshake.
+        if (has_authorities && !backend_is_gnutls(transfer->easy))
+                return CURL_PREREQFUNC_OK;
         curl_easy_getinfo(transfer->easy, CURLINFO_TLS_SSL_PTR, &tls);
-        if (tls != NULL && tls->backend != CURLSSLBACKEND_GNUTLS)
-                snprintf(transfer->refusal, sizeof(transfer->refusal),
-                         "cannot verify the certificate: this needs a libcurl built with GnuTLS");
-        else if ((transfer->store == NULL && !transfer->has_ca_file) || tls == NULL ||
-                 tls->internals == NULL)
+        if (!has_authorities || tls == NULL || tls->internals == NULL)
                 snprintf(transfer->refusal, sizeof(transfer->refusal), "certificate not seen");
         else if (!transfer->has_ca_file)
                 trust_verify(transfer->store, tls->internals, server.host, transfer->refusal,
@@ -78,6 +87,20 @@ static int on_connected(void *arg, char *peer, char *own, int peer_port, int own
                 snprintf(transfer->refusal, sizeof(transfer->refusal),
                          "certificate specifies an incompatible key usage");
         return transfer->refusal[0] == '\0' ? CURL_PREREQFUNC_OK : CURL_PREREQFUNC_ABORT;
+}
+
+CURLcode transfer_conclude(struct transfer *transfer, CURLcode result)
+{
+        if (transfer->refusal[0] != '\0') {
+                memcpy(transfer->error, transfer->refusal, sizeof(transfer->error));
+                return CURLE_PEER_FAILED_VERIFICATION;
+        }
+        if (result == CURLE_PEER_FAILED_VERIFICATION && !backend_is_gnutls(transfer->easy)) {
+                const struct route server = find_server(transfer);
+
+                backend_reword(server.host, transfer->error);
+        }
+        return result;
 }
 
 struct transfer *transfer_create(struct transfers *transfers, transfer_done_fn done, void *arg)
@@ -124,6 +147,8 @@ void transfer_trust_file(struct transfer *transfer, const char *path)
 {
         transfer->has_ca_file = true;
         curl_easy_setopt(transfer->easy, CURLOPT_CAINFO, path);
+        // A cache would hide for a day that the file has changed.
+        curl_easy_setopt(transfer->easy, CURLOPT_CA_CACHE_TIMEOUT, 0L);
         curl_easy_setopt(transfer->easy, CURLOPT_SSL_VERIFYPEER, 1L);
         curl_easy_setopt(transfer->easy, CURLOPT_SSL_VERIFYHOST, 2L);
 }
@@ -143,6 +168,9 @@ static int send_request(struct transfer *transfer)
 {
         uint64_t now_ms = uv_now(transfer->transfers->loop);
 
+        if (transfer->store != NULL && !backend_is_gnutls(transfer->easy) &&
+            backend_verify_by(transfer->easy, transfer->store, transfer->ca_pem) < 0)
+                return -ENOMEM;
         if (transfer->until_ms > 0)
                 curl_easy_setopt(transfer->easy, CURLOPT_TIMEOUT_MS,
                                  transfer->until_ms > now_ms ? (long)(transfer->until_ms - now_ms)

@@ -41,6 +41,9 @@ struct transfers {
 /** Load and initialise libcurl with the first transfer, to save memory until then. */
 bool transfers_start(struct transfers *transfers);
 
+/** Set the error text of a transfer that libcurl has finished. returns  the result to report. */
+CURLcode transfer_conclude(struct transfer *transfer, CURLcode result);
+
 void transfer_free(struct transfer *take_transfer);
 
 #endif

@@ -29,11 +29,7 @@ static void tell_done(struct transfers *transfers)
                 transfer = (struct transfer *)(void *)private;
                 curl_multi_remove_handle(transfers->multi, transfer->easy);
                 transfer->is_under_way = false;
-                if (transfer->refusal[0] != '\0') {
-                        memcpy(transfer->error, transfer->refusal, sizeof(transfer->error));
-                        result = CURLE_PEER_FAILED_VERIFICATION;
-                }
-                transfer->done(transfer->arg, result);
+                transfer->done(transfer->arg, transfer_conclude(transfer, result));
         }
 }
 

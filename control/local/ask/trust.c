@@ -7,7 +7,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "control/local/ask/identity.h"
 
@@ -127,6 +129,18 @@ static void free_trust(struct trust *take_trust)
         free(take_trust);
 }
 
+static struct trust_store *create_store(void)
+{
+        struct trust_store *store = calloc(1, sizeof(*store));
+
+        if (store == NULL || gnutls_certificate_allocate_credentials(&store->credentials) < 0) {
+                free(store);
+                return NULL;
+        }
+        store->holders = 1;
+        return store;
+}
+
 // In a thread of libuv's pool. What cannot be read is missing, so that certificates are refused.
 static void read_files(uv_work_t *work)
 {
@@ -136,16 +150,11 @@ static void read_files(uv_work_t *work)
 
         if (trust->store != NULL && seen == trust->seen && !trust->is_renewed)
                 return;
-        store = calloc(1, sizeof(*store));
+        store = create_store();
         if (store == NULL)
                 return;
-        if (gnutls_certificate_allocate_credentials(&store->credentials) < 0) {
-                free(store);
-                return;
-        }
         fill(trust, store);
         trust->is_renewed = false;
-        store->holders = 1;
         trust->read = store;
         trust->seen = seen;
 }
@@ -216,22 +225,82 @@ void trust_cancel(struct trust_wait *take_wait)
 struct trust_store *trust_of_pem(const char *pem)
 {
         const gnutls_datum_t data = {(unsigned char *)pem, (unsigned)strlen(pem)};
-        struct trust_store *store = malloc(sizeof(*store));
+        struct trust_store *store = create_store();
 
-        if (store == NULL || gnutls_certificate_allocate_credentials(&store->credentials) < 0) {
-                free(store);
+        if (store == NULL)
                 return NULL;
-        }
-        store->holders = 1;
         // If none can be read, no server is trusted.
         (void)gnutls_certificate_set_x509_trust_mem(store->credentials, &data, GNUTLS_X509_FMT_PEM);
         return store;
+}
+
+struct trust_store *trust_of_folder(const char *folder, const char *file)
+{
+        struct trust_store *store = create_store();
+
+        if (store == NULL)
+                return NULL;
+        if (file != NULL)
+                gnutls_certificate_set_x509_trust_file(store->credentials, file,
+                                                       GNUTLS_X509_FMT_PEM);
+        gnutls_certificate_set_x509_trust_dir(store->credentials, folder, GNUTLS_X509_FMT_PEM);
+        return store;
+}
+
+static bool write_authorities(const struct trust_store *store)
+{
+        gnutls_x509_trust_list_iter_t position = NULL;
+        gnutls_x509_trust_list_t list;
+        gnutls_x509_crt_t authority;
+        bool is_whole = true;
+
+        gnutls_certificate_get_trust_list(store->credentials, &list);
+        while (is_whole && gnutls_x509_trust_list_iter_get_ca(list, &position, &authority) == 0) {
+                gnutls_datum_t pem = {0};
+
+                is_whole = gnutls_x509_crt_export2(authority, GNUTLS_X509_FMT_PEM, &pem) == 0 &&
+                           write(store->fd, pem.data, pem.size) == (ssize_t)pem.size;
+                gnutls_free(pem.data);
+                gnutls_x509_crt_deinit(authority);
+        }
+        gnutls_x509_trust_list_iter_deinit(position);
+        return is_whole;
+}
+
+// libcurl keeps parsed authorities and verified connections by the file's path, and descriptors are
+// used again. So the path also spells the inode's number in binary, by "./" and "/".
+static void set_path(struct trust_store *store, uint32_t inode)
+{
+        char *end = stpcpy(store->path, "/proc/self/fd/");
+
+        for (; inode != 0; inode >>= 1)
+                end = stpcpy(end, inode & 1 ? "./" : "/");
+        snprintf(end, sizeof(store->path) - (size_t)(end - store->path), "%d", store->fd);
+}
+
+const char *trust_store_path(struct trust_store *store)
+{
+        struct stat file;
+
+        if (store->path[0] != '\0')
+                return store->path;
+        store->fd = memfd_create("lictor-authorities", MFD_CLOEXEC);
+        if (store->fd < 0)
+                return NULL;
+        if (!write_authorities(store) || fstat(store->fd, &file) < 0) {
+                close(store->fd);
+                return NULL;
+        }
+        set_path(store, (uint32_t)file.st_ino);
+        return store->path;
 }
 
 void trust_release(struct trust_store *take_store)
 {
         if (take_store == NULL || --take_store->holders > 0)
                 return;
+        if (take_store->path[0] != '\0')
+                close(take_store->fd);
         gnutls_certificate_free_credentials(take_store->credentials);
         free(take_store);
 }

@@ -20,6 +20,8 @@ struct trust_wait;
 struct trust_store {
         gnutls_certificate_credentials_t credentials; // for a session, instead of its own
         unsigned holders;
+        char path[96]; // see trust_store_path(); "": not written yet
+        int fd;
 };
 
 /** @store  to be given back by trust_release(); NULL without memory. */
@@ -45,6 +47,15 @@ void trust_cancel(struct trust_wait *take_wait);
 
 /** A store of just these authorities. returns NULL without memory. */
 struct trust_store *trust_of_pem(const char *pem);
+
+/** A store of the authorities in a folder's files and in @file, which may be NULL. As above. */
+struct trust_store *trust_of_folder(const char *folder, const char *file);
+
+/**
+ * For a libcurl without GnuTLS: a file in memory with the store's authorities. It lasts as long as
+ * the store, and no later store gets the same path. returns  NULL if it cannot be written.
+ */
+const char *trust_store_path(struct trust_store *store);
 
 /** NULL is allowed. */
 void trust_release(struct trust_store *take_store);
