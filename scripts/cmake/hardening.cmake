@@ -18,7 +18,8 @@ foreach(flag -fstack-clash-protection -fcf-protection -mbranch-protection=standa
 endforeach()
 
 # A level that the compiler (Ubuntu) or the packager's flags (Fedora, RHEL) have chosen stays.
-# glibc fortifies only optimized code, and its wrappers would hide calls from the sanitizers.
+# glibc fortifies only optimized code, and RHEL's warns of any other. Its wrappers would hide calls
+# from the sanitizers.
 set(CMAKE_REQUIRED_FLAGS -O2)
 check_c_source_compiles("
   #ifndef _FORTIFY_SOURCE
@@ -27,7 +28,14 @@ check_c_source_compiles("
   int main(void) { return 0; }" LICTOR_FORTIFIED_ALREADY)
 unset(CMAKE_REQUIRED_FLAGS)
 if(NOT LICTOR_FORTIFIED_ALREADY AND NOT LICTOR_SANITIZE)
-  list(APPEND lictor_hardening -D_FORTIFY_SOURCE=2)
+  get_directory_property(inherited COMPILE_OPTIONS) # of a project that includes this one
+  foreach(configuration IN LISTS CMAKE_CONFIGURATION_TYPES ITEMS "${CMAKE_BUILD_TYPE}")
+    string(TOUPPER "CMAKE_C_FLAGS_${configuration}" own)
+    string(REGEX MATCHALL "[ ;]-O[0-9a-z]*" levels " ${CMAKE_C_FLAGS} ${${own}} ${inherited}")
+    if(levels AND NOT levels MATCHES "-O0$")
+      list(APPEND lictor_hardening "$<$<CONFIG:${configuration}>:-D_FORTIFY_SOURCE=2>")
+    endif()
+  endforeach()
 endif()
 
 include(CheckPIESupported)
