@@ -41,16 +41,21 @@ class FirstMinutes(TestCase):
 
     def test_a_missing_library_is_named_by_its_package(self):
         folder = self.enterContext(tempfile.TemporaryDirectory())
-        for name in ("libcurl-gnutls.so.4", "libcurl.so.4", "libarchive.so.13", "libcares.so.2"):
+        with open(os.path.join(os.path.dirname(BINARY), "late_libraries.txt")) as file:
+            late = {macro: names for macro, *names in map(str.split, file)}
+        if not late:
+            self.skipTest("the build links every library")
+        sonames, (curl, archive, cares) = zip(*(late[f"LATE_{name}"] for name in ("CURL", "ARCHIVE", "CARES")))
+        for name in sonames:
             open(os.path.join(folder, name), "wb").close()
         with mock.patch.dict(os.environ, LD_LIBRARY_PATH=folder), Agent() as agent:
             address = f"127.0.0.1:{agent.http_port}"
             for command, *rest in (["members"], ["lock", "key", "true"], ["exec", "true"], ["watch", "-type=nodes"]):
                 done = run(command, f"-http-addr={address}", *rest)
-                self.assertIn("install libcurl3-gnutls", done.stderr.splitlines()[-1], command)
-            self.assertIn("install libarchive13", agent.get("/v1/snapshot")[1])
-            for package, check in (("libcurl3-gnutls", {"HTTP": f"http://{address}/"}),
-                                   ("libc-ares2", {"TCP": f"agent.localhost:{agent.http_port}"})):
+                self.assertIn(f"install {curl}", done.stderr.splitlines()[-1], command)
+            self.assertIn(f"install {archive}", agent.get("/v1/snapshot")[1])
+            for package, check in ((curl, {"HTTP": f"http://{address}/"}),
+                                   (cares, {"TCP": f"agent.localhost:{agent.http_port}"})):
                 agent.put("/v1/agent/check/register", {"Name": package, "Interval": "1s", **check})
                 self.assertIn(f"install {package}", eventually(lambda: agent.get("/v1/agent/checks")[1][package]["Output"]))
 
