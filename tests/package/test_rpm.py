@@ -1,11 +1,11 @@
-"""The RPMs, as far as a host of another family can try them: without their scriptlets and dependencies."""
+"""The RPMs, as far as Debian can try them: without rpm's check of dependencies and without its systemd macros."""
 import shutil
 import tempfile
 import unittest
 from pathlib import Path
 
-from lictor_e2e import TestCase
-from machine import BUILD, SOURCE, run
+from lictor_e2e import TestCase, eventually
+from machine import BUILD, SOURCE, Machine, packages, run
 
 
 @unittest.skipUnless(shutil.which("rpmbuild"), "needs rpmbuild")
@@ -34,3 +34,27 @@ class Rpm(TestCase):
         with tempfile.TemporaryDirectory() as root:
             run("sh", "-c", 'rpm2archive - <"$0" | tar -xz', self.packages["lictor"], cwd=root)
             self.assertEqual(run(f"{root}/usr/bin/lictor", "version"), run(BUILD / "lictor", "version"))
+
+    def test_it_installs_serves_hands_over_and_goes(self):
+        with Machine() as machine:
+            needs = run("dpkg-deb", "--field", next(packages().glob("lictor_*")), "Depends")
+            names = " ".join(need.split()[0] for need in needs.split(",")) + " rpm"
+            machine.download(names)
+            run("rpm", "--root", machine.root, "--dbpath=/var/lib/rpm", "--install", "--nodeps", self.packages["lictor"])
+            shutil.copy(self.packages["lictor"], machine.root / "lictor.rpm")
+            machine.boot()
+            machine.install(names)
+            self.assertEqual(machine.sh("stat -c %U:%G:%a /etc/lictor.d /var/lib/lictor /var/log/lictor").split(),
+                             ["root:lictor:750", "lictor:lictor:700", "lictor:lictor:750"])
+            machine.sh("systemctl start lictor; lictor services register -name web -address 192.0.2.7")
+            self.assertTrue(eventually(lambda: machine.dig("web.service.consul", 8600) == "192.0.2.7"))
+
+            main_pid = "systemctl show -P MainPID lictor"
+            before = machine.sh(main_pid)
+            machine.sh("rpm --dbpath=/var/lib/rpm --reinstall --nodeps /lictor.rpm")
+            self.assertTrue(eventually(lambda: machine.sh(main_pid) not in (before, "0")))
+            self.assertEqual(machine.dig("web.service.consul", 8600), "192.0.2.7")
+
+            machine.sh("rpm --dbpath=/var/lib/rpm --erase --nodeps lictor; test ! -e /usr/bin/lictor")
+            self.assertEqual(machine.sh(main_pid), "0")
+            machine.sh("test -d /var/lib/lictor/raft")

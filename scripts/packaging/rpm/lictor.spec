@@ -5,6 +5,8 @@
 
 # There are no sources in the build folder of rpmbuild to make one from.
 %global debug_package %{nil}
+# The man pages are compressed below: rpm 4.18's script for that fails where /bin/sh is dash.
+%global __brp_compress %{nil}
 %{!?_unitdir:%global _unitdir /usr/lib/systemd/system}
 %{!?_sysusersdir:%global _sysusersdir /usr/lib/sysusers.d}
 
@@ -61,6 +63,7 @@ if [ %{_prefix}/%{lictor_libdir} != %{_libdir} ]; then
         mkdir -p .%{_libdir}
         mv .%{_prefix}/%{lictor_libdir}/liblictor-* .%{_prefix}/%{lictor_libdir}/pkgconfig .%{_libdir}
 fi
+gzip -9n .%{_datadir}/man/man1/*.1
 chmod 755 .%{_libdir}/*.so.*
 sed -i 's|^prefix=.*|prefix=%{_prefix}|; s|^libdir=.*|libdir=%{_libdir}|' .%{_libdir}/pkgconfig/*.pc
 install -D -m 644 -t .%{_sysconfdir}/lictor.d .%{_datadir}/lictor/lictor.hcl
@@ -77,7 +80,9 @@ getent passwd lictor >/dev/null ||
 :
 
 %preun
-%{?systemd_preun:%systemd_preun lictor.service}
+if [ "$1" = 0 ] && [ -d /run/systemd/system ]; then
+        systemctl --no-reload disable --now lictor.service
+fi
 :
 
 # After an upgrade the running agent hands over to the new program. If that fails (status 1) it
