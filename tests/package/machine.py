@@ -13,7 +13,7 @@ SOURCE = Path(__file__).resolve().parents[2]
 BUILD = Path(os.environ["LICTOR_BUILD"])
 DEBIAN = SOURCE / "build/debian"
 CLEAN_ENVIRONMENT = ["env", "-i", "PATH=/usr/sbin:/usr/bin:/sbin:/bin", "HOME=/root", "DEBIAN_FRONTEND=noninteractive"]
-slow = unittest.skipUnless(os.environ["LICTOR_SLOW"], "the -dev package and the image (tests/package/run build --all)")
+slow = unittest.skipUnless(os.environ["LICTOR_SLOW"], "the image is built only with --all")
 
 
 def run(*command, check=True, **options):

@@ -81,5 +81,7 @@ class Install(TestCase):
         run(*git, "add", "CMakeLists.txt", "dataplane", "include", "scripts", cwd=SOURCE)
         run(*git, "commit", "--no-gpg-sign", "-m", "sources", cwd=SOURCE)
         run("cmake", "-G", "Ninja", "-S", SOURCE / "dataplane/examples", "-B", self.folder, f"-DLICTOR_URL=file://{repository}")
+        # Without a build type nothing is optimized, and RHEL's glibc would warn.
+        self.assertNotIn("_FORTIFY_SOURCE", (self.folder / "build.ninja").read_text())
         run("ninja", "-C", self.folder, f"-j{os.cpu_count()}")
         self.check_examples()

@@ -10,20 +10,23 @@ class Packages(TestCase):
     def test_lintian_is_quiet(self):
         run("lintian", "--fail-on", "error,warning", *packages().iterdir())
 
-    @slow
     def test_the_readme_s_embedding_lines_need_only_the_packages(self):
         with Machine() as machine:
-            names = readme_line("sudo apt install ./build/packages/liblictor").split()[3] + " g++"
-            machine.download(names)
+            answer = readme_line("sudo apt install ./build/packages/liblictor").split()[3] + " g++"
+            everything = "./build/packages/liblictor*.deb"
+            machine.download(f"{everything} g++")
             machine.boot()
-            machine.install(names)
+            machine.install(answer)
+            self.assertNotRegex(machine.sh("dpkg --get-selections"), "dpdk|librte")
             machine.sh(readme_line("cp /usr/share/doc/liblictor"))
             machine.sh(readme_line("cc ") + "\nsystemd-run /a.out")
             self.assertTrue(eventually(lambda: machine.dig("web.service.consul", 8653) == "192.0.2.7"))
             self.assertEqual(machine.sh(readme_line("c++ ") + "\n./a.out"), "192.0.2.7")
+
+            machine.install(everything)
             shutil.copy(SOURCE / "tests/embedding/embed.c", machine.root)
             self.assertIn("answered as expected", machine.sh(
-                readme_line("cc ").replace("udp_server.c", "embed.c") + "\n./a.out in.pcap out.pcap"))
+                "cc embed.c $(pkg-config --cflags --libs lictor-dataplane)\n./a.out in.pcap out.pcap"))
 
     @slow
     def test_the_image_serves_as_an_ordinary_user(self):
