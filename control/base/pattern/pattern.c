@@ -15,6 +15,9 @@
 #define INSTRUCTION_STEPS 8u
 #define PCRE2_STEPS       10000u
 
+// About what RE2's NFA takes for an instruction on a byte.
+#define LINEAR_STEP_NS 5u
+
 #define REPLACEMENT        0xfffd
 #define REPLACEMENT_LENGTH 3u
 
@@ -22,6 +25,7 @@
 struct pattern {
         struct pattern_re2 *linear;
         struct pattern_pcre2 *backtracking;
+        uint64_t instruction_count; // of the linear one
 };
 
 // returns  what pattern_re2_compile() does. @steps  what that has cost.
@@ -38,6 +42,7 @@ static int compile_linear(struct pattern *pattern, const char *text, size_t leng
                 ret = -E2BIG;
         } else {
                 ret = pattern_re2_compile(&source, memory_max, &pattern->linear);
+                pattern->instruction_count = ret > 0 ? (uint64_t)ret : 0;
                 *steps = source.parse_steps + (ret >= 0        ? (uint64_t)ret * INSTRUCTION_STEPS
                                                : ret == -E2BIG ? memory_max
                                                                : 0);
@@ -107,12 +112,34 @@ static size_t repair(const char *text, size_t length, size_t until, char *repair
         return size;
 }
 
+// A search cannot be interrupted, so it begins only if its worst case fits the budget. RE2's DFA is
+// usually thousands of times cheaper than that, but RE2 does not report when it was not. So the
+// search pays for the time that it took, and never more than for its worst case.
+static int match_linear(const struct pattern *pattern, const char *text, size_t length,
+                        struct pattern_budget *budget, struct pattern_span *groups,
+                        size_t group_count)
+{
+        const uint64_t worst = pattern->instruction_count * (length + 1);
+        uint64_t begun_ns, steps;
+        int ret;
+
+        if (worst > budget->linear_steps)
+                return -E2BIG;
+        if (budget->now_ns == NULL)
+                return pattern_re2_match(pattern->linear, text, length, groups, group_count);
+        begun_ns = budget->now_ns();
+        ret = pattern_re2_match(pattern->linear, text, length, groups, group_count);
+        steps = (budget->now_ns() - begun_ns) / LINEAR_STEP_NS;
+        budget->linear_steps -= steps < worst ? steps : worst;
+        return ret;
+}
+
 static int match_valid(const struct pattern *pattern, const char *text, size_t length,
                        struct pattern_budget *budget, struct pattern_span *groups,
                        size_t group_count)
 {
         if (pattern->linear != NULL)
-                return pattern_re2_match(pattern->linear, text, length, groups, group_count);
+                return match_linear(pattern, text, length, budget, groups, group_count);
         return pattern_pcre2_match(pattern->backtracking, text, length, budget, groups,
                                    group_count);
 }
@@ -146,6 +173,6 @@ int pattern_match(const struct pattern *pattern, const char *text, size_t length
 const char *pattern_strerror(int error)
 {
         return error == -ENOMEM ? "out of memory"
-                                : "regular expression needs too many steps of backtracking; those "
-                                  "in Go's syntax (RE2) need none";
+                                : "regular expressions need too many steps; use fewer or smaller "
+                                  "ones, in Go's syntax (RE2)";
 }

@@ -3,7 +3,7 @@
 
 // Regular expressions from outside. RE2 matches those in Go's syntax in linear time, with the
 // results of Go's regexp. PCRE2 takes the rest (look-around, back-references, programs too large
-// for RE2) and backtracks within a budget. Pure: work is counted, not timed.
+// for RE2) and backtracks. Both work within a budget. Pure: a clock, if any, is the caller's.
 
 #include <stddef.h>
 #include <stdint.h>
@@ -13,6 +13,8 @@
 // event or a gossip message.
 #define PATTERN_REQUEST_STEPS 10000000u
 #define PATTERN_MESSAGE_STEPS 1000000u
+// For each of those RE2 gets this many steps, of one instruction on one byte.
+#define PATTERN_LINEAR_FACTOR 20u
 // For compiling. One pattern alone never uses them up, so that a stored one always compiles.
 #define PATTERN_COMPILE_STEPS 10000000u
 
@@ -22,9 +24,15 @@ struct pattern;
 struct pattern_budget {
         uint64_t match_steps, compile_steps;
         size_t pattern_count;
+        uint64_t linear_steps;
+        // Set by whoever searches many rows. Without it RE2 is bounded for each search alone.
+        uint64_t (*now_ns)(void);
 };
 
-#define PATTERN_BUDGET(steps) ((struct pattern_budget){(steps), PATTERN_COMPILE_STEPS, 0})
+#define PATTERN_BUDGET(steps)                                                                      \
+        ((struct pattern_budget){.match_steps = (steps),                                           \
+                                 .compile_steps = PATTERN_COMPILE_STEPS,                           \
+                                 .linear_steps = PATTERN_LINEAR_FACTOR * (uint64_t)(steps)})
 
 // What a group matched, in bytes of the text; empty if it took no part.
 struct pattern_span {

@@ -127,7 +127,7 @@ Test(pattern, bad_syntax_is_refused_with_a_reason)
         }
 }
 
-Test(pattern, all_matches_share_a_budget_that_only_backtracking_needs)
+Test(pattern, all_matches_share_a_budget_of_backtracking)
 {
         struct pattern_budget budget = PATTERN_BUDGET(1000);
         struct pattern *ahead = compile("^(?=a)", &budget),
@@ -172,4 +172,43 @@ Test(pattern, compiling_has_a_budget_that_many_small_patterns_fit_in)
                         pattern_destroy(pattern);
         }
         cr_expect_eq(ret, -E2BIG);
+}
+
+static uint64_t fake_now_ns, fake_search_ns;
+
+static uint64_t fake_clock(void)
+{
+        return fake_now_ns += fake_search_ns;
+}
+
+Test(pattern, re2_pays_for_its_time_up_to_its_worst_case)
+{
+        static const struct {
+                const char *pattern;
+                size_t length;
+                uint64_t search_ns;
+                int least, most; // searches of 1,000 that fit the budget
+        } rows[] = {
+            {"[ab]{500}c", 100, 100, 1000, 1000},  // large, but quick
+            {"[ab]{500}c", 100, 200000, 400, 500}, // large and slow
+            {"a+c", 100, 1000000000, 1000, 1000},  // small, on a thread that was preempted
+            {"[ab]{500}c", 50000, 100, 0, 0},      // one search might outlast the budget
+        };
+        static char text[50000];
+
+        memset(text, 'a', sizeof(text));
+        for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+                struct pattern_budget budget = PATTERN_BUDGET(PATTERN_MESSAGE_STEPS);
+                struct pattern *pattern = compile(rows[i].pattern, &budget);
+                int count = 0, ret = 0;
+
+                budget.now_ns = fake_clock;
+                fake_search_ns = rows[i].search_ns;
+                while (count < 1000 &&
+                       (ret = pattern_match(pattern, text, rows[i].length, &budget, NULL, 0)) == 0)
+                        count++;
+                cr_expect(count >= rows[i].least && count <= rows[i].most, "row %zu: %d", i, count);
+                cr_expect_eq(ret, count < 1000 ? -E2BIG : 0);
+                pattern_destroy(pattern);
+        }
 }
