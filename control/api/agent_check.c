@@ -7,6 +7,7 @@
 #include "control/base/text/filter.h"
 #include "control/local/services/definition.h"
 #include "control/local/services/local.h"
+#include "control/state/acl/visible.h"
 
 // A check of this agent in the catalog's form; its indexes are 0, as only the catalog has them.
 static void write_listed(const struct api *api, struct json_writer *w, const void *item)
@@ -25,6 +26,7 @@ static bool may_list(struct http_request *request, const struct catalog_check *c
 
 void api_agent_checks(struct http_request *request, void *app)
 {
+        const bool is_barred = !acl_sees_any_of_catalog(api_identity(request));
         const struct api *api = app;
         const struct local_check *check;
         struct filter *filter;
@@ -35,7 +37,8 @@ void api_agent_checks(struct http_request *request, void *app)
                 return;
         json_writer_init(&w, http_request_pretty(request));
         json_writer_begin_object(&w);
-        while ((check = local_next_check(api->agent->local, &cursor)) != NULL) {
+        while (!api_list_is_settled(request, is_barred) &&
+               (check = local_next_check(api->agent->local, &cursor)) != NULL) {
                 if (!may_list(request, &check->check) ||
                     !api_filter_keeps(api, filter, write_listed, check))
                         continue;

@@ -106,6 +106,7 @@ void api_agent_members(struct http_request *request, void *app)
         const struct serf *serf = members_serf(api->agent->members, wan ? MEMBER_WAN : MEMBER_LAN);
         const char *segment = api_param(request, "segment");
         bool is_one = *segment != '\0' && strcmp(segment, "_all") != 0;
+        const bool is_barred = api_is_barred(request, ACL_NODE);
         struct filter *filter;
         struct json_writer w;
 
@@ -122,7 +123,9 @@ void api_agent_members(struct http_request *request, void *app)
                 return;
         json_writer_init(&w, http_request_pretty(request));
         json_writer_begin_array(&w);
-        for (size_t i = 0; serf != NULL && i < serf_member_count(serf); i++) {
+        for (size_t i = 0; serf != NULL && i < serf_member_count(serf) &&
+                           !api_list_is_settled(request, is_barred);
+             i++) {
                 if (may_list(request, serf_member_at(serf, i)) &&
                     api_filter_keeps(api, filter, write_listed, serf_member_at(serf, i)))
                         write_member(&w, serf_member_at(serf, i));

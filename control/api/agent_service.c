@@ -68,6 +68,7 @@ static void write_listed(const struct api *api, struct json_writer *w, const voi
 
 void api_agent_services(struct http_request *request, void *app)
 {
+        const bool is_barred = api_is_barred(request, ACL_SERVICE);
         const struct api *api = app;
         const struct catalog_service *service;
         struct filter *filter;
@@ -78,7 +79,8 @@ void api_agent_services(struct http_request *request, void *app)
                 return;
         json_writer_init(&w, http_request_pretty(request));
         json_writer_begin_object(&w);
-        while ((service = local_next_service(api->agent->local, &cursor)) != NULL) {
+        while (!api_list_is_settled(request, is_barred) &&
+               (service = local_next_service(api->agent->local, &cursor)) != NULL) {
                 if (!api_may_list(request, ACL_SERVICE, service->name) ||
                     !api_filter_keeps(api, filter, write_listed, service))
                         continue;

@@ -39,7 +39,8 @@ static void write_nodes(const struct api_read *read, struct json_writer *w)
         api_near_begin(&near, read, w, api_write_node);
         store_nodes(read->api->agent->store, &it);
         while (api_near_wants_more(&near) && (record = store_next_node(&it)) != NULL) {
-                if (api_matches_node_meta(read->request, &record->node))
+                if (api_sees(read->request, &record->head) &&
+                    api_matches_node_meta(read->request, &record->node))
                         api_near_put(&near, record->node.name, record);
         }
         api_near_end(&near);
@@ -70,10 +71,12 @@ static bool is_same_service(const struct service_record *a, const struct service
         return strcmp((const char *)a->name_key, (const char *)b->name_key) == 0;
 }
 
-// Filters and ?node-meta tell of an instance's node, so they need the right to that, too.
-static bool is_selected(const struct api_read *read, const struct service_record *record)
+static bool is_selected(const struct api_read *read, const struct service_record *record,
+                        bool needs_node)
 {
-        return api_sees(read->request, &record->head) &&
+        // Spellings of a name share an entry, but not their rules.
+        return (needs_node ? api_sees(read->request, &record->head)
+                           : api_may_list(read->request, ACL_SERVICE, record->service.name)) &&
                api_node_matches(read, record->service.node) &&
                api_filter_keeps(read->api, read->filter, api_write_service_node, record);
 }
@@ -83,8 +86,9 @@ static void write_services(const struct api_read *read, struct json_writer *w)
 {
         const bool shows_all =
             read->filter == NULL && http_request_param(read->request, "node-meta") == NULL;
+        const bool needs_node = api_filter_reads_node(read->filter);
         const bool is_barred = api_is_barred(read->request, ACL_SERVICE) ||
-                               (!shows_all && api_is_barred(read->request, ACL_NODE));
+                               (needs_node && api_is_barred(read->request, ACL_NODE));
         const struct service_record *record;
         struct tag_set set = {0};
         struct store_iter it;
@@ -98,10 +102,9 @@ static void write_services(const struct api_read *read, struct json_writer *w)
 
                 set.count = 0;
                 do {
-                        // Spellings of a name share an entry, but not their rules.
                         if (shows_all
                                 ? api_may_list(read->request, ACL_SERVICE, record->service.name)
-                                : is_selected(read, record)) {
+                                : is_selected(read, record, needs_node)) {
                                 name = name != NULL ? name : record->service.name;
                                 tag_set_add(&set, &record->service.tags);
                         }
@@ -182,15 +185,17 @@ static void write_instances(const struct api_read *read, struct json_writer *w, 
         struct store_iter it;
 
         json_writer_begin_array(w);
-        api_near_begin(&near, read, w, api_write_service_node);
+        api_near_begin_instances(&near, read, w, api_write_service_node);
         if (connect)
                 store_mesh_instances(store, read->name, &it);
         else
                 store_instances(store, read->name, &it);
         while (api_near_wants_more(&near) && (record = store_next_service(&it)) != NULL) {
+                if ((connect && !query_is_mesh_of(record, read->name)) ||
+                    !api_sees(read->request, &record->head))
+                        continue;
                 // ?tag does not apply to proxies, which have tags of their own.
-                if ((connect ? query_is_mesh_of(record, read->name)
-                             : api_matches_tags(read->request, &record->service)) &&
+                if ((connect || api_matches_tags(read->request, &record->service)) &&
                     api_node_matches(read, record->service.node))
                         api_near_put(&near, record->service.node, record);
         }

@@ -87,8 +87,8 @@ static void write_coordinates(const struct api_read *read, struct json_writer *w
                (record = store_next_coordinate(&it)) != NULL) {
                 const struct catalog_coordinate *c = &record->coordinate;
 
-                if ((segment == NULL || strcmp(segment, c->segment) == 0) &&
-                    api_sees(read->request, &record->head))
+                if (api_sees(read->request, &record->head) &&
+                    (segment == NULL || strcmp(segment, c->segment) == 0))
                         api_write_coordinate_of(w, c->node, c->segment, &c->at);
         }
         json_writer_end_array(w);

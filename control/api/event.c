@@ -43,6 +43,15 @@ static void fire_at_servers(const struct api *api, struct http_request *request,
         byte_buffer_fini(&payload);
 }
 
+// The patterns of a caller whom this agent would refuse are not compiled: the servers decide.
+static int check_for_servers(const struct http_request *request, struct event event,
+                             char error[EVENT_ERROR_MAX])
+{
+        if (!acl_allows(api_identity(request), ACL_EVENT, ACL_WRITE, event.name))
+                event.node_filter = event.service_filter = event.tag_filter = "";
+        return events_check(&event, error);
+}
+
 void api_event_fire(struct http_request *request, void *app)
 {
         struct event event = {.name = http_request_rest(request),
@@ -73,7 +82,7 @@ void api_event_fire(struct http_request *request, void *app)
         }
         event.id = id;
         event.payload = (const uint8_t *)http_request_body(request, &event.payload_len);
-        if ((is_for_servers ? events_check(&event, error)
+        if ((is_for_servers ? check_for_servers(request, event, error)
                             : events_fire(api->agent->events, &event, error)) < 0) {
                 http_reply_text(request, 500, "%s", error);
                 return;
@@ -90,6 +99,8 @@ void api_event_fire(struct http_request *request, void *app)
 static const struct event *last_listed(const struct events *events, const char *name,
                                        const struct acl_identity *identity)
 {
+        if (!acl_allows_any(identity, ACL_EVENT, ACL_READ))
+                return NULL;
         for (size_t i = events_count(events); i > 0; i--) {
                 const struct event *event = events_at(events, i - 1);
 
@@ -122,12 +133,14 @@ static void watch_events(struct api_read *read)
 
 static void reply_events(const struct api_read *read)
 {
+        const bool is_barred = api_is_barred(read->request, ACL_EVENT);
         const struct events *events = read->api->agent->events;
         struct json_writer w;
 
         json_writer_init(&w, http_request_pretty(read->request));
         json_writer_begin_array(&w);
-        for (size_t i = 0; i < events_count(events); i++) {
+        for (size_t i = 0;
+             i < events_count(events) && !api_list_is_settled(read->request, is_barred); i++) {
                 const struct event *event = events_at(events, i);
 
                 if ((*read->name == '\0' || strcmp(event->name, read->name) == 0) &&

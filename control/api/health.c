@@ -19,7 +19,8 @@ static void write_checks(const struct api_read *read, struct json_writer *w, str
         json_writer_begin_array(w);
         api_near_begin(&near, read, w, api_write_check);
         while (api_near_wants_more(&near) && (record = store_next_check(it)) != NULL) {
-                if (status != NULL && strcasecmp(record->check.status, status) != 0)
+                if (!api_sees(read->request, &record->head) ||
+                    (status != NULL && strcasecmp(record->check.status, status) != 0))
                         continue;
                 if (api_node_matches(read, record->check.node))
                         api_near_put(&near, record->check.node, record);
@@ -128,7 +129,7 @@ static void write_entries(const struct api_read *read, struct json_writer *w, bo
         struct store_iter it;
 
         json_writer_begin_array(w);
-        api_near_begin(&near, read, w, api_write_instance);
+        api_near_begin_instances(&near, read, w, api_write_instance);
         // Instances that a peered cluster exports are not in the catalog, and none has no name.
         if (*api_param(read->request, "peer") != '\0')
                 store_instances(store, "", &it);
@@ -137,7 +138,8 @@ static void write_entries(const struct api_read *read, struct json_writer *w, bo
         else
                 store_instances(store, read->name, &it);
         while (api_near_wants_more(&near) && (record = store_next_service(&it)) != NULL) {
-                if (connect && !query_is_mesh_of(record, read->name))
+                if ((connect && !query_is_mesh_of(record, read->name)) ||
+                    !api_sees(read->request, &record->head))
                         continue;
                 if (only_passing && store_instance_health(store, record, NULL) != STORE_PASSING)
                         continue;

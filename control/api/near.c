@@ -4,6 +4,7 @@
 
 #include "control/api/context.h"
 #include "control/api/relay.h"
+#include "control/state/acl/visible.h"
 
 void api_near_begin(struct api_near *near, const struct api_read *read, struct json_writer *w,
                     api_item_fn write)
@@ -19,10 +20,15 @@ void api_near_begin(struct api_near *near, const struct api_read *read, struct j
         nearest_init(&near->list, read->api->agent->store, from);
 }
 
+void api_near_begin_instances(struct api_near *near, const struct api_read *read,
+                              struct json_writer *w, api_item_fn write)
+{
+        api_near_begin(near, read, w, write);
+        near->is_barred = !acl_sees_any_instance(api_identity(read->request));
+}
+
 void api_near_put(struct api_near *near, const char *node, const void *item)
 {
-        if (!api_sees(near->read->request, item))
-                return;
         if (near->list.from == NULL)
                 api_write_item(near->read, near->w, NULL, near->write, item);
         else

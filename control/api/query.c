@@ -10,6 +10,7 @@
 #include "control/api/write.h"
 #include "control/base/bytes/uuid.h"
 #include "control/base/text/duration.h"
+#include "control/state/acl/command_check.h"
 #include "control/state/acl/visible.h"
 #include "control/state/bodies/decode.h"
 #include "control/state/bodies/query_change.h"
@@ -52,12 +53,14 @@ static void watch_queries(struct api_read *read)
 
 static void write_queries(const struct api_read *read, struct json_writer *w)
 {
+        const bool is_barred = !acl_sees_any_query(api_identity(read->request));
         const struct query_record *record;
         struct store_iter it;
 
         json_writer_begin_array(w);
         store_queries(read->api->agent->store, &it);
-        while ((record = store_next_query(&it)) != NULL) {
+        while (!api_list_is_settled(read->request, is_barred) &&
+               (record = store_next_query(&it)) != NULL) {
                 if (acl_sees(api_identity(read->request), &record->head))
                         write_query(read, w, record);
                 else if (acl_governs_query(&record->query))
@@ -191,7 +194,8 @@ static void answer_updated(const struct api *api, struct http_request *request,
 static void set_query(struct api *api, struct http_request *request, const char *id,
                       enum query_op op)
 {
-        struct query_change change;
+        struct query_change change = {.definition = NULL};
+        struct acl_error refusal;
         struct store_error error;
         json_t *body;
         size_t len;
@@ -202,7 +206,10 @@ static void set_query(struct api *api, struct http_request *request, const char 
                 body = json_object();
         else if (!api_parse_body(request, &api_query_schema, 0, false, &body))
                 return;
-        if (query_change_set(&change, op, api->agent->store, body, id, &error) < 0)
+        if (!api_asks_consul(api, request) &&
+            !acl_check_template(api_identity(request), body, &refusal))
+                api_reply_refusal(request, refusal.text);
+        else if (query_change_set(&change, op, api->agent->store, body, id, &error) < 0)
                 http_reply_text(request, 500, "%s", error.text);
         else if (op == QUERY_CREATE)
                 api_propose_with_id(api, request, &change.command, id);

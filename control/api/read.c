@@ -9,6 +9,7 @@
 #include "control/api/routes.h"
 #include "control/base/text/duration.h"
 #include "control/base/text/filter.h"
+#include "control/state/acl/visible.h"
 #include "control/state/mesh/central.h"
 
 uint64_t api_index_nodes(const struct store *store, const char *name)
@@ -205,13 +206,18 @@ bool api_compile_filter(struct http_request *request, const char *const *selecto
                         struct filter **out)
 {
         const char *text = http_request_param(request, "filter");
+        bool is_barred;
         char error[FILTER_ERROR_MAX];
 
         *out = NULL;
         if (text == NULL || text[0] == '\0' || selectors == NULL)
                 return true;
-        if (filter_compile(text, selectors, out, error) == 0)
+        is_barred = !acl_sees_any_of_catalog(api_identity(request));
+        if ((is_barred ? filter_compile_barred : filter_compile)(text, selectors, out, error) ==
+            0) {
+                filter_set_clock(*out, uv_hrtime);
                 return true;
+        }
         http_reply_text(request, 500, "Failed to create boolean expression evaluator: %s", error);
         return false;
 }

@@ -119,12 +119,14 @@ void api_session_list(struct http_request *request, void *app)
 
 static void write_of_node(const struct api_read *read, struct json_writer *w)
 {
+        const bool is_barred = api_is_barred(read->request, ACL_SESSION);
         const struct session_record *session;
         struct store_iter it;
 
         json_writer_begin_array(w);
         store_sessions_of_node(read->api->agent->store, read->name, &it);
-        while ((session = store_next_session(&it)) != NULL)
+        while (!api_list_is_settled(read->request, is_barred) &&
+               (session = store_next_session(&it)) != NULL)
                 write_readable(read, w, session);
         json_writer_end_array(w);
 }

@@ -365,8 +365,10 @@ static bool keeps_proxy(const struct ui_services *services, const struct service
         return acl_sees(api_identity(services->read->request), &record->head);
 }
 
-static void sum_up(const struct ui_services *services, const char *name, struct summary *sum)
+static void sum_up(const struct ui_services *services, const char *name, bool is_barred,
+                   struct summary *sum)
 {
+        struct http_request *request = services->read != NULL ? services->read->request : NULL;
         const struct store *store = services->store;
         const struct service_record *record;
         struct store_iter it;
@@ -375,12 +377,13 @@ static void sum_up(const struct ui_services *services, const char *name, struct 
         sum->native = false;
         sum->tags.count = sum->nodes.count = sum->sources.count = sum->checks.count = 0;
         store_instances(store, name, &it);
-        while ((record = store_next_service(&it)) != NULL) {
+        while (!(is_barred && api_list_is_settled(request, is_barred)) &&
+               (record = store_next_service(&it)) != NULL) {
                 if (keeps(services->read, record))
                         add_instance(store, record, sum);
         }
         store_mesh_instances(store, name, &it);
-        while ((record = store_next_service(&it)) != NULL) {
+        while (!is_barred && (record = store_next_service(&it)) != NULL) {
                 if (strcmp(record->service.kind, "connect-proxy") != 0 ||
                     !query_is_mesh_of(record, name) || !keeps_proxy(services, record))
                         continue;
@@ -393,8 +396,7 @@ static void sum_up(const struct ui_services *services, const char *name, struct 
 void ui_write_summaries(const struct ui_services *services, struct json_writer *w)
 {
         struct http_request *request = services->read != NULL ? services->read->request : NULL;
-        const bool is_barred = request != NULL && (api_is_barred(request, ACL_NODE) ||
-                                                   api_is_barred(request, ACL_SERVICE));
+        const bool is_barred = request != NULL && !acl_sees_any_instance(api_identity(request));
         struct summary sum = {.peer = services->peer};
         struct store_iter it;
         const char *name;
@@ -405,7 +407,7 @@ void ui_write_summaries(const struct ui_services *services, struct json_writer *
                 sum.edge = json_object_get(services->edges, name);
                 if (services->edges != NULL && sum.edge == NULL)
                         continue;
-                sum_up(services, name, &sum);
+                sum_up(services, name, is_barred, &sum);
                 if (sum.instance_count > 0)
                         write_summary(w, name, &sum);
         }

@@ -151,9 +151,18 @@ static void end_read(struct api_read *read)
         uv_close((uv_handle_t *)&read->timer, free_read);
 }
 
+// The token may have gained its first rights while the read was blocked.
+static bool renew_filter(struct api_read *read)
+{
+        if (!filter_is_barred(read->filter))
+                return true;
+        filter_destroy(read->filter);
+        return api_compile_filter(read->request, read->query->selectors, &read->filter);
+}
+
 static void on_readmitted(void *arg, bool is_admitted)
 {
-        if (is_admitted && is_permitted(arg))
+        if (is_admitted && is_permitted(arg) && renew_filter(arg))
                 answer(arg);
         end_read(arg);
 }

@@ -290,6 +290,69 @@ class Enforcement(TestCase):
         self.assertLessEqual({"Catalog.ListNodes", "Catalog.ListServices", "Catalog.ServiceNodes", "Catalog.NodeServices",
                               "Health.ServiceNodes", "Health.ChecksInState", "Internal.NodeDump", "Intention.List"}, gave_up)
 
+    def test_the_filtered_header_tells_nothing_of_hidden_rows(self):
+        paths = ["catalog/nodes?node-meta=note:{}", "catalog/service/hidden?tag={}", "catalog/connect/hidden?node-meta=note:{}",
+                 "catalog/services?filter=NodeMeta.note=={}", "health/service/hidden?tag={}", "coordinate/nodes?segment={}",
+                 "health/service/hidden?node-meta=note:{}", "health/checks/hidden?node-meta=note:{}",
+                 "health/node/hidden?node-meta=note:{}", "health/state/critical?node-meta=note:{}"]
+        token = self.token(rule("node", "other", "read") + rule("service", "hidden", "read"))
+        with Plain(self.port) as rpc:
+            rpc.unpacker = msgpack.Unpacker(unicode_errors="replace")
+            for guess in (CANARY, "wrong"):
+                for path in paths:
+                    status, text, headers = ask(self.follower, token, "GET", "/v1/" + path.format(guess))
+                    self.assertEqual((status, json.loads(text) or None, headers[FILTERED]), (200, None, "true"), path)
+                args = {"Datacenter": "dc1", "Token": token, "ServiceName": "hidden", "State": "any",
+                        "NodeMetaFilters": {"note": guess}, "Query": {"Service": {"Service": "hidden", "Tags": [guess]}}}
+                for method in ("Catalog.ListNodes", "Catalog.ServiceNodes", "Health.ServiceNodes", "Health.ChecksInState",
+                               "Health.ServiceChecks", "PreparedQuery.ExecuteRemote"):
+                    self.assertTrue(rpc.ask(method, args)[1]["ResultsFilteredByACLs"], (method, guess))
+
+    def test_lists_that_stop_early_keep_the_filtered_header(self):
+        for path in ("agent/services", "agent/checks", "agent/members", "query", "session/node/hidden", "internal/ui/services",
+                     "lictor/services", "lictor/service/hidden", "query/hidden/execute"):
+            self.assertEqual(ask(self.follower, self.nobody, "GET", "/v1/" + path)[2][FILTERED], "true", path)
+            self.assertIsNone(ask(self.follower, "", "GET", "/v1/" + path)[2][FILTERED], path)
+        for prefix, header in (("hidden", "true"), ("absent", None)):
+            status, text, headers = ask(self.follower, self.nobody, "PUT", "/v1/txn", [{"KV": {"Verb": "get-tree", "Key": prefix}}])
+            self.assertEqual((status, json.loads(text)["Results"], headers[FILTERED]), (200, [], header))
+
+    def test_selecting_service_names_needs_no_right_to_nodes(self):
+        token = self.token(rule("service", "hidden", "read"))
+        for query, args in ((f"node-meta=note:{CANARY}", {"NodeMetaFilters": {"note": CANARY}}),
+                            ("filter=ServicePort==1", {"Filter": "ServicePort==1"})):
+            self.assertEqual(json.loads(ask(self.follower, token, "GET", "/v1/catalog/services?" + query)[1]), {"hidden": [CANARY]})
+            with Plain(self.port) as rpc:
+                answer = rpc.ask("Catalog.ListServices", {"Datacenter": "dc1", "Token": token, **args})[1]
+            self.assertEqual(answer["Services"], {"hidden": [CANARY]})
+
+    def test_nothing_is_compiled_or_searched_for_a_token_without_rights(self):
+        """A pattern that cannot be compiled shows who has tried, and an unknown ID who has searched."""
+        text = "Meta.x matches `(`"
+        template = {"Name": "x", "Service": {"Service": "x"}, "Template": {"Type": "name_prefix_match", "Regexp": "("}}
+        requests = [("GET", f"/v1/{path}?filter={urllib.parse.quote(text)}", None, 500, 200) for path in (
+            "catalog/nodes", "agent/services", "connect/intentions", "config/service-defaults")] + [
+            ("POST", "/v1/query", template, 500, 403), ("PUT", "/v1/event/fire/x?node=(", None, 500, 403),
+            ("GET", f"/v1/connect/intentions/{UNKNOWN}", None, 404, 403), ("DELETE", f"/v1/connect/intentions/{UNKNOWN}", None, 500, 403)]
+        for method, path, body, with_rights, without in requests:
+            self.assertEqual([ask(self.follower, token, method, path, body)[0] for token in (ROOT, self.nobody, "")],
+                             [with_rights, without, without], path)
+        with Plain(self.port) as rpc:
+            def error(method, token, **args):
+                return rpc.ask(method, {"Datacenter": "dc1", "Token": token, **args})[0]["Error"]
+            self.assertIn("Failed to compile", error("Catalog.ListNodes", ROOT, Filter=text))
+            self.assertEqual(error("Catalog.ListNodes", "", Filter=text), "")
+            self.assertIn("Permission denied", error("PreparedQuery.Apply", "", Op="create", Query=template))
+
+    def test_a_waiting_filter_works_once_its_token_has_rights(self):
+        token, path = self.token(""), "/v1/catalog/nodes?filter=Node+matches+late"
+        index = ask(self.leader, token, "GET", path)[2]["X-Consul-Index"]
+        with send(self.leader, token, "GET", f"{path}&index={index}") as waiting:
+            self.set_rules(token, rule("node", "late", "read"))
+            self.register("late", "late", "10.9.9.7")
+            self.addCleanup(self.root, "PUT", "/v1/catalog/deregister", {"Node": "late"})
+            self.assertEqual([node["Node"] for node in json.load(waiting.getresponse())], ["late"])
+
     def test_a_template_that_gives_up_is_an_error(self):
         query = self.root("POST", "/v1/query", {"Name": "aaaa", "Service": {"Service": "${match(1)}"},
                                                 "Template": {"Type": "name_prefix_match", "Regexp": RUNAWAY}})["ID"]

@@ -213,6 +213,7 @@ static void run_method(struct task *task)
                                .datacenter = agent->config->datacenter,
                                .trust_domain = trust_domain,
                                .now = now,
+                               .now_ns = uv_hrtime,
                                .new_id = id,
                                .connect_enabled = config_connect_enabled(agent->config)};
         bool ok, waits;

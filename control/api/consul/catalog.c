@@ -65,7 +65,7 @@ static void write_nodes(const struct consul_read *read, struct byte_buffer *b)
         consul_items_begin(&items, read, b, "Nodes", api_write_node, put_node);
         store_nodes(read->store, &it);
         while (consul_items_want_more(&items) && (node = store_next_node(&it)) != NULL) {
-                if (consul_node_matches(read, node->node.name))
+                if (consul_sees(read, &node->head) && consul_node_matches(read, node->node.name))
                         consul_items_add(&items, node->node.name, node);
         }
         consul_items_end(&items);
@@ -87,11 +87,9 @@ static void put_tags(struct byte_buffer *b, const char *service, struct tag_set 
 }
 
 // The tags of a service's instances that match, as do their nodes. returns  whether there are any.
-static bool collect_tags(const struct consul_read *read, const char *name, struct tag_set *set)
+static bool collect_tags(const struct consul_read *read, const char *name, bool needs_node,
+                         struct tag_set *set)
 {
-        // Filters and node metadata tell of an instance's node, so they need the right to that,
-        // too.
-        const bool selects = read->filter != NULL || read->query.node_meta.count > 0;
         const struct service_record *service;
         struct store_iter it;
         bool any = false;
@@ -99,8 +97,8 @@ static bool collect_tags(const struct consul_read *read, const char *name, struc
         set->count = 0;
         store_instances(read->store, name, &it);
         while ((service = store_next_service(&it)) != NULL) {
-                if (!(selects ? consul_sees(read, &service->head)
-                              : consul_may_list(read, ACL_SERVICE, service->service.name)) ||
+                if (!(needs_node ? consul_sees(read, &service->head)
+                                 : consul_may_list(read, ACL_SERVICE, service->service.name)) ||
                     !consul_node_matches(read, service->service.node) ||
                     !api_filter_keeps(read->service->agent->api, read->filter,
                                       api_write_service_node, service))
@@ -113,7 +111,9 @@ static bool collect_tags(const struct consul_read *read, const char *name, struc
 
 static void write_services(const struct consul_read *read, struct byte_buffer *b)
 {
-        const bool is_barred = consul_is_barred(read, ACL_SERVICE);
+        const bool needs_node = api_filter_reads_node(read->filter);
+        const bool is_barred =
+            consul_is_barred(read, ACL_SERVICE) || (needs_node && consul_is_barred(read, ACL_NODE));
         struct byte_buffer pairs = BYTE_BUFFER_INIT;
         struct tag_set set = {NULL, 0, 0};
         struct store_iter names;
@@ -123,7 +123,8 @@ static void write_services(const struct consul_read *read, struct byte_buffer *b
         store_service_names(read->store, &names);
         while (!consul_list_is_settled(read, is_barred) &&
                (name = store_next_service_name(&names)) != NULL) {
-                if (!consul_may_list(read, ACL_SERVICE, name) || !collect_tags(read, name, &set))
+                if (!consul_may_list(read, ACL_SERVICE, name) ||
+                    !collect_tags(read, name, needs_node, &set))
                         continue;
                 put_tags(&pairs, name, &set);
                 count++;
@@ -152,12 +153,14 @@ const struct consul_read_kind consul_list_services = {.check = needs_no_peer,
 
 static void write_service_list(const struct consul_read *read, struct byte_buffer *b)
 {
+        const bool is_barred = consul_is_barred(read, ACL_SERVICE);
         struct store_iter names;
         const char *name;
         uint32_t count = 0;
         size_t at = consul_begin_list(b, "Services");
         store_service_names(read->store, &names);
-        while ((name = store_next_service_name(&names)) != NULL) {
+        while (!consul_list_is_settled(read, is_barred) &&
+               (name = store_next_service_name(&names)) != NULL) {
                 if (!consul_may_list(read, ACL_SERVICE, name))
                         continue;
                 count++;
@@ -192,11 +195,8 @@ bool consul_is_wanted(const struct consul_read *read, const struct service_recor
 {
         const struct consul_query *query = &read->query;
 
-        if (query->connect &&
-            !acl_allows(read->identity, ACL_SERVICE, ACL_READ, query->service_name))
-                return false;
         return (!query->connect || query_is_mesh_of(service, query->service_name)) &&
-               has_tags(query, &service->service) &&
+               consul_sees(read, &service->head) && has_tags(query, &service->service) &&
                consul_node_matches(read, service->service.node);
 }
 
@@ -215,14 +215,19 @@ static void walk_instances(const struct consul_read *read, struct store_iter *it
 
 static void write_service_nodes(const struct consul_read *read, struct byte_buffer *b)
 {
+        // Proxies tell where their destination is.
+        const bool is_permitted =
+            !read->query.connect ||
+            acl_allows(read->identity, ACL_SERVICE, ACL_READ, read->query.service_name);
         const struct service_record *service;
         struct consul_items items;
         struct store_iter it;
 
-        consul_items_begin(&items, read, b, "ServiceNodes", api_write_service_node,
-                           put_service_node);
+        consul_items_begin_instances(&items, read, b, "ServiceNodes", api_write_service_node,
+                                     put_service_node);
         walk_instances(read, &it);
-        while (consul_items_want_more(&items) && (service = store_next_service(&it)) != NULL) {
+        while (is_permitted && consul_items_want_more(&items) &&
+               (service = store_next_service(&it)) != NULL) {
                 if (consul_is_wanted(read, service))
                         consul_items_add(&items, service->service.node, service);
         }
@@ -326,10 +331,12 @@ static void write_node_service_list(const struct consul_read *read, struct byte_
         pack_put_map(b, 2);
         wire_put_name(b, "Node");
         consul_put_node(b, consul_readable_node(read));
-        consul_items_begin(&items, read, b, "Services", api_write_service, put_service);
+        consul_items_begin_instances(&items, read, b, "Services", api_write_service, put_service);
         store_services_of_node(read->store, read->query.node, &it);
-        while (consul_items_want_more(&items) && (service = store_next_service(&it)) != NULL)
-                consul_items_add(&items, read->query.node, service);
+        while (consul_items_want_more(&items) && (service = store_next_service(&it)) != NULL) {
+                if (consul_sees(read, &service->head))
+                        consul_items_add(&items, read->query.node, service);
+        }
         consul_items_end(&items);
 }
 

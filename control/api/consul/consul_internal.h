@@ -205,7 +205,8 @@ bool consul_node_matches(const struct consul_read *read, const char *node_name);
 void consul_meta_now(const struct agent *agent, bool stale, uint64_t index,
                      struct consul_meta *out);
 
-// Records in a list: filtered by ACLs and by expression, in the order of distance if asked for.
+// Records in a list: filtered by expression, in the order of distance if asked for. Ask
+// consul_sees() before selecting by tag, metadata or status, as for api_near_put().
 struct consul_items {
         const struct consul_read *read;
         struct byte_buffer *b;
@@ -214,7 +215,7 @@ struct consul_items {
         struct nearest list;
         size_t at;
         uint32_t count;
-        bool is_barred; // from all nodes, and so from all items
+        bool is_barred; // from all items
 };
 
 // As api_is_barred() and api_list_is_settled().
@@ -226,6 +227,10 @@ bool consul_items_want_more(const struct consul_items *items);
 void consul_items_begin(struct consul_items *items, const struct consul_read *read,
                         struct byte_buffer *b, const char *name, api_item_fn shape,
                         void (*put)(const struct consul_items *items, const void *record));
+void consul_items_begin_instances(struct consul_items *items, const struct consul_read *read,
+                                  struct byte_buffer *b, const char *name, api_item_fn shape,
+                                  void (*put)(const struct consul_items *items,
+                                              const void *record));
 void consul_items_add(struct consul_items *items, const char *node, const void *record);
 void consul_items_end(struct consul_items *items);
 
@@ -238,8 +243,8 @@ uint64_t consul_node_index(const struct consul_read *read);
 const char *consul_needs_node(const struct consul_query *query);
 // The node that is asked for; NULL if it is unknown or hidden.
 const struct node_record *consul_readable_node(const struct consul_read *read);
-// Whether an instance is asked for: of the service, or its mesh's, with all tags, on a node with
-// the metadata.
+// Whether an instance is readable and asked for: of the service, or its mesh's, with all tags, on a
+// node with the metadata.
 bool consul_is_wanted(const struct consul_read *read, const struct service_record *service);
 
 extern const struct consul_read_kind consul_list_nodes, consul_list_services, consul_service_list,

@@ -21,7 +21,8 @@ static void write_checks(const struct consul_read *read, struct byte_buffer *b,
 
         consul_items_begin(&items, read, b, "HealthChecks", api_write_check, put_check);
         while (consul_items_want_more(&items) && (check = store_next_check(it)) != NULL) {
-                if (status != NULL && strcasecmp(check->check.status, status) != 0)
+                if (!consul_sees(read, &check->head) ||
+                    (status != NULL && strcasecmp(check->check.status, status) != 0))
                         continue;
                 if (consul_node_matches(read, check->check.node))
                         consul_items_add(&items, check->check.node, check);
@@ -86,7 +87,7 @@ static void write_instances(const struct consul_read *read, struct byte_buffer *
         struct consul_items items;
         struct store_iter it;
 
-        consul_items_begin(&items, read, b, "Nodes", api_write_instance, put_instance);
+        consul_items_begin_instances(&items, read, b, "Nodes", api_write_instance, put_instance);
         consul_walk_service(read, &it);
         // There are no ingress gateways.
         while (consul_items_want_more(&items) && !read->query.ingress &&
@@ -169,11 +170,12 @@ static void write_service_dump(const struct consul_read *read, struct byte_buffe
         struct consul_items items;
         struct store_iter it;
 
-        consul_items_begin(&items, read, b, "Nodes", api_write_instance, put_instance);
+        consul_items_begin_instances(&items, read, b, "Nodes", api_write_instance, put_instance);
         store_services(read->store, &it);
         while (consul_items_want_more(&items) && (service = store_next_service(&it)) != NULL) {
-                if (!query->use_service_kind ||
-                    strcmp(service->service.kind, query->service_kind) == 0)
+                if (consul_sees(read, &service->head) &&
+                    (!query->use_service_kind ||
+                     strcmp(service->service.kind, query->service_kind) == 0))
                         consul_items_add(&items, service->service.node, service);
         }
         consul_items_end(&items);

@@ -3,6 +3,7 @@
 #include "control/agent/remote_query.h"
 #include "control/api/consul/consul_internal.h"
 #include "control/base/text/json_text.h"
+#include "control/state/acl/command_check.h"
 #include "control/state/acl/visible.h"
 #include "control/state/bodies/decode.h"
 #include "control/state/bodies/query_change.h"
@@ -44,12 +45,14 @@ const struct consul_read_kind consul_query_get_kind = {
 
 static void write_queries(const struct consul_read *read, struct byte_buffer *b)
 {
+        const bool is_barred = !acl_sees_any_query(read->identity);
         const struct query_record *record;
         struct store_iter it;
         uint32_t count = 0;
         size_t at = consul_begin_list(b, "Queries");
         store_queries(read->store, &it);
-        while ((record = store_next_query(&it)) != NULL) {
+        while (!consul_list_is_settled(read, is_barred) &&
+               (record = store_next_query(&it)) != NULL) {
                 if (acl_sees(read->identity, &record->head)) {
                         put_query(read, b, record);
                         count++;
@@ -70,6 +73,7 @@ static void set_query(struct consul_call *call, enum query_op op, const json_t *
         char new_id[37] = "", wrong[JSON_SCHEMA_ERROR_MAX];
         const char *id = op == QUERY_CREATE ? new_id : json_text(query, "ID");
         struct query_change change = {.definition = NULL};
+        struct acl_error refusal;
         struct store_error error;
         json_t *body;
 
@@ -77,7 +81,9 @@ static void set_query(struct consul_call *call, enum query_op op, const json_t *
                 consul_call_refuse(call, "Request decode failed: %s", wrong);
                 return;
         }
-        if (op == QUERY_CREATE && !api_make_uuid(new_id)) {
+        if (!acl_check_template(call->identity, body, &refusal)) {
+                consul_call_refuse(call, "%s", refusal.text);
+        } else if (op == QUERY_CREATE && !api_make_uuid(new_id)) {
                 consul_call_refuse(call, "no random numbers");
         } else if (query_change_set(&change, op, call->service->agent->store, body, id, &error) <
                    0) {

@@ -7,6 +7,7 @@
 #include "control/api/request_log.h"
 #include "control/base/text/filter.h"
 #include "control/config/query_time.h"
+#include "control/state/acl/visible.h"
 #include "control/state/mesh/central.h"
 #include "lictor/random.h"
 
@@ -224,10 +225,12 @@ static void begin_read(const struct consul_call *call, struct consul_read *read,
         if (consul_query_get(call->args, arena, &read->query) < 0)
                 store_error_set(error, CONSUL_UNREADABLE_TEXT);
         else if (read->query.filter[0] != '\0' && kind->selectors != NULL &&
-                 filter_compile(read->query.filter, kind->selectors, &read->filter, text) < 0)
+                 (acl_sees_any_of_catalog(read->identity) ? filter_compile : filter_compile_barred)(
+                     read->query.filter, kind->selectors, &read->filter, text) < 0)
                 store_error_set(error, "Failed to create boolean expression evaluator: %s", text);
         else if (kind->refuse != NULL)
                 kind->refuse(read, error);
+        filter_set_clock(read->filter, uv_hrtime);
 }
 
 // Answers a read, or blocks it until a change. @waiting  NULL if it has not been blocked yet.
@@ -357,7 +360,9 @@ bool consul_list_is_settled(const struct consul_read *read, bool is_barred)
 
 bool consul_items_want_more(const struct consul_items *items)
 {
-        return !consul_list_is_settled(items->read, items->is_barred);
+        // Nothing is imported from a peer.
+        return items->read->query.peer[0] == '\0' &&
+               !consul_list_is_settled(items->read, items->is_barred);
 }
 
 void consul_items_begin(struct consul_items *items, const struct consul_read *read,
@@ -371,6 +376,14 @@ void consul_items_begin(struct consul_items *items, const struct consul_read *re
                                        .is_barred = consul_is_barred(read, ACL_NODE)};
         nearest_init(&items->list, read->store, near_of(read));
         items->at = consul_begin_list(b, name);
+}
+
+void consul_items_begin_instances(struct consul_items *items, const struct consul_read *read,
+                                  struct byte_buffer *b, const char *name, api_item_fn shape,
+                                  void (*put)(const struct consul_items *items, const void *record))
+{
+        consul_items_begin(items, read, b, name, shape, put);
+        items->is_barred = !acl_sees_any_instance(read->identity);
 }
 
 static void put_item(struct consul_items *items, const void *record)
@@ -391,9 +404,6 @@ static void put_item(struct consul_items *items, const void *record)
 
 void consul_items_add(struct consul_items *items, const char *node, const void *record)
 {
-        // Nothing is imported from a peer.
-        if (items->read->query.peer[0] != '\0' || !consul_sees(items->read, record))
-                return;
         if (items->list.from == NULL)
                 put_item(items, record);
         else

@@ -33,12 +33,28 @@ int filter_compile_within(const char *text, const char *const *selectors,
                           struct pattern_budget *budget, struct filter **out,
                           char error[FILTER_ERROR_MAX]);
 
+/**
+ * For a caller who may read no row: a filter that matches nothing, at a cost that the text cannot
+ * raise. A short text is checked as by filter_compile(), but for its patterns; a long one is not.
+ */
+int filter_compile_barred(const char *text, const char *const *selectors, struct filter **out,
+                          char error[FILTER_ERROR_MAX]);
+
+/** Give the clock that bounds RE2's time over all rows; NULL is allowed for @filter. */
+void filter_set_clock(struct filter *filter, uint64_t (*now_ns)(void));
+
+/** Whether a filter is one of filter_compile_barred(); false for NULL. */
+bool filter_is_barred(const struct filter *filter);
+
+/** Whether a filter tests one of @fields, ended by NULL, or a member of one; false for NULL. */
+bool filter_tests_any(const struct filter *filter, const char *const *fields);
+
 /** Free a filter; NULL is allowed and does nothing. */
 void filter_destroy(struct filter *take_filter);
 
 /**
  * Whether an object, shown as the API shows it, satisfies the expression. All calls share one
- * budget for backtracking, so a filter serves one request; ask filter_failure() before answering.
+ * budget for their patterns, so a filter serves one request; ask filter_failure() before answering.
  */
 bool filter_matches(const struct filter *filter, const json_t *object);
 

@@ -21,6 +21,9 @@ struct parser {
         size_t stack_len;
 };
 
+// Of a barred caller's filter, which is parsed only for its errors.
+#define BARRED_LENGTH_MAX 1024u
+
 #define fail(parser, ...) error_set((parser)->error, FILTER_ERROR_MAX, __VA_ARGS__)
 
 static void next(struct parser *parser)
@@ -173,7 +176,8 @@ static int convert_value(struct parser *parser, struct filter_node *node)
         }
         if (node->type == FILTER_BOOL && !go_parse_bool(node->value, &node->flag))
                 return refuse_value(parser, node, "Bool", "invalid syntax");
-        if (node->op == FILTER_MATCHES || node->op == FILTER_NOT_MATCHES) {
+        if (!parser->filter->is_barred &&
+            (node->op == FILTER_MATCHES || node->op == FILTER_NOT_MATCHES)) {
                 int ret = pattern_compile(node->value, strlen(node->value),
                                           parser->filter->work->budget, &node->regexp, why);
 
@@ -318,16 +322,16 @@ static int parse(struct parser *parser)
         return parser->stack_len == 0 ? 0 : fail(parser, "missing \")\"");
 }
 
-int filter_compile_within(const char *text, const char *const *selectors,
-                          struct pattern_budget *budget, struct filter **out,
-                          char error[FILTER_ERROR_MAX])
+static int compile(const char *text, const char *const *selectors, struct pattern_budget *budget,
+                   bool is_barred, struct filter **out, char error[FILTER_ERROR_MAX])
 {
+        const bool is_parsed = !is_barred || strlen(text) <= BARRED_LENGTH_MAX;
         struct parser parser = {.selectors = selectors, .error = error};
         struct filter *filter = calloc(1, sizeof(*filter));
+        int ret = filter != NULL ? 0 : -ENOMEM;
 
-        int ret;
-
-        ret = filter != NULL ? filter_check(text, error, FILTER_ERROR_MAX) : -ENOMEM;
+        if (ret == 0 && is_parsed)
+                ret = filter_check(text, error, FILTER_ERROR_MAX);
         if (ret < 0) {
                 if (ret == -ENOMEM)
                         snprintf(error, FILTER_ERROR_MAX, "out of memory");
@@ -335,7 +339,7 @@ int filter_compile_within(const char *text, const char *const *selectors,
                 return ret;
         }
         // A word is stored whole and in parts, and twice when the parser looks ahead.
-        filter->strings = malloc(4 * strlen(text) + 16);
+        filter->strings = malloc(4 * (is_parsed ? strlen(text) : 0) + 16);
         filter->work = calloc(1, sizeof(*filter->work));
         if (filter->strings == NULL || filter->work == NULL) {
                 snprintf(error, FILTER_ERROR_MAX, "out of memory");
@@ -344,9 +348,10 @@ int filter_compile_within(const char *text, const char *const *selectors,
         }
         filter->work->own = PATTERN_BUDGET(PATTERN_REQUEST_STEPS);
         filter->work->budget = budget != NULL ? budget : &filter->work->own;
+        filter->is_barred = is_barred;
         parser.filter = filter;
         parser.lexer = (struct filter_lexer){text, filter->strings};
-        if (parse(&parser) < 0) {
+        if (is_parsed && parse(&parser) < 0) {
                 filter_destroy(filter);
                 return -EINVAL;
         }
@@ -354,10 +359,23 @@ int filter_compile_within(const char *text, const char *const *selectors,
         return 0;
 }
 
+int filter_compile_within(const char *text, const char *const *selectors,
+                          struct pattern_budget *budget, struct filter **out,
+                          char error[FILTER_ERROR_MAX])
+{
+        return compile(text, selectors, budget, false, out, error);
+}
+
+int filter_compile_barred(const char *text, const char *const *selectors, struct filter **out,
+                          char error[FILTER_ERROR_MAX])
+{
+        return compile(text, selectors, NULL, true, out, error);
+}
+
 int filter_compile(const char *text, const char *const *selectors, struct filter **out,
                    char error[FILTER_ERROR_MAX])
 {
-        return filter_compile_within(text, selectors, NULL, out, error);
+        return compile(text, selectors, NULL, false, out, error);
 }
 
 void filter_destroy(struct filter *take_filter)

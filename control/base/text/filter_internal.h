@@ -57,7 +57,8 @@ struct filter_work {
 
 struct filter {
         struct filter_work *work;
-        char *strings; // holds the texts of paths and values
+        bool is_barred; // matches nothing, and has no patterns
+        char *strings;  // holds the texts of paths and values
         size_t node_count, node_capacity;
         struct filter_node *nodes;
 };

@@ -120,6 +120,8 @@ bool filter_matches(const struct filter *filter, const json_t *object)
         bool stack[FILTER_STACK_MAX + 1] = {false};
         size_t len = 0;
 
+        if (filter->is_barred)
+                return false;
         for (size_t i = 0; i < filter->node_count; i++) {
                 const struct filter_node *node = &filter->nodes[i];
 
@@ -135,6 +137,30 @@ bool filter_matches(const struct filter *filter, const json_t *object)
         }
         assert(len == 1);
         return stack[0] && filter->work->error == 0;
+}
+
+void filter_set_clock(struct filter *filter, uint64_t (*now_ns)(void))
+{
+        if (filter != NULL)
+                filter->work->budget->now_ns = now_ns;
+}
+
+bool filter_is_barred(const struct filter *filter)
+{
+        return filter != NULL && filter->is_barred;
+}
+
+bool filter_tests_any(const struct filter *filter, const char *const *fields)
+{
+        for (size_t i = 0; filter != NULL && i < filter->node_count; i++) {
+                const struct filter_node *node = &filter->nodes[i];
+
+                for (size_t k = 0; node->path_len > 0 && fields[k] != NULL; k++) {
+                        if (strcmp(node->path[0], fields[k]) == 0)
+                                return true;
+                }
+        }
+        return false;
 }
 
 const char *filter_failure(const struct filter *filter)

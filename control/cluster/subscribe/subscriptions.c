@@ -63,6 +63,7 @@ static struct grpc_message *make_snapshot(const struct subscribed *subscribed,
         struct subscriptions *subscriptions = subscribed->owner;
         struct subscribe_change change = {.op = SUBSCRIBE_REGISTER};
         struct byte_buffer frames = BYTE_BUFFER_INIT;
+        const bool is_barred = !acl_sees_any_instance(identity);
         uint64_t index = index_of(subscribed);
         struct store_iter it;
         size_t begun;
@@ -71,7 +72,7 @@ static struct grpc_message *make_snapshot(const struct subscribed *subscribed,
                 store_mesh_instances(subscriptions->store, subscribed->key, &it);
         else
                 store_instances(subscriptions->store, subscribed->key, &it);
-        while ((change.record = store_next_service(&it)) != NULL) {
+        while (!is_barred && (change.record = store_next_service(&it)) != NULL) {
                 if (subscribed->connect && !query_is_mesh_of(change.record, subscribed->key))
                         continue;
                 if (!acl_sees(identity, &change.record->head))

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "control/base/text/json_text.h"
 #include "control/state/acl/visible.h"
 
 // The store finds names in any letter case and nodes also by ID, while rules match exactly. So a
@@ -264,11 +265,26 @@ static bool allows_command(struct checker *c, const struct command *command)
         }
 }
 
+// A tree without a readable key would be gathered, on every server, only to be filtered out. One
+// hidden row marks the result as filtered just as well.
+static void narrow_hidden_tree(const struct checker *c, struct txn_op *op)
+{
+        struct store_iter it;
+
+        if (op->kind != TXN_KV || op->verb != TXN_GET_TREE ||
+            acl_allows_any_below(c->identity, ACL_KEY, ACL_READ, op->kv.key))
+                return;
+        store_kv(c->store, op->kv.key, &it);
+        if (store_next_kv(&it) != NULL)
+                op->verb = TXN_GET_OR_EMPTY;
+}
+
 static void check_txn(struct checker *c, const struct command_txn *txn, struct fsm_result *result)
 {
         for (c->earlier_ops = txn->ops; c->earlier_count < txn->op_count; c->earlier_count++) {
                 struct store_error error;
 
+                narrow_hidden_tree(c, &txn->ops[c->earlier_count]);
                 if (allows_op(c, &txn->ops[c->earlier_count]))
                         continue;
                 store_error_set(&error, "%s", c->error.text);
@@ -289,6 +305,13 @@ int acl_check_command(const struct acl_identity *identity, const struct store *s
         else if (!allows_command(&c, command))
                 store_error_set(&result->error, "%s", c.error.text);
         return fsm_result_ok(result) ? 0 : -EACCES;
+}
+
+bool acl_check_template(const struct acl_identity *identity, const json_t *definition,
+                        struct acl_error *error)
+{
+        return *json_text(json_object_get(definition, "Template"), "Type") == '\0' ||
+               acl_require(identity, ACL_QUERY, ACL_WRITE, json_text(definition, "Name"), error);
 }
 
 void acl_propose(const struct acl_identity *identity, const struct store *store,

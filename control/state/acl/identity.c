@@ -123,7 +123,13 @@ static bool occurs_below(const struct acl_identity *identity, enum acl_resource 
 bool acl_allows_any(const struct acl_identity *identity, enum acl_resource resource,
                     enum acl_access access)
 {
-        return identity == NULL || occurs_below(identity, resource, access, "", true);
+        return acl_allows_any_below(identity, resource, access, "");
+}
+
+bool acl_allows_any_below(const struct acl_identity *identity, enum acl_resource resource,
+                          enum acl_access access, const char *prefix)
+{
+        return identity == NULL || occurs_below(identity, resource, access, prefix, true);
 }
 
 bool acl_allows_all(const struct acl_identity *identity, enum acl_resource resource,

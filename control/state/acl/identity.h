@@ -50,6 +50,9 @@ bool acl_allows_any(const struct acl_identity *identity, enum acl_resource resou
                     enum acl_access access);
 bool acl_allows_all(const struct acl_identity *identity, enum acl_resource resource,
                     enum acl_access access, const char *prefix);
+/** Whether it has the right for at least one name that begins with @prefix. */
+bool acl_allows_any_below(const struct acl_identity *identity, enum acl_resource resource,
+                          enum acl_access access, const char *prefix);
 /** Whether it may write every resource, as the policy global-management does. */
 bool acl_is_management(const struct acl_identity *identity);
 /** The rule by which acl_allows() decides; NULL when the default does. */

@@ -47,6 +47,24 @@ bool acl_sees(const struct acl_identity *identity, const struct record *record)
         return acl_is_management(identity);
 }
 
+bool acl_sees_any_instance(const struct acl_identity *identity)
+{
+        return acl_allows_any(identity, ACL_NODE, ACL_READ) &&
+               acl_allows_any(identity, ACL_SERVICE, ACL_READ);
+}
+
+bool acl_sees_any_query(const struct acl_identity *identity)
+{
+        return acl_allows(identity, ACL_ACL, ACL_WRITE, "") ||
+               acl_allows_any(identity, ACL_QUERY, ACL_READ);
+}
+
+bool acl_sees_any_of_catalog(const struct acl_identity *identity)
+{
+        return acl_allows_any(identity, ACL_NODE, ACL_READ) ||
+               acl_allows_any(identity, ACL_SERVICE, ACL_READ);
+}
+
 void acl_redact_query(const struct acl_identity *identity, json_t *definition)
 {
         json_t *token = json_object_get(definition, "Token");

@@ -14,6 +14,14 @@
  */
 bool acl_sees(const struct acl_identity *identity, const struct record *record);
 
+/** Whether an identity may see any instance, or any query. Ask once for a list, not for each row.
+ */
+bool acl_sees_any_instance(const struct acl_identity *identity);
+bool acl_sees_any_query(const struct acl_identity *identity);
+
+/** Whether an identity may read any node or any service. */
+bool acl_sees_any_of_catalog(const struct acl_identity *identity);
+
 /** Whether query rules apply to a query. The others are open to whoever knows their ID. */
 static inline bool acl_governs_query(const struct catalog_query *query)
 {

@@ -7,6 +7,7 @@
 
 static bool gather(const struct store *s, const struct query_plan *plan, struct nearest *out)
 {
+        const bool is_barred = !acl_sees_any_instance(plan->identity);
         const struct service_record *record;
         enum store_health health;
         bool is_filtered = false;
@@ -16,14 +17,14 @@ static bool gather(const struct store *s, const struct query_plan *plan, struct 
                 store_mesh_instances(s, plan->query.service, &it);
         else
                 store_instances(s, plan->query.service, &it);
-        while ((record = store_next_service(&it)) != NULL) {
-                if ((plan->connect && !query_is_mesh_of(record, plan->query.service)) ||
-                    !query_selects(s, &plan->query, record, false, &health))
+        while (!(is_barred && is_filtered) && (record = store_next_service(&it)) != NULL) {
+                if (plan->connect && !query_is_mesh_of(record, plan->query.service))
                         continue;
-                if (acl_sees(plan->identity, &record->head))
-                        nearest_add(out, record->service.node, record);
-                else
+                // Rights come first, or the mark would tell of hidden instances' tags and health.
+                if (!acl_sees(plan->identity, &record->head))
                         is_filtered = true;
+                else if (query_selects(s, &plan->query, record, false, &health))
+                        nearest_add(out, record->service.node, record);
         }
         return is_filtered;
 }

@@ -95,6 +95,7 @@ static void write_instance(const struct store *store, enum summary_kind kind,
 static void put_instances(struct summary_view *view, enum summary_kind kind, const char *name,
                           struct json_writer *w)
 {
+        const bool is_barred = !acl_sees_any_instance(view->identity);
         const struct service_record *record;
         struct store_iter it;
 
@@ -102,7 +103,7 @@ static void put_instances(struct summary_view *view, enum summary_kind kind, con
                                                                               &it);
         json_writer_key(w, "Instances");
         json_writer_begin_array(w);
-        while ((record = store_next_service(&it)) != NULL) {
+        while (!summary_is_settled(view, is_barred) && (record = store_next_service(&it)) != NULL) {
                 if (summary_sees(view, &record->head))
                         write_instance(view->store, kind, &record->service, w);
         }

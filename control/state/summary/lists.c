@@ -67,12 +67,13 @@ static void add_instance(struct service_row *row, const struct store *store,
 
 static bool write_service_row(struct summary_view *view, const char *name, struct json_writer *w)
 {
+        const bool is_barred = !acl_sees_any_instance(view->identity);
         const struct service_record *record;
         struct service_row row = {0};
         struct store_iter it;
 
         store_instances(view->store, name, &it);
-        while ((record = store_next_service(&it)) != NULL) {
+        while (!summary_is_settled(view, is_barred) && (record = store_next_service(&it)) != NULL) {
                 if (summary_sees(view, &record->head))
                         add_instance(&row, view->store, &record->service);
         }
@@ -135,8 +136,9 @@ bool summary_write_row(struct summary_view *view, enum summary_kind kind, const 
 
 void summary_write_list(struct summary_view *view, enum summary_kind kind, struct json_writer *w)
 {
-        // A caller who may read no node sees no row, and the first hidden one settles the answer.
-        const bool is_barred = !acl_allows_any(view->identity, ACL_NODE, ACL_READ);
+        const bool is_barred = kind == SUMMARY_SERVICES
+                                   ? !acl_sees_any_instance(view->identity)
+                                   : !acl_allows_any(view->identity, ACL_NODE, ACL_READ);
         struct store_iter it;
 
         json_writer_put_bool(w, "Full", true);
@@ -146,14 +148,15 @@ void summary_write_list(struct summary_view *view, enum summary_kind kind, struc
                 const char *name;
 
                 store_service_names(view->store, &it);
-                while (!(is_barred && view->is_filtered) &&
+                while (!summary_is_settled(view, is_barred) &&
                        (name = store_next_service_name(&it)) != NULL)
                         write_service_row(view, name, w);
         } else {
                 const struct node_record *node;
 
                 store_nodes(view->store, &it);
-                while (!(is_barred && view->is_filtered) && (node = store_next_node(&it)) != NULL)
+                while (!summary_is_settled(view, is_barred) &&
+                       (node = store_next_node(&it)) != NULL)
                         write_node_row(view, node, w);
         }
         json_writer_end_array(w);

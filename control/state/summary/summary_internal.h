@@ -25,6 +25,12 @@ void summary_put_text(struct json_writer *w, const char *key, const char *text);
 /** Write a list, even an empty one. */
 void summary_put_list(struct json_writer *w, const char *key, struct text_list list);
 
+// For a caller who may see no row, the first hidden one settles the answer.
+static inline bool summary_is_settled(const struct summary_view *view, bool is_barred)
+{
+        return is_barred && view->is_filtered;
+}
+
 static inline bool summary_sees(struct summary_view *view, const struct record *record)
 {
         if (acl_sees(view->identity, record))

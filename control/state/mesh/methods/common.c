@@ -62,17 +62,22 @@ json_t *mesh_placeholder_list(const struct mesh_run *run, const char *kind)
 
 bool mesh_reply_list(struct mesh_run *run, const struct mesh_listing *listing, json_t *take_items)
 {
+        // The lists that take a filter are those of services' defaults and of intentions.
+        const bool is_barred = !acl_allows_any(run->identity, ACL_SERVICE, ACL_READ) &&
+                               !acl_allows_any(run->identity, ACL_INTENTION, ACL_READ);
         char why[FILTER_ERROR_MAX];
         struct filter *filter = NULL;
         const char *failure;
         json_t *kept, *item;
 
         if (listing->selectors != NULL && mesh_has(run->args, "Filter") &&
-            filter_compile(json_text(run->args, "Filter"), listing->selectors, &filter, why) < 0) {
+            (is_barred ? filter_compile_barred : filter_compile)(
+                json_text(run->args, "Filter"), listing->selectors, &filter, why) < 0) {
                 json_decref(take_items);
                 return mesh_fail(&run->error, "Failed to create boolean expression evaluator: %s",
                                  why);
         }
+        filter_set_clock(filter, run->now_ns);
         kept = json_array();
         // Rights come first, or the mark would tell what a filter finds in hidden items.
         for (size_t i = 0; (item = json_array_get(take_items, i)) != NULL; i++) {

@@ -86,6 +86,9 @@ static bool get(struct mesh_run *run)
         if (*id != '\0' ? !check_id(id, &run->error)
                         : exact != NULL && !check_exact(exact, &run->error))
                 return false;
+        // Finding an ID searches all entries.
+        if (*id != '\0' && !acl_allows_any(run->identity, ACL_INTENTION, ACL_READ))
+                return mesh_fail(&run->error, ACL_DENIED_TEXT);
         found = *id != '\0' ? intention_of_id(&run->view, id)
                             : intention_of_names(&run->view, json_text(exact, "SourcePeer"),
                                                  json_text(exact, "SourceName"),
@@ -270,6 +273,8 @@ static bool change_by_id(struct mesh_run *run, const char *id, const json_t *int
 
         if (!check_id(id, &run->error))
                 return mesh_fail_within(&run->error, LOOKUP_TEXT);
+        if (!acl_allows_any(run->identity, ACL_INTENTION, ACL_WRITE))
+                return mesh_fail(&run->error, ACL_DENIED_TEXT);
         old = intention_of_id(&run->view, id);
         if (old == NULL)
                 return mesh_fail(&run->error, "Cannot %s non-existent intention: '%s'",

@@ -27,6 +27,7 @@ struct mesh_run {
         json_t *reply;       /* an empty object at first */
         bool reads_services; /* set by a method whose reply depends on the catalog */
         struct mesh_error error;
+        uint64_t (*now_ns)(void); /* for filter_set_clock(); may be NULL */
 };
 
 /* How arguments or a reply are laid out in Consul's RPC. */

@@ -276,3 +276,30 @@ Test(filter, mistakes_name_the_operator_and_how_far_the_selector_leads)
                 cr_expect_not_null(strstr(error, rows[i].error), "%s: %s", rows[i].text, error);
         }
 }
+
+Test(filter, a_barred_filter_matches_nothing_and_compiles_no_pattern)
+{
+        static char unbalanced[1026];
+        const struct {
+                const char *text;
+                int verdict;
+        } rows[] = {{"Service == web", 0},
+                    {"not Service matches `(`", 0},
+                    {"Bogus == 1", -EINVAL},
+                    {unbalanced + 1, -EINVAL},
+                    {unbalanced, 0}};
+        json_t *object = json_loads(object_text, 0, NULL);
+
+        memset(unbalanced, ')', sizeof(unbalanced) - 1);
+        for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+                char error[FILTER_ERROR_MAX];
+                struct filter *filter = NULL;
+
+                cr_expect_eq(filter_compile_barred(rows[i].text, selectors, &filter, error),
+                             rows[i].verdict, "row %zu", i);
+                cr_expect(filter == NULL ||
+                          (filter_is_barred(filter) && !filter_matches(filter, object)));
+                filter_destroy(filter);
+        }
+        json_decref(object);
+}

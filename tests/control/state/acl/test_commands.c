@@ -4,6 +4,7 @@
 #include "control/cluster/follow/feed_filter.h"
 #include "control/cluster/follow/follow_codec.h"
 #include "control/state/acl/command_check.h"
+#include "control/state/acl/visible.h"
 #include "control/state/bodies/decode.h"
 #include "control/state/fsm/fsm.h"
 #include "lictor/random.h"
@@ -156,6 +157,33 @@ static void follow(void *needs_snapshot, uint64_t index, const struct store_chan
         else if (rows.len > 0)
                 cr_assert_eq(follow_rows_apply(copy, index, rows.bytes, rows.len), 0);
         byte_buffer_fini(&rows);
+}
+
+Test(acl_commands, a_tree_without_a_readable_key_is_not_gathered)
+{
+        static const struct {
+                const char *prefix;
+                uint32_t gathered, visible;
+        } cases[] = {{"x/", 1, 0}, {"y/", 0, 0}, {"a/", 3, 1}};
+        struct acl_identity *reader = identity_of(RULE(key, "a/2", read), ACL_DEFAULT_DENY);
+
+        run(NULL, KEY("set", "x/1") "," KEY("set", "x/2") "," KEY("set", "x/3"));
+        run(NULL, KEY("set", "a/1") "," KEY("set", "a/2") "," KEY("set", "a/3"));
+        for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+                struct txn_op op = {.kind = TXN_KV,
+                                    .verb = TXN_GET_TREE,
+                                    .kv = {.key = cases[i].prefix, .session = ""}};
+                struct command command = {.type = COMMAND_TXN, .txn = {&op, 1}};
+                struct fsm_result result = {0}, visible;
+
+                cr_assert_eq(acl_check_command(reader, store, &command, &result), 0);
+                fsm_read_txn(fsm, &command.txn, &result);
+                free(acl_filter_result(reader, &result, &visible));
+                cr_expect_eq(result.txn_row_count, cases[i].gathered, "%s", cases[i].prefix);
+                cr_expect_eq(visible.txn_row_count, cases[i].visible, "%s", cases[i].prefix);
+                fsm_result_fini(&result);
+        }
+        acl_identity_release(reader);
 }
 
 Test(acl_commands, filtered_changes_lead_to_the_filtered_snapshot)
