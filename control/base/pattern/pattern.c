@@ -11,8 +11,8 @@
 #define LARGE_MEMORY    ((size_t)2 << 20)
 #define SMALL_MEMORY    ((size_t)64 << 10)
 #define PARSE_STEPS_MAX (PATTERN_COMPILE_STEPS / 4)
-// Steps of compiling: for an instruction of RE2, of 8 bytes, and for any pattern of PCRE2.
-#define INSTRUCTION_STEPS 8u
+// Steps of compiling: for an instruction of RE2, and for any pattern of PCRE2.
+#define INSTRUCTION_STEPS 24u
 #define PCRE2_STEPS       10000u
 
 // About what RE2's NFA takes for an instruction on a byte.
@@ -29,14 +29,16 @@ struct pattern {
 };
 
 // returns  what pattern_re2_compile() does. @steps  what that has cost.
+// @pcre2_steps  as in struct pattern_source.
 static int compile_linear(struct pattern *pattern, const char *text, size_t length,
-                          size_t memory_max, uint64_t *steps)
+                          size_t memory_max, uint64_t *steps, uint64_t *pcre2_steps)
 {
         struct pattern_source source;
         int ret = pattern_source_init(&source, text, length);
 
         if (ret < 0)
                 return ret;
+        *pcre2_steps = source.pcre2_steps;
         if (source.parse_steps > PARSE_STEPS_MAX) {
                 *steps = PARSE_STEPS_MAX;
                 ret = -E2BIG;
@@ -56,7 +58,7 @@ int pattern_compile(const char *text, size_t length, struct pattern_budget *budg
 {
         const size_t memory_max = budget->pattern_count < LARGE_COUNT ? LARGE_MEMORY : SMALL_MEMORY;
         struct pattern *pattern;
-        uint64_t steps = 0;
+        uint64_t steps = 0, pcre2_steps = 0;
         int ret;
 
         if (budget->compile_steps == 0) {
@@ -65,11 +67,17 @@ int pattern_compile(const char *text, size_t length, struct pattern_budget *budg
         }
         text = length > 0 ? text : "";
         pattern = calloc(1, sizeof(*pattern));
-        ret = pattern != NULL ? compile_linear(pattern, text, length, memory_max, &steps) : -ENOMEM;
-        if (ret == -EINVAL || ret == -E2BIG) {
+        ret = pattern != NULL
+                  ? compile_linear(pattern, text, length, memory_max, &steps, &pcre2_steps)
+                  : -ENOMEM;
+        if ((ret == -EINVAL || ret == -E2BIG) && pcre2_steps > PARSE_STEPS_MAX) {
+                snprintf(error, PATTERN_ERROR_MAX,
+                         "too many named groups, or wide ranges that ignore case");
+                ret = -E2BIG;
+        } else if (ret == -EINVAL || ret == -E2BIG) {
                 ret = pattern_pcre2_compile(text, length, ret == -E2BIG, &pattern->backtracking,
                                             error);
-                steps += PCRE2_STEPS;
+                steps += PCRE2_STEPS + pcre2_steps;
         }
         pattern_spend(&budget->compile_steps, steps);
         budget->pattern_count++;

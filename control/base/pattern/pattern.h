@@ -15,7 +15,7 @@
 #define PATTERN_MESSAGE_STEPS 1000000u
 // For each of those RE2 gets this many steps, of one instruction on one byte.
 #define PATTERN_LINEAR_FACTOR 20u
-// For compiling. One pattern alone never uses them up, so that a stored one always compiles.
+// For compiling. They are looked at before each pattern, so that a stored one always compiles.
 #define PATTERN_COMPILE_STEPS 10000000u
 
 struct pattern;

@@ -23,6 +23,7 @@ struct pattern_source {
         char *text; // to be freed
         size_t length;
         uint64_t parse_steps;  // an estimate of RE2's work before its limit on memory applies
+        uint64_t pcre2_steps;  // and of PCRE2's, beyond what is linear in the length
         bool has_non_boundary; // \B
 };
 

@@ -10,6 +10,7 @@
 
 #define FILTER_ERROR_MAX   512
 #define FILTER_FAILED_TEXT "Failed to evaluate the filter: "
+#define FILTER_LENGTH_MAX  (1u << 20)
 // Nesting of parentheses and "not"; deeper expressions are refused.
 #define FILTER_DEPTH_MAX 64
 

@@ -330,6 +330,11 @@ static int compile(const char *text, const char *const *selectors, struct patter
         struct filter *filter = calloc(1, sizeof(*filter));
         int ret = filter != NULL ? 0 : -ENOMEM;
 
+        if (ret == 0 && is_parsed && strlen(text) > FILTER_LENGTH_MAX) {
+                snprintf(error, FILTER_ERROR_MAX, "the filter is longer than %u bytes",
+                         FILTER_LENGTH_MAX);
+                ret = -EINVAL;
+        }
         if (ret == 0 && is_parsed)
                 ret = filter_check(text, error, FILTER_ERROR_MAX);
         if (ret < 0) {

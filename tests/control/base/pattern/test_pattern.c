@@ -1,5 +1,6 @@
 #include <criterion/criterion.h>
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -209,6 +210,42 @@ Test(pattern, re2_pays_for_its_time_up_to_its_worst_case)
                         count++;
                 cr_expect(count >= rows[i].least && count <= rows[i].most, "row %zu: %d", i, count);
                 cr_expect_eq(ret, count < 1000 ? -E2BIG : 0);
+                pattern_destroy(pattern);
+        }
+}
+
+Test(pattern, what_is_short_but_slow_to_compile_is_charged_or_refused)
+{
+        static const struct {
+                const char *head, *part;
+                int count, verdict;
+                uint64_t least_steps;
+        } rows[] = {
+            {"(?i)(?=a)", "[a-\\x{10ffff}]", 4, 0, 1000000},
+            {"(?i)(?=a)", "[a-\\x{10ffff}]", 100, -E2BIG, 0},
+            {"(?i)(?=a)", "[a-\\E\364\217\277\277]", 100, -E2BIG, 0},
+            {"(?i)(?=a)", "[\320\260-\321\217]", 100, 0, 0},
+            {"(?=a)", "[a-\\x{10ffff}]", 100, 0, 0},
+            {"(?i)", "[a-\\x{10ffff}]", 100, 0, 100000},
+            {"(?J)(?=a)", "(?<n>)", 1000, 0, 500000},
+            {"", "[[:", 2000, -EINVAL, 300000},
+            {"", "a?", 3000, 0, 1000000},
+            {"", "a{0,1000}", 3, 0, 1000000},
+        };
+
+        for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+                struct pattern_budget budget = PATTERN_BUDGET(0);
+                char text[8192], error[PATTERN_ERROR_MAX];
+                size_t used = (size_t)snprintf(text, sizeof(text), "%s", rows[i].head);
+                struct pattern *pattern = NULL;
+
+                for (int k = 0; k < rows[i].count; k++)
+                        used +=
+                            (size_t)snprintf(text + used, sizeof(text) - used, "%s", rows[i].part);
+                cr_expect_eq(pattern_compile(text, used, &budget, &pattern, error), rows[i].verdict,
+                             "row %zu", i);
+                cr_expect_geq(PATTERN_COMPILE_STEPS - budget.compile_steps, rows[i].least_steps,
+                              "row %zu", i);
                 pattern_destroy(pattern);
         }
 }

@@ -303,3 +303,15 @@ Test(filter, a_barred_filter_matches_nothing_and_compiles_no_pattern)
         }
         json_decref(object);
 }
+
+Test(filter, the_length_is_bounded)
+{
+        static char text[FILTER_LENGTH_MAX + 2] = " Service == ";
+        char error[FILTER_ERROR_MAX];
+        struct filter *filter;
+
+        memset(text + strlen(text), 'a', sizeof(text) - 1 - strlen(text));
+        cr_expect_eq(filter_compile(text, selectors, &filter, error), -EINVAL);
+        cr_assert_eq(filter_compile(text + 1, selectors, &filter, error), 0, "%s", error);
+        filter_destroy(filter);
+}
