@@ -314,14 +314,16 @@ class Enforcement(TestCase):
             self.assertEqual(ask(self.follower, self.nobody, "GET", "/v1/" + path)[2][FILTERED], "true", path)
             self.assertIsNone(ask(self.follower, "", "GET", "/v1/" + path)[2][FILTERED], path)
         for prefix, header in (("hidden", "true"), ("absent", None)):
-            status, text, headers = ask(self.follower, self.nobody, "PUT", "/v1/txn", [{"KV": {"Verb": "get-tree", "Key": prefix}}])
+            ops = [{"KV": {"Verb": "get-tree", "Key": prefix}}]
+            status, text, headers = ask(self.follower, self.nobody, "PUT", "/v1/txn", ops)
             self.assertEqual((status, json.loads(text)["Results"], headers[FILTERED]), (200, [], header))
 
     def test_selecting_service_names_needs_no_right_to_nodes(self):
         token = self.token(rule("service", "hidden", "read"))
         for query, args in ((f"node-meta=note:{CANARY}", {"NodeMetaFilters": {"note": CANARY}}),
                             ("filter=ServicePort==1", {"Filter": "ServicePort==1"})):
-            self.assertEqual(json.loads(ask(self.follower, token, "GET", "/v1/catalog/services?" + query)[1]), {"hidden": [CANARY]})
+            text = ask(self.follower, token, "GET", "/v1/catalog/services?" + query)[1]
+            self.assertEqual(json.loads(text), {"hidden": [CANARY]})
             with Plain(self.port) as rpc:
                 answer = rpc.ask("Catalog.ListServices", {"Datacenter": "dc1", "Token": token, **args})[1]
             self.assertEqual(answer["Services"], {"hidden": [CANARY]})
@@ -333,7 +335,8 @@ class Enforcement(TestCase):
         requests = [("GET", f"/v1/{path}?filter={urllib.parse.quote(text)}", None, 500, 200) for path in (
             "catalog/nodes", "agent/services", "connect/intentions", "config/service-defaults")] + [
             ("POST", "/v1/query", template, 500, 403), ("PUT", "/v1/event/fire/x?node=(", None, 500, 403),
-            ("GET", f"/v1/connect/intentions/{UNKNOWN}", None, 404, 403), ("DELETE", f"/v1/connect/intentions/{UNKNOWN}", None, 500, 403)]
+            ("GET", f"/v1/connect/intentions/{UNKNOWN}", None, 404, 403),
+            ("DELETE", f"/v1/connect/intentions/{UNKNOWN}", None, 500, 403)]
         for method, path, body, with_rights, without in requests:
             self.assertEqual([ask(self.follower, token, method, path, body)[0] for token in (ROOT, self.nobody, "")],
                              [with_rights, without, without], path)
