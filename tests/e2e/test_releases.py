@@ -87,7 +87,7 @@ class WithoutHandover(TestCase):
             with asking(agent):
                 done = subprocess.run([BINARY, "upgrade", f"-pid={agent.process.pid}"], capture_output=True, text=True,
                                       timeout=PATIENCE_S, check=False)
-            self.assertEqual(done.returncode, 1)
+            self.assertEqual(done.returncode, 2)
             self.assertIn("restart", done.stderr)
 
 
