@@ -135,4 +135,6 @@ class Program(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    sys.path.append(str(Path(__file__).resolve().parents[1] / "lib"))
+    import cases
+    cases.main()

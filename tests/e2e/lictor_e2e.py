@@ -20,6 +20,7 @@ import unittest
 sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 from cases import main, skip  # noqa: E402, F401 - for the tests
 
+os.environ["PATH"] += ":/usr/sbin:/sbin"  # an ordinary user's lacks the servers that tests start
 BINARY = os.path.abspath(os.environ.get("LICTOR_BINARY", "build/lictor"))
 # How long to wait for what has to happen. Only a failure takes so long, however slow the machine is.
 PATIENCE_S = 60.0

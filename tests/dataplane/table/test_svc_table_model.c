@@ -16,7 +16,7 @@ static void check_burst(const struct svc_table *t, const struct model *model, ui
                         uint64_t seed)
 {
         struct numbered_key keys[SVC_BURST_MAX];
-        struct svc_key burst[SVC_BURST_MAX];
+        struct svc_key burst[SVC_BURST_MAX] = {0};
         const struct svc_entry *out[SVC_BURST_MAX];
         uint64_t numbers[SVC_BURST_MAX];
         const unsigned n = (unsigned)(random_next(random) % (SVC_BURST_MAX + 1));

@@ -1,7 +1,9 @@
 #!/usr/bin/env python3
 """The checker has to accept what can have happened and refuse what cannot."""
 import random
+import sys
 import unittest
+from pathlib import Path
 
 from linearizable import ANY, KEEP, FOREVER, Operation, explain
 
@@ -96,4 +98,6 @@ class Linearizable(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    sys.path.append(str(Path(__file__).resolve().parents[2] / "lib"))
+    import cases
+    cases.main()

@@ -1,6 +1,8 @@
 #!/usr/bin/env python3
 """The soak's judge finds what it is there to find."""
+import sys
 import unittest
+from pathlib import Path
 
 from soak import ABSENT, STALE_S, Service
 
@@ -42,4 +44,6 @@ class Judge(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    sys.path.append(str(Path(__file__).resolve().parents[2] / "lib"))
+    import cases
+    cases.main()

@@ -1,6 +1,8 @@
 #!/usr/bin/env python3
 """The judge of two datacenters finds what it is there to find."""
+import sys
 import unittest
+from pathlib import Path
 
 from truth import AWAY, CUT, DOWN, UNSURE, UP, WELL, Conditions, Timeline, judge
 
@@ -58,4 +60,6 @@ class Judge(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    sys.path.append(str(Path(__file__).resolve().parents[2] / "lib"))
+    import cases
+    cases.main()

@@ -1,6 +1,7 @@
 #include <criterion/criterion.h>
 #include <errno.h>
 #include <string.h>
+#include <sys/param.h>
 #include <xxhash.h>
 
 #include "raft/files/bytes.h"
@@ -69,7 +70,7 @@ Test(raft_identity, damage_anywhere_and_newer_formats_are_refused)
         cr_assert_eq(raft_identity_store(&disk->files, FOLDER, &sample, error), 0);
         length = disk_open_bytes(disk, PATH)->length;
         cr_assert_leq(length, sizeof(bytes));
-        memcpy(bytes, disk_open_bytes(disk, PATH)->bytes, length);
+        memcpy(bytes, disk_open_bytes(disk, PATH)->bytes, MIN(length, sizeof(bytes)));
         for (size_t bit = 0; bit < length * 8; bit++) {
                 bytes[bit / 8] ^= (uint8_t)(1u << bit % 8);
                 disk_store(disk, PATH, bytes, length);
