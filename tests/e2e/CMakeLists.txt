@@ -45,6 +45,9 @@ if(TARGET lictor)
     consul_cluster
     consul_coverage
     consul_frames
+    consul_frames_enrollment
+    consul_frames_gossip
+    consul_frames_names
     consul_methods
     consul_rpc
     subscriptions

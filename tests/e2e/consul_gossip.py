@@ -1,10 +1,14 @@
-"""Memberlist's push/pull over TCP, as values: taken from a real Consul, and told to an agent of ours."""
+"""Memberlist's push/pull over TCP and its UDP packets, as values: taken from a real Consul, and told to an agent of ours."""
 import socket
+import struct
+import zlib
 
 from consul_peer import in_background, next_value, pack, unpacker
 from lictor_e2e import PATIENCE_S
 
-PUSH_PULL, COMPRESSED = 6, 9
+PING, ACK, SUSPECT, ALIVE, DEAD, PUSH_PULL, COMPOUND, USER, COMPRESSED, CHECKSUM = 0, 2, 3, 4, 5, 6, 7, 8, 9, 12
+MEMBERLIST = {PING: "ping", ACK: "ack", SUSPECT: "suspect", ALIVE: "alive", DEAD: "dead"}
+SERF = {0: "leave", 1: "join", 3: "event", 4: "query", 5: "response"}
 LOOPBACK = "\x7f\0\0\1"
 
 
@@ -33,6 +37,36 @@ def expand(data):
     return out
 
 
+def value_of(data):
+    """Go reads bytes and texts alike."""
+    stream = unpacker()
+    stream.feed(data)
+    value = stream.unpack()
+    return {key: item.decode(errors="surrogateescape") if isinstance(item, bytes) else item for key, item in value.items()}
+
+
+def messages(packet):
+    """(kind, fields) of each message in a packet that is not encrypted. Tags and payloads are decoded."""
+    kind, rest = packet[0], packet[1:]
+    if kind == CHECKSUM:
+        assert rest[:4] == struct.pack("!I", zlib.crc32(rest[4:])), packet
+        yield from messages(rest[4:])
+    elif kind == COMPRESSED:
+        yield from messages(expand(raw(value_of(rest)["Buf"])))
+    elif kind == COMPOUND:
+        at = 1 + 2 * rest[0]
+        for size in struct.unpack_from(f"!{rest[0]}H", rest, 1):
+            yield from messages(rest[at:at + size])
+            at += size
+    else:
+        name, fields = (SERF.get(rest[0]), value_of(rest[1:])) if kind == USER else (MEMBERLIST.get(kind), value_of(rest))
+        for key in "Meta", "Payload":
+            # But for Consul's events, a byte for the type or version comes first.
+            if (data := raw(fields.get(key) or ""))[1:] and fields.get("Name") != "consul:new-leader":
+                fields[key] = value_of(data) if name == "event" else [data[0], value_of(data[1:])]
+        yield name, fields
+
+
 def read_state(link):
     """The header, the members with their tags decoded, and Serf's own state."""
     stream = unpacker()
@@ -43,9 +77,7 @@ def read_state(link):
     header = next_value(link, stream)
     members = [next_value(link, stream) for _ in range(header["Nodes"])]
     for member in members:
-        tags = unpacker()
-        tags.feed(raw(member["Meta"])[1:])
-        member["Meta"] = tags.unpack()
+        member["Meta"] = value_of(raw(member["Meta"])[1:])
     return {"header": header, "members": members, "serf": [next_value(link, stream), next_value(link, stream)]}
 
 
@@ -63,12 +95,12 @@ def capture(consul, pool):
             return read_state(link)
 
 
-def tell(agent, pool, state, gossip_port, server_port):
+def tell(agent, pool, state, gossip_port, server_port, host=LOOPBACK):
     """The agent's answer to a state, whose one member gets ports that the test holds."""
     member, = state["members"]
     tags = {**member["Meta"], **{name: str(port) for name, port in (("port", server_port), ("wan_join_port", gossip_port))
                                  if name in member["Meta"]}}
-    member = {**member, "Addr": LOOPBACK, "Port": gossip_port, "Meta": b"\xff" + pack(tags)}
+    member = {**member, "Addr": host, "Port": gossip_port, "Meta": b"\xff" + pack(tags)}
     serf = b"".join(map(pack, state["serf"]))
     address = agent.config.get(f"serf_{pool}", "127.0.0.1"), agent.config["ports"][f"serf_{pool}"]
     with socket.create_connection(address, PATIENCE_S) as link:

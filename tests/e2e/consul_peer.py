@@ -11,7 +11,7 @@ import threading
 import unittest
 import zlib
 
-from consul_rpc import ACK, DATA, HEAD, PING, SYN, WINDOW, Session, frame, msgpack
+from consul_rpc import ACK, DATA, HEAD, PING, SYN, WINDOW, Closed, Session, frame, msgpack
 from grpc_client import Proxy, decode, encode, grpc
 from lictor_e2e import DIES_WITH_TEST, PATIENCE_S, Agent, eventually
 
@@ -66,7 +66,7 @@ def read_body(method, body):
 def in_background(function, *args):
     """A peer that hangs up ends the thread quietly."""
     def run():
-        with contextlib.suppress(OSError, EOFError):
+        with contextlib.suppress(OSError, EOFError, Closed):
             function(*args)
     threading.Thread(target=run, daemon=True).start()
 
@@ -176,6 +176,7 @@ class ServerPort:
         for proxy, channel in self.channels.values():
             channel.close()
             proxy.close()
+        self.channels.clear()
 
 
 def ask(agent, method, args):

@@ -12,7 +12,7 @@ import subprocess
 import tempfile
 import threading
 
-from consul_peer import STORED, in_background, unpacker
+from consul_peer import AUTO_CONFIG, STORED, in_background, unpacker
 from lictor_e2e import eventually
 
 UUID = re.compile(r"[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}")
@@ -23,6 +23,9 @@ BLOCKING = "MinQueryIndex", "MaxQueryTime"
 VOLATILE = re.compile(r".*Index|Hash|ETag|LastContact|SerialNumber|LastTerm|index|lastcontact")
 # Where events of subscriptions have Raft's indexes, by the last numbers of the path of fields.
 EVENT_INDEXES = (10, 2, 1, 7), (10, 2, 2, 10), (10, 2, 3, 11)
+AUTO_CONFIG_CSR = 7
+# Where its reply has serial numbers, times and indexes.
+AUTO_CONFIG_VOLATILE = (2, 3, 3), (2, 3, 6), (2, 3, 7), (2, 3, 16), (2, 4), (3, 8), (3, 9), (3, 11)
 
 
 def openssl(*words, given):
@@ -43,7 +46,8 @@ def describe(pem, label):
     if not label.startswith("CERTIFICATE"):
         return f"<{label}>"
     text = openssl(*(("req", "-verify") if "REQUEST" in label else ("x509",)), "-noout", "-text", given=pem)
-    facts = re.findall(r"P-\d+|URI:[^,\s]+|DNS:[^,\s]+|CA:[A-Z]+|Certificate Sign|(?:Client|Server) Authentication", text)
+    facts = re.findall(r"P-\d+|URI:[^,\s]+|DNS:[^,\s]+|CA:(?:TRUE|FALSE)|Certificate Sign|(?:Client|Server) Authentication",
+                       text)
     return f"<{label} {', '.join(sorted(facts))}>"
 
 
@@ -180,6 +184,12 @@ class Answers(Recording):
             if not (before and before[-1]["answer"] == answer and not self.test and not is_change(method)):
                 self.add(step=self.step, **call, answer=answer)
 
+    def has_taken(self, method, texts):
+        """Whether the agent has made a call that Consul took without an error, with those texts in its arguments."""
+        with self.changed:
+            return any(line.get("method") == method and (self.live or id(line) in self.used) and not line["answer"][0]
+                       and all(text in json.dumps(line["args"]) for text in texts) for line in self.lines)
+
     def recorded(self, method, args, via):
         lines = self.by_key[self.key(self.test, method, args, via)]
         if not lines and not (isinstance(args, dict) and args.get("MinQueryIndex")):
@@ -228,16 +238,34 @@ class Answers(Recording):
             uses = ("basicConstraints=critical,CA:TRUE\nkeyUsage=keyCertSign" if "CA:TRUE" in describe(found[0], found[1])
                     else "extendedKeyUsage=serverAuth,clientAuth")
             words = ["x509", "-req", "-days", "30", "-copy_extensions", "copy"]
+            issuer = openssl("x509", "-noout", "-issuer_hash", given=found[0])
+            authority, = (line["value"] for line in self.lines if line.get("note") in ("authority", "next authority")
+                          and openssl("x509", "-noout", "-subject_hash", given=line["value"]["CA"]) == issuer)
             with tempfile.TemporaryDirectory() as folder:
-                for option, text in {**self.note("authority", None), "extfile": uses}.items():
+                for option, text in {**authority, "extfile": uses}.items():
                     words += f"-{option}", f"{folder}/{option}"
                     with open(words[-1], "w", encoding="ascii") as file:
                         file.write(text)
-                return openssl(*words, given=args["CSR"]).strip()
-        if "CSR" not in recorded_args:
+                return openssl(*words, given=request_in(args)).strip()
+        if not request_in(recorded_args):
             return body
-        old_key = openssl("req", "-noout", "-pubkey", given=recorded_args["CSR"])
+        old_key = openssl("req", "-noout", "-pubkey", given=request_in(recorded_args))
         return each_text(body, lambda text: PEM.sub(reissue, text))
+
+
+def request_in(args):
+    """The request for a certificate among the arguments of a call."""
+    if isinstance(args, list):
+        return dict(args).get(AUTO_CONFIG_CSR)
+    return args.get("CSR") if isinstance(args, dict) else None
+
+
+def without_volatile(message, path=()):
+    """A reply of auto_config, with only the type of what differs from run to run."""
+    if not isinstance(message, list):
+        return message
+    return [[number, f"<{type(item).__name__}>" if (*path, number) in AUTO_CONFIG_VOLATILE
+             else without_volatile(item, (*path, number))] for number, item in message]
 
 
 def is_news(line, beyond):
@@ -281,7 +309,7 @@ class Calls(Recording):
             args = {**args, "MinQueryIndex": 0}
         error, body = answer = self.server.ask(method, args, via)
         body = steady(self.without_archive(body, is_reply=True))
-        return answer, [error, self.comparable(body, () if method.startswith("AutoConfig") and not error else None)]
+        return answer, [error, self.comparable(without_volatile(body) if method == AUTO_CONFIG and not error else body)]
 
     def shown(self, reply):
         return {"message": self.comparable(steady(reply["message"]), ())} if "message" in reply else self.comparable(reply)
@@ -298,6 +326,9 @@ class Calls(Recording):
         return answer
 
     def call(self, path, args, via):
+        if args["metadata"].get("min-query-index", "0") != "0":
+            list(self.server.call(path, args, via))
+            args = {**args, "metadata": {**args["metadata"], "min-query-index": "0"}}
         with self.changed:
             number, replies = next(self.numbers), self.server.call(path, args, via)
             self.add(stream=number, via=via, method=path, args=args)

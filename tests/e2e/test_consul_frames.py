@@ -3,68 +3,20 @@
 
 OurAgents runs it on an agent of ours, whose server is the recording of Consul's. TheirAgents sends a server of ours the
 calls that Consul's agent made for it. With LICTOR_CONSUL and LICTOR_RECORD=1 the recordings are made anew."""
+import base64
 import json
-import socket
-import ssl
-import uuid
+import time
 
-import consul_gossip
-from certificates import CA, CLIENT, SERVER, context
-from consul_peer import RECORDS, Consul, ServerPort, Tap
-from consul_recording import Answers, Calls, openssl
+from certificates import CLIENT, SERVER
+from consul_peer import RECORDS, Consul
+from consul_recording import openssl
+from consul_replay import ACL, APP, KEY, KEYED, ROOT, OurServer, Replay, TheirServer, client, settings
 from followed import exchange, put_instance
-from lictor_e2e import Agent, TestCase, eventually, free_port, main
+from lictor_e2e import eventually, free_port, main
 from test_config_entries import RECORDING, await_mesh, steady
-from test_follow_consul import DNS, said
-
-ROOT, APP, CLUSTER = (f"{n:08}-6f0e-4b7e-8d55-6a1f6a0b0a01" for n in (1, 2, 3))
-ACL = {"enabled": True, "default_policy": "deny", "enable_token_replication": True,
-       "tokens": {"initial_management": ROOT, "default": ROOT, "agent": ROOT, "replication": ROOT,
-                  "agent_recovery": "recovery"}}
-# A recorded member answers no probes.
-PATIENT = {"probe_interval": "10h"}
 
 
-def settings(name, secure=None, **more):
-    return {"node_name": name, "node_id": str(uuid.uuid5(uuid.NAMESPACE_DNS, name)), "primary_datacenter": "dc1",
-            "leave_on_terminate": False, "gossip_lan": PATIENT, "gossip_wan": PATIENT, "disable_coordinates": True,
-            **({"acl": ACL, "tls": secure.strict()} if secure else {}), **more}
-
-
-def client(secure=None, **more):
-    return settings("edge", secure, server=False, bootstrap=False, **more)
-
-
-def server_context():
-    made = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-    made.load_cert_chain(SERVER.cert, SERVER.key)
-    made.load_verify_locations(CA.cert)
-    made.verify_mode = ssl.CERT_REQUIRED
-    return half_closing(made)
-
-
-def half_closing(made):
-    made.options |= getattr(ssl, "OP_IGNORE_UNEXPECTED_EOF", 0)
-    return made
-
-
-def authority(key=None):
-    return {"enabled": True, "ca_config": {"cluster_id": CLUSTER, "root_cert_ttl": "876000h",
-                                           **({"private_key": key} if key else {})}}
-
-
-class Scenarios(TestCase):
-    """self.agent is the client or the secondary; step() separates what must not overtake."""
-
-    def ask(self, method, path, body=None, status=200):
-        self.step()
-        found, value, _headers = self.agent.request(method, "/v1/" + path, body)
-        self.assertEqual(found, status, (path, value))
-        return value
-
-    def comes_to(self, status, path):
-        self.assertTrue(eventually(lambda: self.agent.get("/v1/" + path)[0] == status, pause_s=0.1), path)
-
+class Scenarios(Replay):
     def catalog(self):
         self.comes_to(200, "acl/token/self")
         self.step()
@@ -109,12 +61,12 @@ class Scenarios(TestCase):
         self.ask("DELETE", "acl/token/" + token["AccessorID"])
 
     def mesh(self):
-        """The steps of test_config_entries.py that Consul does not refuse."""
+        """The steps of test_config_entries.py."""
         self.comes_to(200, "config/mesh")
         self.step()
         await_mesh(self.agent)
         with open(RECORDING, encoding="utf-8") as file:
-            for step in filter(lambda step: step["answer"][0] == 200, map(json.loads, file)):
+            for step in map(json.loads, file):
                 self.step()
                 self.assertEqual(steady(list(self.agent.request(*step["ask"])[:2])), step["answer"], step["ask"])
 
@@ -138,73 +90,113 @@ class Scenarios(TestCase):
         self.ask("DELETE", "acl/token/" + token["AccessorID"])
         self.comes_to(403, "acl/token/self?token=" + APP)
 
-    def held_port(self):
-        link = self.enterContext(socket.socket(socket.AF_INET, socket.SOCK_DGRAM))
-        link.bind(("127.0.0.1", free_port()))
-        return link.getsockname()[1]
+    def other_datacenter(self):
+        """Consul subscribes for these reads."""
+        self.comes_to(200, "catalog/nodes?dc=dc1")
+        path, index = "/v1/health/service/web?dc=dc1&index=", 1
+        for verb, more in ("register", {"Address": "10.0.0.2", "Service": {"Service": "web"}}), ("deregister", {}):
+            self.ask("PUT", "catalog/" + verb, {"Datacenter": "dc1", "Node": "n", **more})
+            _status, rows, headers = self.agent.request("GET", f"{path}{index}")
+            self.assertEqual([row["Node"]["Address"] for row in rows], ["10.0.0.2"] if more else [])
+            index = headers["X-Consul-Index"]
 
-    def start_alone(self, agent):
-        agent.is_ready = lambda: self.listens(agent)
-        self.agent = self.enterContext(agent)
+    def keyring(self):
+        def keys():
+            return [(pool["WAN"], pool["Keys"], pool["PrimaryKeys"]) for pool in self.ask("GET", "operator/keyring")]
+        new = base64.b64encode(bytes(range(1, 33))).decode()
+        self.comes_to(200, "acl/token/self")
+        self.assertEqual(keys(), [(wan, {KEY: 1}, {KEY: 1}) for wan in (True, False)])
+        self.ask("GET", "operator/keyring?token=anonymous", status=403)
+        self.assertIn("not in the keyring", self.ask("PUT", "operator/keyring", {"Key": new}, status=500))
+        for method, key in ("POST", new), ("PUT", new), ("DELETE", KEY):
+            self.ask(method, "operator/keyring?relay-factor=1", {"Key": key})
+        self.assertEqual(keys(), [(wan, {new: 1}, {new: 1}) for wan in (True, False)])
+        self.assertEqual([pool["WAN"] for pool in self.ask("GET", "operator/keyring?local-only=true")], [False])
 
-    @staticmethod
-    def listens(agent):
-        assert agent.process.poll() is None, agent.log()
-        try:
-            return agent.get("/v1/agent/version")
-        except OSError:
-            return False
+    def proxy(self):
+        def comes_to_have(config, upstream):
+            def now():
+                proxy = self.agent.get("/v1/agent/service/shop-proxy")[1]["Proxy"]
+                return proxy["Config"], proxy["Upstreams"][0].get("Config", {}).get("protocol")
+            eventually(lambda: now() == (config, upstream))
+            self.assertEqual(now(), (config, upstream))
+        self.comes_to(200, "config/mesh")
+        self.ask("PUT", "config", {"Kind": "proxy-defaults", "Name": "global", "Config": {"all": "a"}})
+        self.ask("PUT", "config", {"Kind": "service-defaults", "Name": "db", "Protocol": "http"})
+        self.ask("PUT", "agent/service/register", {"Name": "shop-proxy", "Kind": "connect-proxy", "Port": 1, "Proxy": {
+            "DestinationServiceName": "shop", "Config": {"own": 1},
+            "Upstreams": [{"DestinationName": "db", "LocalBindPort": 2}]}})
+        comes_to_have({"own": 1, "all": "a"}, "http")
+        self.ask("PUT", "config", {"Kind": "service-defaults", "Name": "shop", "Protocol": "grpc"})
+        comes_to_have({"own": 1, "all": "a", "protocol": "grpc"}, "http")
+        self.ask("DELETE", "config/service-defaults/shop")
+        comes_to_have({"own": 1, "all": "a"}, "http")
 
-    def play(self, scenario):
-        scenario()
-        if RECORDS:
-            self.recording.save()
 
-
-class OurAgents(Scenarios):
-    def begin(self, name, ours, secure=None, pool="lan", **more):
-        key = RECORDS and openssl("ecparam", "-genkey", "-noout", "-name", "prime256v1", given="")
-        self.consul = RECORDS and self.enterContext(Consul(settings("main", secure, connect=authority(key), **more)))
-        live = RECORDS and ServerPort(self.consul, half_closing(context(SERVER)))
-        self.recording = Answers("to-" + name, live)
-        if RECORDS:
-            self.addCleanup(live.close)
-            assert eventually(lambda: self.consul.get("/v1/agent/connect/ca/leaf/first")[0] == 200)
-            self.recording.note("authority", lambda: {
-                "CAkey": key, "CA": self.consul.get("/v1/connect/ca/roots")[1]["Roots"][0]["RootCert"]})
-        self.port = free_port()
-        self.addCleanup(Tap("127.0.0.1", self.port, Leader(self.recording, self.port), server_context()).close)
-        self.addCleanup(self.recording.close)
-        self.start_alone(Agent(ours))
-        state = self.recording.note("gossip", lambda: consul_gossip.capture(self.consul, pool))
-        consul_gossip.tell(self.agent, pool, state, self.held_port(), self.port)
-
-    def step(self):
-        self.recording.advance()
-
-    def same(self, path):
+class OurAgents(Scenarios, TheirServer):
+    def lax(self):
+        """The server denies, and the client has ACLs off."""
+        root = "?token=" + ROOT
+        self.comes_to(200, "catalog/nodes" + root)
         self.step()
-        self.assertEqual(list(self.agent.get("/v1/" + path)), self.recording.note(
-            path, lambda: list(self.consul.get("/v1/" + path))), self.recording.strangers)
+        if RECORDS:
+            self.consul.put("/v1/acl/policy", {"Name": "web", "Rules": """
+                service "web" { policy = "write" } node_prefix "" { policy = "read" }"""})
+            self.consul.put("/v1/acl/token", {"SecretID": APP, "Policies": [{"Name": "web"}]})
+            for number, service in enumerate(("web", "db"), 1):
+                put_instance(self.consul, service, service, f"10.0.0.{number}")
+            for name, token in ("lent", ROOT), ("plain", ""):
+                self.consul.request("POST", "/v1/query", {"Name": name, "Token": token, "Service": {"Service": "db"}})
+        for name, found in ("web.service", ["10.0.0.1"]), ("lent.query", ["10.0.0.2"]), ("plain.query", []), ("db.service", []):
+            answer = self.agent.dig_until(found, name + ".consul")
+            self.assertEqual((answer.status, answer.data), ("NOERROR" if found else "NXDOMAIN", found), name)
+        self.assertEqual(self.ask("PUT", "event/fire/e?token=anonymous", status=403), "Permission denied")
+        self.ask("PUT", "event/fire/e" + root)
+        self.ask("GET", "operator/keyring?token=anonymous", status=403)
+        self.ask("PUT", "agent/service/register?token=" + APP, {"Name": "web"})
+        self.has_called("Catalog.Register", APP, '"web"')
 
-    def names(self):
-        """The agent's answers are those that Consul's DNS gave after each change."""
-        questions = [(name + ".consul", kind) for name, kind in (
-            ("web.service", "A"), ("web.service", "SRV"), ("v1.web.service", "A"), ("db.service", "AAAA"), ("n1.node", "TXT"),
-            ("ext.service", "SRV"), ("web.connect", "SRV"), ("db.connect", "SRV"), ("web.virtual", "A"))]
-        for number, changes in enumerate((
-                [("web", "n1", "10.0.0.1", "passing", {"Tags": ["v1"], "Weights": {"Passing": 5, "Warning": 2}}),
-                 ("web", "n2", "10.0.0.2", "warning", {"Address": "10.0.1.2"}), ("ext", "n4", "host.example", "passing", {}),
-                 ("db", "n2", "10.0.0.2", "passing", {"Address": "fd00::7", "Connect": {"Native": True}}),
-                 ("proxy", "n1", "10.0.0.1", "passing", {"Kind": "connect-proxy", "Proxy": {"DestinationServiceName": "web"}})],
-                [("web", "n1", "10.0.0.11", "critical", {})], [("web", "n9", "10.0.0.9", "passing", {})])):
-            self.step()
-            for *instance, fields in changes if RECORDS else ():
-                put_instance(self.consul, *instance, **fields)
-            for question in questions:
-                expected = self.recording.note(f"{number} {question}", lambda q=question: json.dumps(said(self.consul, *q)))
-                eventually(lambda q=question, e=expected: json.dumps(said(self.agent, *q)) == e)
-                self.assertEqual(json.dumps(said(self.agent, *question)), expected, self.recording.strangers)
+    def peering(self):
+        self.comes_to(200, "peerings")
+        exporter = RECORDS and Consul(settings("far", datacenter="a", primary_datacenter="a"))
+        if RECORDS:
+            exporter.config["ports"]["grpc_tls"] = free_port()
+            put_instance(self.enterContext(exporter), "web", "n1", "10.0.0.1", Meta={"k": "v"}, Tags=["t"])
+            assert eventually(lambda: exporter.request("POST", "/v1/peering/token", {"PeerName": "b"})[0] == 200)
+            exporter.put("/v1/config", {"Kind": "exported-services", "Name": "default",
+                                        "Services": [{"Name": "web", "Consumers": [{"Peer": "b"}]}]})
+        token = self.recording.note("token", lambda: exporter.request("POST", "/v1/peering/token", {"PeerName": "b"})[1])
+        self.assertEqual(self.ask("POST", "peering/establish", {"PeerName": "a", "Meta": {"k": "v"}, **token}), {})
+        ours = self.ask("POST", "peering/token", {"PeerName": "c"})["PeeringToken"]
+        self.assertIn("EstablishmentSecret", json.loads(base64.b64decode(ours)))
+        if RECORDS:
+            assert eventually(lambda: self.consul.get("/v1/health/service/web?peer=a")[1])
+            time.sleep(2)  # a peering shows the time of its last message
+        for path in "peerings", "peering/a", "health/service/web?peer=a", "internal/ui/services?filter=Service.Service==web":
+            self.same(path)
+        self.assertEqual(self.ask("GET", "internal/ui/nodes")[-1]["PeerName"], "a")
+        self.ask("DELETE", "peering/a")
+        self.comes_to(404, "peering/a")
+
+    def test_a_client_without_acls(self):
+        self.begin("lax", client(acl={"enabled": False, "tokens": {"agent": ROOT, "default": APP}}), acl=ACL)
+        self.play(self.lax)
+
+    def test_a_peering(self):
+        self.begin("peering", client())
+        self.play(self.peering)
+
+    def test_the_keyring(self):
+        self.begin("keyring", client(acl=ACL, **KEYED), acl=ACL, **KEYED)
+        self.play(self.keyring)
+
+    def test_the_defaults_of_a_proxy(self):
+        self.begin("proxy", client())
+        self.play(self.proxy)
+
+    def test_blocking_reads_from_another_datacenter(self):
+        self.begin("far", settings("second", datacenter="dc2"), pool="wan")
+        self.play(self.other_datacenter)
 
     def test_a_client_with_acls_and_tls(self):
         self.begin("client", client(CLIENT), SERVER)
@@ -218,50 +210,22 @@ class OurAgents(Scenarios):
         self.begin("secondary", settings("second", datacenter="dc2", acl=ACL), pool="wan", acl=ACL)
         self.play(self.secondary)
 
-    def test_names_by_streams(self):
-        self.begin("streams", client(**DNS), **DNS)
-        self.play(self.names)
 
-    def test_names_by_blocking_calls(self):
-        self.begin("blocking", client(**DNS), **DNS, rpc={"enable_streaming": False}, use_streaming_backend=False)
-        self.play(self.names)
+class TheirAgents(Scenarios, OurServer):
+    def test_the_keyring(self):
+        def scenario():
+            self.start_alone(Consul(client(acl=ACL, **KEYED)))
+            self.introduce()
+            self.keyring()
+        self.prepare("keyring", acl=ACL, **KEYED)
+        self.serve_apart()
+        self.play(scenario)
 
+    def test_the_defaults_of_a_proxy(self):
+        self.run_both("proxy", self.proxy, client())
 
-class Leader:
-    """Consul's server, which names the tap as the leader: agents open their streams there."""
-
-    def __init__(self, recording, port):
-        self.recording, self.call, self.address = recording, recording.call, f"127.0.0.1:{port}"
-
-    def ask(self, method, args, via):
-        error, body = self.recording.ask(method, args, via)
-        return error, self.address if method == "Status.Leader" and body else body
-
-
-class TheirAgents(Scenarios):
-    def run_both(self, name, scenario, theirs, secure=None, pool="lan", **more):
-        self.server = Agent(settings("main", secure, connect=authority(), **more))
-        port = ServerPort(self.server, half_closing(context(SERVER)))
-        self.addCleanup(port.close)
-        self.recording = Calls("from-" + name, RECORDS, port, self.server.config["ports"])
-        self.addCleanup(Tap.before(self.server, pool, "127.0.0.2", self.recording, tls=server_context()).close)
-        self.enterContext(self.server)
-        if RECORDS:
-            self.start_alone(Consul(theirs))
-        state = self.recording.note("gossip", lambda: consul_gossip.capture(self.agent, pool))
-        if RECORDS:
-            consul_gossip.join(self.agent, pool, "127.0.0.2", self.server.config["ports"]["serf_" + pool])
-            self.play(scenario)
-            return
-        consul_gossip.tell(self.server, pool, state, self.held_port(), self.held_port())
-        for where, now, recorded in self.recording.replay():
-            self.assertEqual(now, recorded, where)
-
-    def step(self):
-        pass
-
-    def same(self, path):
-        self.assertEqual(self.agent.get("/v1/" + path)[0], self.server.get("/v1/" + path)[0], path)
+    def test_blocking_reads_from_another_datacenter(self):
+        self.run_both("far", self.other_datacenter, settings("second", datacenter="dc2"), pool="wan")
 
     def test_a_client_with_acls_and_tls(self):
         self.run_both("client", self.catalog, client(CLIENT), SERVER)
