@@ -43,8 +43,8 @@ class PythonConsul(TestCase):
             "web", service_id="web1", address="10.0.0.1", port=80, tags=["v1"],
             check=consul.Check.ttl("60s")))
         self.assertEqual(agent.services()["web1"]["Tags"], ["v1"])
-        # It knows an older API here: updates and removals with GET, which is no longer taken.
-        self.assertFalse(agent.check.ttl_pass("service:web1"))
+        # Before 1.0 it knows an older API here: updates and removals with GET, which is no longer taken.
+        self.assertEqual(agent.check.ttl_pass("service:web1"), not consul.__version__.startswith("0."))
         self.agent.put("/v1/agent/check/pass/service:web1")
         self.assertEqual(agent.checks()["service:web1"]["Status"], "passing")
         self.assertTrue(agent.check.register("disk", consul.Check.ttl("60s"), check_id="disk"))

@@ -82,7 +82,7 @@ class Client(TestCase):
             self.assertEqual({s["ID"] for s in c.session.list()[1]}, {first, second})
             self.assertEqual({s["ID"] for s in c.session.node("node1")[1]}, {first, second})
             self.assertEqual(c.session.renew(first)["ID"], first)
-            with self.assertRaises(consul.base.NotFound):
+            with self.assertRaises(consul.NotFound):
                 c.session.renew("11111111-2222-3333-4444-555555555555")
             self.assertTrue(c.kv.put("lock", "1", acquire=first))
             self.assertFalse(c.kv.put("lock", "2", acquire=second))

@@ -22,7 +22,8 @@ struct fixture {
         uv_timer_t later;
         struct http_request *waiting;
         unsigned cancelled;
-        unsigned part, ended; // of a stream
+        unsigned part, ended;   // of a stream
+        bool continues_by_hand; /* no timer continues a stream */
 };
 
 static void answer_hello(struct http_request *request, void *app)
@@ -132,7 +133,8 @@ static void answer_stream(struct http_request *request, void *app)
 
         f->part = 0;
         f->waiting = request;
-        uv_timer_start(&f->later, on_more, 5, 0);
+        if (!f->continues_by_hand)
+                uv_timer_start(&f->later, on_more, 5, 0);
         http_reply_stream(request, 200, "text/plain", read_parts, end_parts, f);
 }
 
@@ -491,13 +493,13 @@ Test(http_server, a_stream_goes_on_as_its_client_sends_something)
         int fd;
 
         start(&f, &config);
+        f.continues_by_hand = true;
         connect_to(&f, &fd, "");
         while (http_server_connections(f.server) == 0)
                 uv_run(&f.loop, UV_RUN_ONCE);
         cr_assert_gt(send(fd, question, sizeof(question) - 1, 0), 0);
         while (f.part == 0)
                 uv_run(&f.loop, UV_RUN_ONCE);
-        uv_timer_stop(&f.later);
         // In one turn there may be more to read and the client sends; but there is nothing yet.
         cr_assert_eq(send(fd, "G", 1, 0), 1);
         uv_prepare_init(&f.loop, &prepare);

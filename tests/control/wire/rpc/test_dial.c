@@ -3,6 +3,7 @@
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #include "control/wire/rpc/dial.h"
 
@@ -149,6 +150,15 @@ Test(dial, what_is_no_address_is_not_begun)
         cr_expect_eq(c.called, 0);
 }
 
+static bool can_bind_without_a_port(void)
+{
+        const int fd = socket(AF_INET, SOCK_STREAM, 0), on = 1;
+        const bool can = setsockopt(fd, IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT, &on, sizeof(on)) == 0;
+
+        close(fd);
+        return can;
+}
+
 // Nothing is connected: the destinations are only looked at.
 Test(dial, a_source_is_bound_only_where_it_can_reach_the_server)
 {
@@ -166,6 +176,8 @@ Test(dial, a_source_is_bound_only_where_it_can_reach_the_server)
         };
         uv_loop_t loop;
 
+        if (!can_bind_without_a_port())
+                cr_skip_test("IP_BIND_ADDRESS_NO_PORT is unknown here, as under qemu-user");
         cr_assert_eq(uv_loop_init(&loop), 0);
         for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
                 struct sockaddr_storage to;
