@@ -2,6 +2,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
+#include <spawn.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -19,6 +20,18 @@ struct run {
         size_t length;
         int64_t exit_status;
 };
+
+// qemu-user turns vfork into fork, so posix_spawn() returns before its child has done anything.
+static void need_vfork(void)
+{
+        char *const argv[] = {"/no/such", NULL};
+        pid_t pid;
+
+        if (posix_spawn(&pid, argv[0], NULL, NULL, argv, environ) == 0)
+                cr_skip_test("vfork does not wait here, as under qemu-user");
+}
+
+TestSuite(process, .init = need_vfork);
 
 static void keep_output(void *arg, const char *bytes, size_t len)
 {

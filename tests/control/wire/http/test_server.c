@@ -22,8 +22,8 @@ struct fixture {
         uv_timer_t later;
         struct http_request *waiting;
         unsigned cancelled;
-        unsigned part, ended;   // of a stream
-        bool continues_by_hand; /* no timer continues a stream */
+        unsigned part, ended; // of a stream
+        bool by_hand;         /* the test goes on with a waiting request, not a timer */
 };
 
 static void answer_hello(struct http_request *request, void *app)
@@ -80,7 +80,8 @@ static void answer_later(struct http_request *request, void *app)
         struct fixture *f = app;
 
         f->waiting = request;
-        uv_timer_start(&f->later, on_later, 5, 0);
+        if (!f->by_hand)
+                uv_timer_start(&f->later, on_later, 5, 0);
 }
 
 static void on_cancel(void *arg)
@@ -133,7 +134,7 @@ static void answer_stream(struct http_request *request, void *app)
 
         f->part = 0;
         f->waiting = request;
-        if (!f->continues_by_hand)
+        if (!f->by_hand)
                 uv_timer_start(&f->later, on_more, 5, 0);
         http_reply_stream(request, 200, "text/plain", read_parts, end_parts, f);
 }
@@ -493,7 +494,7 @@ Test(http_server, a_stream_goes_on_as_its_client_sends_something)
         int fd;
 
         start(&f, &config);
-        f.continues_by_hand = true;
+        f.by_hand = true;
         connect_to(&f, &fd, "");
         while (http_server_connections(f.server) == 0)
                 uv_run(&f.loop, UV_RUN_ONCE);
@@ -634,6 +635,7 @@ Test(http_server, an_answer_that_comes_as_the_connection_seems_idle_is_sent)
         int fd;
 
         start(&f, &config);
+        f.by_hand = true;
         connect_to(&f, &fd, "GET /later HTTP/1.1\r\nHost: t\r\n\r\n");
         while (f.waiting == NULL)
                 uv_run(&f.loop, UV_RUN_ONCE);
