@@ -112,8 +112,8 @@ Test(leader, a_session_ends_after_twice_its_ttl)
 
         start(&b);
         leader_set(b.leader, true);
-        make_session(&b, S1, "20ms", 0);
         make_session(&b, S2, "", 0);
+        make_session(&b, S1, "20ms", 0);
         cr_expect_geq(wait_for_end(&b, S1), 40);
         cr_expect_not_null(store_session_get(b.store, S2), "one without TTL stays");
         stop(&b);
