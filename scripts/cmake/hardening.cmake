@@ -4,7 +4,11 @@
 include(CheckCCompilerFlag)
 include(CheckCSourceCompiles)
 
-set(lictor_hardening -fstack-protector-strong)
+# AddressSanitizer guards the stack itself, and with a canary gcc misaligns the frames that it moves.
+set(lictor_hardening "")
+if(NOT LICTOR_SANITIZE MATCHES address)
+  set(lictor_hardening -fstack-protector-strong)
+endif()
 set(lictor_hardening_link LINKER:-z,relro,-z,now)
 
 # Each of these exists only for some processors or compilers; clang merely warns of the others.
