@@ -74,7 +74,10 @@ function(lictor_late_prototypes source prefix)
     string(APPEND header "#define PROTOTYPE_${function} ${result}${function}(${parameters})\n"
       "#define ARGUMENTS_${function} (${arguments})\n")
   endforeach()
-  file(CONFIGURE OUTPUT ${stem}_prototypes.h CONTENT "${header}" @ONLY)
+  # A declaration cannot stand in parentheses.
+  set(check "(bugprone-macro-parentheses)")
+  file(CONFIGURE OUTPUT ${stem}_prototypes.h @ONLY
+    CONTENT "// NOLINTBEGIN${check}\n${header}// NOLINTEND${check}\n")
   set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${source} ${${prefix}_LINK_LIBRARIES})
 endfunction()
 
