@@ -19,6 +19,12 @@ foreach(folder IN ITEMS base config state wire dns local gossip cluster agent ap
 endforeach()
 get_property(objects GLOBAL PROPERTY lictor_modules_control)
 
+# What every core builds on, for tests and benchmarks of one: they then need no build of the rest.
+add_library(lictor-cores STATIC EXCLUDE_FROM_ALL)
+set_target_properties(lictor-cores PROPERTIES LINKER_LANGUAGE C)
+target_link_libraries(lictor-cores PUBLIC
+  ct_bytes ct_msgpack ct_btree ct_text ct_pattern ct_json ct_filter ct_protobuf ct_records ct_record_json ct_store)
+
 # Everything but main(), for the program and the tests alike.
 if(objects)
   add_library(lictor-control STATIC)

@@ -1,7 +1,7 @@
 #include <stdlib.h>
 
 #include "control/cli/cli.h"
-#include "control/cli/secret_arguments.h"
+#include "control/cli/common/secret_arguments.h"
 
 int main(int argc, char *argv[])
 {

@@ -1,5 +1,5 @@
 # Cores first, then shells; each module's folder lists its own files.
-set(modules table dns guard packet capture plane virtio memif cpus handover port worker runtime beat probe reflect)
+set(modules table dns guard packet capture plane virtio memif cpus port worker runtime heartbeat probe reflect)
 foreach(module IN LISTS modules)
   add_subdirectory(${module})
 endforeach()

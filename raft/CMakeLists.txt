@@ -47,7 +47,7 @@ lictor_shell(raft_node DEPENDS raft_core raft_transport raft_wal raft_snapshot P
   node/node_id.c
   node/peers.c
   node/recover.c
-  node/room.c
+  node/disk_space.c
   node/round_trips.c
   node/salvage.c
   node/short_slice.c

@@ -11,37 +11,41 @@ if(LICTOR_HAS_MOLD)
 endif()
 add_link_options(-fno-lto)
 
-foreach(module table dns guard packet capture plane virtio memif cpus port worker runtime beat probe reflect)
+foreach(module table dns guard packet capture plane virtio memif cpus port worker runtime heartbeat probe reflect)
   add_subdirectory(dataplane/${module})
 endforeach()
 add_subdirectory(raft)
 foreach(module
+  base/btree
   base/bytes
-  base/late
+  base/dlopen
+  base/filter
+  base/hosts
+  base/json
   base/log
-  base/names
-  base/pack
+  base/msgpack
   base/pattern
   base/process
+  base/protobuf
   base/text
   config
   state/acl
+  state/acl/methods
   state/fsm
   state/mesh
   state/query
   state/store
   state/summary
-  state/tokens
-  wire/consul
-  wire/grpc
+  wire/consul_codec
+  wire/consul_rpc
   wire/http
+  wire/http_client
   wire/relay
-  wire/rpc
+  wire/server_port
   wire/tls
   wire/yamux
   dns
   dns/publisher
-  local/ask
   local/checks
   local/event
   local/exec
@@ -51,16 +55,17 @@ foreach(module
   gossip
   gossip/member
   gossip/pool
-  cluster/authority
-  cluster/follow
+  cluster/ca
+  cluster/consul_client
+  cluster/consul_mirror
+  cluster/feed
   cluster/leader
   cluster/loads
   cluster/server
   cluster/snapshot
   cluster/subscribe
-  cluster/upstream
   agent/doctor
-  agent/health
+  agent/lb_health
   agent/limits
   api
   start

@@ -6,8 +6,8 @@
 #include <time.h>
 
 #include "control/base/bytes/memory.h"
-#include "tests/control/gossip/shared_table.h"
 #include "tests/control/gossip/sim.h"
+#include "tests/control/gossip/swim/shared_table.h"
 
 /*
  * Groups of the program's own gossip state machine on simulated time: how fast a killed node is

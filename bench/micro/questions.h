@@ -8,8 +8,8 @@
 #include <string.h>
 
 #include "bench/micro/cycles.h"
+#include "dataplane/dns/compile/dns_compile.h"
 #include "dataplane/dns/dns_burst.h"
-#include "dataplane/dns/dns_compile.h"
 #include "dataplane/table/svc_reader.h"
 #include "lictor/bytes.h"
 

@@ -5,7 +5,7 @@
 // Four instances of services a node, one check each, spread over services of a hundred instances.
 
 #include "control/base/bytes/memory.h"
-#include "control/base/bytes/msgpack.h"
+#include "control/base/msgpack/msgpack.h"
 #include "control/state/store/store_write.h"
 #include <malloc.h>
 #include <pthread.h>

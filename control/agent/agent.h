@@ -13,8 +13,8 @@
 
 #include "control/base/log/log.h"
 #include "control/config/config.h"
-#include "control/local/ask/ask.h"
 #include "control/local/services/local_catalog.h"
+#include "control/wire/http_client/client.h"
 
 struct store;
 struct tokens;

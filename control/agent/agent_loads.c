@@ -5,8 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "control/agent/remote.h"
-#include "control/agent/rights/rights.h"
+#include "control/agent/acl/caller.h"
+#include "control/agent/rpc_client.h"
 #include "control/cluster/loads/loads.h"
 #include "control/cluster/server/server.h"
 #include "control/dns/publisher/publisher.h"

@@ -6,11 +6,11 @@
 #include <string.h>
 #include <strings.h>
 
-#include "control/agent/remote.h"
-#include "control/agent/rights/rights.h"
-#include "control/cluster/follow/follower.h"
-#include "control/cluster/upstream/dump.h"
-#include "control/cluster/upstream/replica.h"
+#include "control/agent/acl/caller.h"
+#include "control/agent/rpc_client.h"
+#include "control/cluster/consul_mirror/rpc/dump.h"
+#include "control/cluster/consul_mirror/rpc/source.h"
+#include "control/cluster/feed/feed_client.h"
 #include "control/gossip/member/members.h"
 
 /* The interval between two updates of this agent's coordinate, to which up to half is added. */

@@ -4,7 +4,7 @@
 /**
  * A client agent among Consul's own servers. Gossip tells whether the servers are Consul's or
  * Lictor's; while they are Consul's, the catalog is copied and this agent's services are registered
- * by Consul's RPC (control/cluster/upstream).
+ * by Consul's RPC (control/cluster/consul_client).
  *
  * context  the control thread.
  */

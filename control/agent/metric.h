@@ -7,7 +7,7 @@
 #include <stdint.h>
 
 #include "control/base/bytes/histogram.h"
-#include "raft/node/summary.h"
+#include "raft/node/quantiles.h"
 
 enum metric_kind { METRIC_GAUGE, METRIC_COUNTER, METRIC_SAMPLE };
 

@@ -1,78 +1,9 @@
+foreach(module IN ITEMS consul_rpc grpc relay request ui/serve v1 via_consul)
+  add_subdirectory(${module})
+endforeach()
+
 lictor_shell(ct_api
   SOURCES
-    agent_beat.c
-    agent_check.c
-    agent_cluster.c
-    agent_health.c
-    agent_members.c
-    agent_monitor.c
-    agent_self.c
-    agent_service.c
     api.c
-    cache.c
-    catalog_read.c
-    catalog_write.c
-    coordinate.c
-    front.c
-    gate.c
-    health.c
-    event.c
-    keyring.c
-    kv.c
-    kv_stream.c
-    limits.c
-    mesh.c
-    metrics.c
-    near.c
-    operator.c
-    operator_keyring.c
-    peering.c
-    peering_codec.c
-    query.c
-    query_execute.c
-    read.c
-    relay.c
-    reports/endpoints.c
-    reports/pprof.c
-    reports/raft.c
-    reports/usage.c
-    request_log.c
-    rights/admit.c
-    rights/restore.c
-    rights/local_rights.c
-    rights/permission.c
-    rights/rights.c
-    rights/why.c
     routes.c
-    service_counts.c
-    session.c
-    shape.c
-    snapshot.c
-    snapshot_restore.c
-    status.c
-    txn.c
-    tag_set.c
-    translate.c
-    ui_data.c
-    upstream.c
-    upstream_answer.c
-    upstream_autopilot.c
-    upstream_grpc.c
-    upstream_order.c
-    upstream_rows.c
-    upstream_snapshot.c
-    upstream_state.c
-    upstream_table.c
-    upstream_ui.c
-    wait.c
-    write.c
   DEPENDS PkgConfig::JANSSON PkgConfig::UV PkgConfig::URCU PkgConfig::XXHASH PkgConfig::ZLIB)
-
-add_subdirectory(connect)
-add_subdirectory(consul)
-add_subdirectory(entries)
-add_subdirectory(grpc)
-add_subdirectory(insight)
-add_subdirectory(tokens)
-add_subdirectory(traffic)
-add_subdirectory(ui/serve)

@@ -7,19 +7,19 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "control/agent/rights/rights.h"
-#include "control/api/cache.h"
-#include "control/api/gate.h"
-#include "control/api/handlers.h"
-#include "control/api/insight/insight.h"
-#include "control/api/read.h"
-#include "control/api/request_log.h"
-#include "control/api/rights/restore.h"
+#include "control/agent/acl/caller.h"
+#include "control/api/request/acl/restore.h"
+#include "control/api/request/cache.h"
+#include "control/api/request/dispatch.h"
+#include "control/api/request/read.h"
+#include "control/api/request/request_log.h"
 #include "control/api/routes.h"
+#include "control/api/v1/handlers.h"
+#include "control/api/v1/lictor/lictor.h"
 #include "control/config/settings.h"
-#include "control/wire/http/browser.h"
+#include "control/wire/http/csrf.h"
 #include "control/wire/http/limit_link.h"
-#include "control/wire/http/screen.h"
+#include "control/wire/http/precheck.h"
 #include "lictor/address.h"
 
 #define COMPLAINT_INTERVAL_MS 10000

@@ -1,13 +1,13 @@
 #include "control/api/routes.h"
 
-#include "control/agent/remote_query.h"
-#include "control/api/connect/handlers.h"
-#include "control/api/entries/endpoints.h"
-#include "control/api/front.h"
-#include "control/api/handlers.h"
-#include "control/api/insight/insight.h"
-#include "control/api/tokens/endpoints.h"
-#include "control/api/traffic/traffic.h"
+#include "control/agent/dns/query_failover.h"
+#include "control/api/request/follow_mode.h"
+#include "control/api/v1/acl/endpoints.h"
+#include "control/api/v1/config_entries/endpoints.h"
+#include "control/api/v1/connect/handlers.h"
+#include "control/api/v1/handlers.h"
+#include "control/api/v1/lictor/capture/endpoints.h"
+#include "control/api/v1/lictor/lictor.h"
 
 // A line of the table ends with the last member it needs.
 #pragma GCC diagnostic ignored "-Wmissing-field-initializers"

@@ -1,7 +1,7 @@
 #ifndef CONTROL_API_ROUTES_H
 #define CONTROL_API_ROUTES_H
 
-#include "control/api/rights/permission.h"
+#include "control/api/request/acl/permission.h"
 #include "control/wire/http/http.h"
 
 // By this path, servers ask those of other datacenters for the keys of their gossip pool.

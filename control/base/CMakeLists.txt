@@ -1,3 +1,3 @@
-foreach(module IN ITEMS late bytes log pattern text pack process access names)
+foreach(module IN ITEMS dlopen bytes msgpack btree log text pattern json filter protobuf process hosts)
   add_subdirectory(${module})
 endforeach()

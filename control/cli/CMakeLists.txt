@@ -1,5 +1,14 @@
+add_subdirectory(capture)
+
 lictor_shell(ct_cli
   SOURCES
+    cli.c
+    commands.c
+    completion.c
+    completion_install.c
+    flags.c
+    refuse.c
+    version.c
     acl/actions.c
     acl/aws_bearer.c
     acl/aws_credentials.c
@@ -10,21 +19,38 @@ lictor_shell(ct_cli
     acl/print.c
     acl/run.c
     acl/why.c
-    agent_command.c
-    agent_flags.c
-    beat.c
-    beat_sender.c
-    calls.c
-    catalog.c
-    catalog_nodes.c
-    catalog_services.c
-    child.c
-    cli.c
-    client.c
-    client_flags.c
-    commands.c
-    completion.c
-    completion_install.c
+    agent/agent_command.c
+    agent/agent_flags.c
+    agent/info.c
+    agent/maint.c
+    agent/monitor.c
+    agent/reload.c
+    agent/upgrade.c
+    agent/validate.c
+    catalog/catalog.c
+    catalog/list_nodes.c
+    catalog/list_services.c
+    catalog/services.c
+    cluster/join_leave.c
+    cluster/keygen.c
+    cluster/keyring.c
+    cluster/members.c
+    cluster/rtt.c
+    common/child.c
+    common/client.c
+    common/client_flags.c
+    common/environment.c
+    common/fetch.c
+    common/http_multi.c
+    common/http_request.c
+    common/input.c
+    common/progress.c
+    common/secret_arguments.c
+    common/session.c
+    config_entries/client_form.c
+    config_entries/config.c
+    config_entries/intention.c
+    config_entries/invocation.c
     connect/ca.c
     connect/listeners.c
     connect/proxy.c
@@ -32,43 +58,29 @@ lictor_shell(ct_cli
     connect/pump.c
     connect/requests.c
     connect/tunnel.c
-    debug.c
-    debug_archive.c
-    entries/client_form.c
-    entries/config.c
-    entries/intention.c
-    entries/invocation.c
-    environment.c
-    event.c
-    exchange.c
-    exec.c
-    exec_results.c
-    fetch.c
-    flags.c
+    diagnose/debug.c
+    diagnose/debug_archive.c
+    diagnose/doctor.c
+    diagnose/output.c
+    diagnose/why.c
+    exec/event.c
+    exec/exec.c
+    exec/exec_results.c
+    exec/watch.c
+    heartbeat/beat.c
+    heartbeat/beat_sender.c
     hints/nearest_flag.c
     hints/second_agent.c
-    holder.c
-    info.c
-    input.c
-    insight/doctor.c
-    insight/output.c
-    insight/why.c
-    keygen.c
-    keyring.c
-    kv.c
-    kv_delete.c
-    kv_export.c
-    kv_get.c
-    kv_import.c
-    kv_put.c
-    lock.c
-    lock_mutex.c
-    lock_request.c
-    lock_semaphore.c
-    maint.c
-    members.c
-    membership.c
-    monitor.c
+    kv/delete.c
+    kv/export.c
+    kv/get.c
+    kv/import.c
+    kv/kv.c
+    kv/put.c
+    lock/lock.c
+    lock/mutex.c
+    lock/request.c
+    lock/semaphore.c
     operator/autopilot.c
     operator/autopilot_state.c
     operator/raft.c
@@ -76,23 +88,11 @@ lictor_shell(ct_cli
     operator/usage.c
     peering/export.c
     peering/peering.c
-    progress.c
-    refuse.c
-    reload.c
-    rtt.c
-    secret_arguments.c
-    services.c
-    snapshot.c
-    snapshot_inspect.c
-    snapshot_name.c
-    tls_ca.c
-    tls_cert.c
-    tls_certificate.c
-    tls_files.c
-    upgrade.c
-    validate.c
-    version.c
-    watch.c
+    snapshot/inspect.c
+    snapshot/name.c
+    snapshot/snapshot.c
+    tls/ca.c
+    tls/cert.c
+    tls/certificate.c
+    tls/files.c
   DEPENDS PkgConfig::JANSSON PkgConfig::CURL PkgConfig::UV PkgConfig::GNUTLS PkgConfig::LIBARCHIVE)
-
-add_subdirectory(traffic)

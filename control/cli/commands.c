@@ -3,10 +3,10 @@
 #include <string.h>
 
 #include "control/cli/acl/acl.h"
+#include "control/cli/capture/commands.h"
+#include "control/cli/config_entries/commands.h"
 #include "control/cli/connect/connect.h"
-#include "control/cli/entries/commands.h"
-#include "control/cli/insight/commands.h"
-#include "control/cli/traffic/commands.h"
+#include "control/cli/diagnose/commands.h"
 
 #define COMMAND(name, about, id)                                                                   \
         {                                                                                          \

@@ -1,3 +1,3 @@
-foreach(module IN ITEMS authority subscribe follow snapshot leader loads mirror server upstream)
+foreach(module IN ITEMS ca consul_client consul_mirror feed leader loads server snapshot subscribe)
   add_subdirectory(${module})
 endforeach()

@@ -2,7 +2,44 @@ add_subdirectory(hcl)
 add_subdirectory(sockaddr)
 
 lictor_shell(ct_config
-  SOURCES acl.c
-    addresses.c automatic.c check.c cluster.c config.c connect.c dataplane.c dataplane_ports.c definitions.c deprecated.c dns.c dns_policy.c durations.c features.c follow.c follow_adopt.c general.c go_text.c gossip.c guard.c limits.c lines.c query_time.c schema.c
-          schema_definitions.c schema_features.c schema_keys.c schema_nulls.c interfaces.c own_address.c probes.c process.c reflect.c reload.c settings.c source.c tls.c tls_suites.c
+  SOURCES
+    advertise_address.c
+    config.c
+    interfaces.c
+    lines.c
+    query_time.c
+    reload.c
+    settings.c
+    source.c
+    validate.c
+    blocks/acl.c
+    blocks/addresses.c
+    blocks/auto_config.c
+    blocks/cluster.c
+    blocks/connect.c
+    blocks/dataplane.c
+    blocks/dataplane_ports.c
+    blocks/deprecated.c
+    blocks/dns.c
+    blocks/dns_limits.c
+    blocks/dns_policy.c
+    blocks/follow.c
+    blocks/follow_adopt.c
+    blocks/general.c
+    blocks/gossip.c
+    blocks/ignored.c
+    blocks/limits.c
+    blocks/probes.c
+    blocks/process.c
+    blocks/reflect.c
+    blocks/services.c
+    blocks/tls.c
+    blocks/tls_suites.c
+    schema/check.c
+    schema/definitions.c
+    schema/durations.c
+    schema/features.c
+    schema/go_text.c
+    schema/keys.c
+    schema/nulls.c
   DEPENDS PkgConfig::JANSSON PkgConfig::URCU PkgConfig::GNUTLS)

@@ -16,9 +16,9 @@
 #include <sys/socket.h>
 
 #include "control/base/log/log.h"
-#include "control/config/acl.h"
-#include "control/config/follow.h"
-#include "control/config/tls.h"
+#include "control/config/blocks/acl.h"
+#include "control/config/blocks/follow.h"
+#include "control/config/blocks/tls.h"
 #include "dataplane/port/net_address.h"
 #include "dataplane/runtime/runtime.h"
 #include "lictor/dataplane.h"

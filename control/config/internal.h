@@ -9,7 +9,7 @@
 #include <stdint.h>
 
 #include "control/config/config.h"
-#include "control/config/go_text.h"
+#include "control/config/schema/go_text.h"
 #include "control/config/settings.h"
 
 enum schema_kind {

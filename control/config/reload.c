@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "control/config/dataplane_ports.h"
+#include "control/config/blocks/dataplane_ports.h"
 #include "control/config/internal.h"
 #include "lictor/bytes.h"
 

@@ -7,8 +7,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "control/base/json/json_read.h"
 #include "control/base/text/encoding.h"
-#include "control/base/text/json_read.h"
 #include "control/config/hcl/hcl.h"
 #include "control/config/internal.h"
 

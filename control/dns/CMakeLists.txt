@@ -1,6 +1,10 @@
+add_subdirectory(publisher)
+add_subdirectory(zones)
+
 lictor_shell(ct_dns
   SOURCES
     dns_tcp.c
+    failover_cache.c
     message.c
     mnemonic.c
     question.c
@@ -8,11 +12,7 @@ lictor_shell(ct_dns
     recursor_servers.c
     resolver.c
     resolver_hosts.c
-    shared_failover.c
-    slow.c
+    slow_path.c
     tcp_connection.c
     tcp_jobs.c
   DEPENDS PkgConfig::JANSSON PkgConfig::UV PkgConfig::URCU)
-
-add_subdirectory(publisher)
-add_subdirectory(zones)

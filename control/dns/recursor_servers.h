@@ -6,8 +6,8 @@
  * background while it is used; its last address stays when a look-up fails.
  */
 
+#include "control/base/hosts/lookup.h"
 #include "control/base/log/log.h"
-#include "control/base/names/names.h"
 #include "control/dns/recursor.h"
 
 struct recursor_server {

@@ -7,7 +7,7 @@
 #include <sys/random.h>
 #include <time.h>
 
-#include "control/base/text/json_text.h"
+#include "control/base/json/json_text.h"
 #include "control/dns/question.h"
 #include "control/dns/resolver_internal.h"
 #include "control/state/acl/identity.h"

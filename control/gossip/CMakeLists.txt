@@ -1,29 +1,29 @@
+add_subdirectory(member)
+add_subdirectory(pool)
+
 lictor_core(ct_gossip
   SOURCES
-    broadcast.c
-    coordinate.c
-    envelope.c
-    keyring.c
-    lzw.c
-    message.c
-    packet.c
-    serf.c
-    serf_events.c
-    serf_filter.c
-    serf_keys.c
-    serf_members.c
-    serf_message.c
-    serf_queries.c
-    serf_state.c
-    swim.c
-    swim_gossip.c
-    swim_members.c
-    swim_probe.c
-    swim_state.c
-    swim_suspicion.c
-    swim_table.c
-    tags.c
+    serf/coordinate.c
+    serf/serf.c
+    serf/serf_events.c
+    serf/serf_filter.c
+    serf/serf_keys.c
+    serf/serf_members.c
+    serf/serf_message.c
+    serf/serf_queries.c
+    serf/serf_state.c
+    serf/tags.c
+    swim/broadcast.c
+    swim/encryption.c
+    swim/keyring.c
+    swim/lzw.c
+    swim/message.c
+    swim/packet.c
+    swim/swim.c
+    swim/swim_gossip.c
+    swim/swim_members.c
+    swim/swim_probe.c
+    swim/swim_state.c
+    swim/swim_suspicion.c
+    swim/swim_table.c
   DEPENDS PkgConfig::ZLIB PkgConfig::GNUTLS PkgConfig::XXHASH m)
-
-add_subdirectory(pool)
-add_subdirectory(member)

@@ -1,3 +1,3 @@
-foreach(module IN ITEMS ask checks probes services beats event watch exec)
+foreach(module IN ITEMS checks event exec heartbeats probes services watch)
   add_subdirectory(${module})
 endforeach()

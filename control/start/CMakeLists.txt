@@ -1,47 +1,33 @@
+add_subdirectory(metrics)
+add_subdirectory(upgrade)
+
 lictor_shell(ct_start
   SOURCES
+    auto_config.c
     blocked_signals.c
-    check.c
-    chores/auto_reload.c
-    chores/chores.c
-    chores/last_seen.c
     cluster.c
     data_dir.c
-    descriptor_report.c
     dns.c
-    drop_report.c
-    enrollment.c
     heartbeats.c
     limits.c
-    loop_meter.c
-    metrics.c
-    metrics_answers.c
-    metrics_cluster.c
-    metrics_consul.c
-    metrics_dump.c
-    metrics_edges.c
-    metrics_host.c
-    metrics_probes.c
-    metrics_process.c
     notify.c
-    own_client.c
     pid_file.c
-    placement_report.c
-    pool.c
-    port_report.c
     privileges.c
     registry.c
     reload.c
-    remote_request.c
-    remote_rights.c
-    remote_serve.c
     signals.c
     start.c
     stop.c
+    threadpool.c
     tls.c
+    validate.c
+    watches.c
     zones.c
+    periodic/auto_reload.c
+    periodic/last_seen.c
+    periodic/periodic.c
+    reports/descriptor_report.c
+    reports/drop_report.c
+    reports/placement_report.c
+    reports/port_report.c
   DEPENDS PkgConfig::JANSSON PkgConfig::URCU PkgConfig::UV PkgConfig::XXHASH PkgConfig::CURL)
-
-add_subdirectory(upgrade)
-
-add_subdirectory(telemetry)

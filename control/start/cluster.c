@@ -2,14 +2,14 @@
 #include <string.h>
 
 #include "control/agent/agent_loads.h"
-#include "control/agent/remote.h"
+#include "control/agent/rpc_client.h"
 #include "control/cluster/server/server.h"
 #include "control/gossip/member/members.h"
 #include "control/local/event/events.h"
 #include "control/local/services/local.h"
 #include "control/start/start_internal.h"
 #include "control/start/upgrade/upgrade.h"
-#include "control/wire/rpc/dial.h"
+#include "control/wire/server_port/dial.h"
 
 /* How long the agent goes on so that the client that asked it to leave gets its answer. */
 #define ANSWER_MS 50u

@@ -12,8 +12,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "control/base/access/access.h"
 #include "control/base/bytes/uuid.h"
+#include "control/base/process/file_access.h"
 #include "lictor/bytes.h"
 #include "raft/files/files.h"
 

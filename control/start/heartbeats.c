@@ -1,7 +1,7 @@
 // Heartbeats as a part of the agent: their start and their metrics.
 
-#include "control/local/beats/beats.h"
-#include "control/start/metrics_internal.h"
+#include "control/local/heartbeats/heartbeats.h"
+#include "control/start/metrics/metric_list.h"
 #include "control/start/start_internal.h"
 
 int agent_restore_beats(struct agent *agent, char *error, size_t error_size)

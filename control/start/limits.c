@@ -1,16 +1,16 @@
 #include <limits.h>
 
 #include "control/agent/limits/request_limits.h"
-#include "control/agent/remote.h"
+#include "control/agent/rpc_client.h"
 #include "control/api/api.h"
-#include "control/api/consul/service.h"
+#include "control/api/consul_rpc/service.h"
 #include "control/api/grpc/grpc_api.h"
+#include "control/api/relay/serve.h"
 #include "control/cluster/server/server.h"
-#include "control/start/metrics_internal.h"
-#include "control/start/remote_serve.h"
+#include "control/start/metrics/metric_list.h"
 #include "control/start/start_internal.h"
-#include "control/wire/rpc/consul_rpc.h"
-#include "control/wire/rpc/demux.h"
+#include "control/wire/consul_rpc/server.h"
+#include "control/wire/server_port/demux.h"
 #include "lictor/bytes.h"
 
 static void limit_server_port(const struct agent *agent)

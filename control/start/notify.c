@@ -1,6 +1,6 @@
 #include "control/start/notify.h"
 
-#include "dataplane/handover/heritage.h"
+#include "dataplane/port/handover/fd_store.h"
 #include <errno.h>
 #include <inttypes.h>
 #include <stdbool.h>

@@ -3,9 +3,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "control/agent/remote.h"
-#include "control/agent/settings.h"
-#include "control/agent/tokens/tokens.h"
+#include "control/agent/acl/resolver.h"
+#include "control/agent/dns/settings.h"
+#include "control/agent/rpc_client.h"
 #include "control/cluster/server/server.h"
 #include "control/start/start_internal.h"
 #include "control/state/fsm/propose.h"

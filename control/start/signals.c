@@ -3,11 +3,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "control/start/chores/chores.h"
-#include "control/start/descriptor_report.h"
-#include "control/start/drop_report.h"
-#include "control/start/metrics.h"
+#include "control/start/metrics/metrics.h"
 #include "control/start/notify.h"
+#include "control/start/periodic/periodic.h"
+#include "control/start/reports/descriptor_report.h"
+#include "control/start/reports/drop_report.h"
 #include "control/start/start_internal.h"
 #include "control/start/upgrade/upgrade.h"
 #include "lictor/bytes.h"

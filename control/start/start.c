@@ -7,35 +7,36 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "control/agent/acl/agent_identity.h"
+#include "control/agent/acl/resolver.h"
 #include "control/agent/agent_loads.h"
+#include "control/agent/auto_config/auto_config.h"
 #include "control/agent/connect/connect.h"
 #include "control/agent/consul_servers.h"
-#include "control/agent/health/health_answers.h"
+#include "control/agent/lb_health/health_answers.h"
 #include "control/agent/limits/request_limits.h"
 #include "control/agent/mesh/mesh.h"
-#include "control/agent/remote.h"
-#include "control/agent/rights/own_rights.h"
-#include "control/agent/tokens/tokens.h"
+#include "control/agent/rpc_client.h"
 #include "control/api/api.h"
-#include "control/api/consul/service.h"
+#include "control/api/consul_rpc/service.h"
 #include "control/api/grpc/grpc_api.h"
+#include "control/api/relay/serve.h"
 #include "control/base/bytes/memory.h"
-#include "control/base/names/names.h"
+#include "control/base/hosts/lookup.h"
 #include "control/base/process/descriptors.h"
 #include "control/cluster/leader/leader.h"
 #include "control/cluster/server/server.h"
 #include "control/local/event/events.h"
 #include "control/local/probes/probes.h"
 #include "control/local/services/local.h"
-#include "control/start/check.h"
 #include "control/start/data_dir.h"
-#include "control/start/loop_meter.h"
-#include "control/start/metrics.h"
+#include "control/start/metrics/loop_meter.h"
+#include "control/start/metrics/metrics.h"
+#include "control/start/metrics/telemetry/telemetry.h"
 #include "control/start/notify.h"
-#include "control/start/remote_serve.h"
 #include "control/start/start_internal.h"
-#include "control/start/telemetry/telemetry.h"
 #include "control/start/upgrade/upgrade.h"
+#include "control/start/validate.h"
 #include "control/wire/tls/context.h"
 #include "lictor/bytes.h"
 #include "raft/node/short_slice.h"
@@ -144,7 +145,7 @@ static int start_local(struct agent *agent, char *error, size_t error_size)
 
         agent->probes = options.probes;
         local_store_catalog_init(&agent->local_catalog, agent->store, remote_wait, agent);
-        own_rights_start(agent, &options);
+        own_rights_start(agent, &options, health_answers_update_identity);
         ret = local_create(&agent->local, &options);
         if (ret < 0) {
                 snprintf(error, error_size, "cannot set up the local state: %s", strerror(-ret));
@@ -231,10 +232,11 @@ static int start_api(struct agent *agent, char *error, size_t error_size)
         agent_log_addresses(agent, &agent->config->https_listen, "Started HTTPS server", "tcp");
         snprintf(error, error_size, "out of memory");
         ret = connect_create(agent, consul_service_call, consul_service_cancel);
-        if (ret == 0)
+        if (ret == 0) {
+                enroll_maintain(agent);
                 mesh_start(agent);
-        if (ret == 0)
                 ret = remote_serve(agent);
+        }
         return ret == 0 && agent->server != NULL ? consul_service_create(agent, &agent->consul)
                                                  : ret;
 }

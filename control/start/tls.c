@@ -3,7 +3,7 @@
 #include <string.h>
 #include <time.h>
 
-#include "control/start/metrics_internal.h"
+#include "control/start/metrics/metric_list.h"
 #include "control/start/start_internal.h"
 #include "control/wire/tls/context.h"
 

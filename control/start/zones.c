@@ -1,6 +1,6 @@
 #include "control/dns/zones/zones.h"
 
-#include "control/start/metrics_internal.h"
+#include "control/start/metrics/metric_list.h"
 #include "control/start/start_internal.h"
 #include "control/start/upgrade/upgrade.h"
 

@@ -1,3 +1,3 @@
-foreach(module IN ITEMS acl store fsm query bodies mesh login tokens summary)
+foreach(module IN ITEMS acl fsm mesh query records requests store summary)
   add_subdirectory(${module})
 endforeach()

@@ -1,3 +1,3 @@
-foreach(module IN ITEMS tls consul pki yamux rpc grpc http relay)
+foreach(module IN ITEMS consul_codec consul_rpc grpc http http_client pki relay server_port tls yamux)
   add_subdirectory(${module})
 endforeach()

@@ -5,7 +5,7 @@
 #include "dataplane/dns/auth/auth.h"
 #include "dataplane/dns/dns_answer.h"
 #include "dataplane/dns/dns_answer_ready.h"
-#include "dataplane/dns/dns_plain.h"
+#include "dataplane/dns/parse/dns_plain.h"
 
 // Messages are prefetched this many ahead of being parsed.
 #define FETCH_AHEAD 4u

@@ -1,1 +1,1 @@
-lictor_core(dp_guard SOURCES admit.c cookie.c envelope.c release.c rules.c DEPENDS PkgConfig::XXHASH)
+lictor_core(dp_guard SOURCES check_query.c cookie.c edns_edit.c check_response_rrl.c rules.c DEPENDS PkgConfig::XXHASH)

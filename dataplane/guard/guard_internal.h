@@ -3,7 +3,7 @@
 
 /** What admit.c and release.c share. Sets of a burst's messages are bits of a word. */
 
-#include "dataplane/guard/envelope.h"
+#include "dataplane/guard/edns_edit.h"
 #include "dataplane/guard/guard.h"
 
 #define COOKIE_ROOM (DNS_OPTION_HEADER + COOKIE_SIZE)

@@ -5,7 +5,7 @@
 #include <stdatomic.h>
 #include <stdlib.h>
 
-#include "dataplane/dns/dns_compile.h"
+#include "dataplane/dns/compile/dns_compile.h"
 #include "dataplane/plane/arguments.h"
 #include "dataplane/table/svc_reader.h"
 

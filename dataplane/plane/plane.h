@@ -3,8 +3,8 @@
 
 /** Functions of a data plane for workers, besides the public ones. */
 
+#include "dataplane/dns/compile/dns_paged_entry.h"
 #include "dataplane/dns/dns_burst.h"
-#include "dataplane/dns/dns_roster.h"
 #include "dataplane/dns/dns_zone.h"
 #include "dataplane/table/svc_table.h"
 #include "lictor/dataplane.h"

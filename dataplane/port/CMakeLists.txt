@@ -1,18 +1,20 @@
+add_subdirectory(handover)
+
 lictor_shell(dp_port
   SOURCES net_address.c port_error.c rx_interrupt.c
-          ethdev/device_backing.c ethdev/exception.c ethdev/hugepages.c ethdev/xdp_queues.c
+          ethdev/device_backing.c ethdev/exception.c ethdev/taps.c ethdev/xdp_queues.c
           kernel/interface_monitor.c kernel/interface_watch.c kernel/kernel_interface.c
-          kernel/kernel_network.c kernel/packet_guard.c kernel/taps.c
+          kernel/kernel_network.c kernel/packet_guard.c kernel/hugepages.c
           memif/memif_device.c memif/memif_queue.c memif/port_memif.c
-          peer/peer_memory.c peer/peer_socket.c peer/slots.c peer/socket_path.c
+          shm/peer_memory.c shm/peer_socket.c shm/slots.c shm/socket_path.c
           socket/datagram.c socket/moderation.c socket/port_socket.c socket/socket_batch.c
           vhost/port_vhost.c vhost/vhost_device.c vhost/vhost_queue.c
   DEPENDS PkgConfig::URCU PkgConfig::NFTABLES)
 if(LICTOR_LINK_ALL)
   target_sources(dp_port PRIVATE kernel/nftables_linked.c)
 else()
-  target_sources(dp_port PRIVATE kernel/nftables_late.c)
-  lictor_late_library(kernel/nftables_late.c NFTABLES LATE_NFTABLES)
+  target_sources(dp_port PRIVATE kernel/nftables_dlopen.c)
+  lictor_late_library(kernel/nftables_dlopen.c NFTABLES LATE_NFTABLES)
 endif()
 
 # Only these files and the embeddable responder see DPDK's headers and flags.

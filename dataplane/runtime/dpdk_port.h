@@ -6,10 +6,10 @@
  * kernel interface. Opened and closed by the control thread, kept alive in between by the keeper.
  */
 
-#include "dataplane/handover/devices.h"
+#include "dataplane/packet/announce_timer.h"
 #include "dataplane/packet/frame.h"
-#include "dataplane/packet/presence.h"
 #include "dataplane/port/ethdev/exception.h"
+#include "dataplane/port/handover/devices.h"
 #include "dataplane/port/kernel/interface_watch.h"
 #include "dataplane/port/memif/port_memif.h"
 #include "dataplane/port/net_address.h"

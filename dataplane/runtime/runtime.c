@@ -9,7 +9,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "dataplane/handover/devices.h"
+#include "dataplane/port/handover/devices.h"
 #include "dataplane/port/socket/port_socket.h"
 #include "dataplane/runtime/runtime_internal.h"
 #include "lictor/address.h"

@@ -2,7 +2,7 @@
 #include <string.h>
 
 #include "dataplane/port/ethdev/eal.h"
-#include "dataplane/port/peer/slots.h"
+#include "dataplane/port/shm/slots.h"
 #include "dataplane/runtime/dpdk_port.h"
 #include "dataplane/runtime/runtime_internal.h"
 

@@ -3,7 +3,7 @@
 
 /** The runtime's steps in an upgrade. context  the control thread. */
 
-#include "dataplane/handover/devices.h"
+#include "dataplane/port/handover/devices.h"
 #include "dataplane/runtime/runtime.h"
 
 /**

@@ -10,7 +10,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "dataplane/handover/devices.h"
+#include "dataplane/port/handover/devices.h"
 #include "dataplane/port/port_error.h"
 #include "dataplane/port/xdp/xdp_interface.h"
 #include "dataplane/runtime/placement.h"

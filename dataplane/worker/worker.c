@@ -8,7 +8,7 @@
 
 #include "dataplane/capture/dissect.h"
 #include "dataplane/plane/plane.h"
-#include "dataplane/port/kernel/taps.h"
+#include "dataplane/port/ethdev/taps.h"
 #include "dataplane/worker/burst.h"
 #include "dataplane/worker/tapped_burst.h"
 

@@ -17,7 +17,7 @@
 
 #include "raft/core/raft.h"
 #include "raft/files/files.h"
-#include "raft/node/summary.h"
+#include "raft/node/quantiles.h"
 #include "raft/transport/streams.h"
 
 #define RAFT_PROPOSAL_MAX (8u << 20)  /* bytes of one command */

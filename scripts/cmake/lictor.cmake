@@ -23,7 +23,7 @@ if(LICTOR_AGENT)
 endif()
 
 include(${CMAKE_CURRENT_LIST_DIR}/hardening.cmake)
-include(${CMAKE_CURRENT_LIST_DIR}/late.cmake)
+include(${CMAKE_CURRENT_LIST_DIR}/dlopen.cmake)
 
 add_library(lictor_flags INTERFACE)
 target_include_directories(lictor_flags INTERFACE

@@ -1,4 +1,4 @@
-"""A sender of heartbeats, written from the layout in dataplane/beat/README.md."""
+"""A sender of heartbeats, written from the layout in dataplane/heartbeat/README.md."""
 import hashlib
 import socket
 import struct

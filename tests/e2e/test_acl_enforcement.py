@@ -203,7 +203,7 @@ class Enforcement(TestCase):
 
     def test_no_method_serves_a_token_without_rights(self):
         methods = re.findall(r'\b(?!REFUSE)[A-Z_]+\("(\w+\.\w+)",[^()]*?(\w+)\)',
-                             (CONTROL / "api/consul/methods.c").read_text())
+                             (CONTROL / "api/consul_rpc/methods.c").read_text())
         self.assertGreater(len(methods), 60)
         names = dict.fromkeys(("Node", "ServiceName", "Key", "Prefix", "Name", "QueryIDOrName"), "hidden")
         common = {**names, "Datacenter": "dc1", "State": "any", "SessionID": self.session, "QueryID": self.query,
@@ -277,7 +277,7 @@ class Enforcement(TestCase):
     def test_no_method_filters_hidden_rows(self):
         filters, tokens, gave_up = self.runaway_filters(), self.half_blind_tokens(), set()
         methods = re.findall(r'\b(?:READ|MESH)\("((?:Catalog|Health|Internal|Intention)\.\w+)"',
-                             (CONTROL / "api/consul/methods.c").read_text())
+                             (CONTROL / "api/consul_rpc/methods.c").read_text())
         with Plain(self.port) as rpc:
             rpc.unpacker = msgpack.Unpacker(unicode_errors="replace")
             for method in methods:

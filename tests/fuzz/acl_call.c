@@ -1,8 +1,8 @@
 // Any msgpack as the arguments of an ACL method, which its member "Method" names.
 
-#include "control/base/text/json_text.h"
-#include "control/state/tokens/request.h"
-#include "control/wire/consul/acl_json.h"
+#include "control/base/json/json_text.h"
+#include "control/state/acl/methods/request.h"
+#include "control/wire/consul_codec/acl_json.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

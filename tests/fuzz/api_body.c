@@ -4,8 +4,8 @@
 #include <stdint.h>
 #include <stdlib.h>
 
-#include "control/local/services/definition.h"
-#include "control/state/bodies/decode.h"
+#include "control/local/services/definition/definition.h"
+#include "control/state/requests/decode.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

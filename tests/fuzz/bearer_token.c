@@ -3,9 +3,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "control/state/login/aws.h"
-#include "control/state/login/jwt.h"
-#include "control/state/login/jwt_claims.h"
+#include "control/state/acl/auth_methods/aws.h"
+#include "control/state/acl/auth_methods/jwt.h"
+#include "control/state/acl/auth_methods/jwt_claims.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

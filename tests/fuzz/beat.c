@@ -3,8 +3,8 @@
 
 #include <stdlib.h>
 
-#include "control/local/beats/record.h"
-#include "dataplane/beat/beat.h"
+#include "control/local/heartbeats/record.h"
+#include "dataplane/heartbeat/beat.h"
 
 enum { CHECK = 1, HOST = 3 };
 

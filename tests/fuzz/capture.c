@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "control/cli/traffic/format.h"
+#include "control/cli/capture/format.h"
 #include "dataplane/capture/filter.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

@@ -1,6 +1,6 @@
 #include "control/base/bytes/arena.h"
 #include "control/state/mesh/entries/entry.h"
-#include "control/wire/consul/mesh_wire.h"
+#include "control/wire/consul_codec/mesh_wire.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

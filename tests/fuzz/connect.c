@@ -4,9 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "control/cluster/authority/ca_state.h"
-#include "control/state/store/mesh_key.h"
-#include "control/wire/consul/auto_config.h"
+#include "control/cluster/ca/ca_state.h"
+#include "control/state/records/mesh_key.h"
+#include "control/wire/consul_codec/auto_config.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

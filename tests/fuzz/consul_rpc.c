@@ -1,8 +1,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "control/wire/consul/args.h"
-#include "control/wire/consul/relayed.h"
+#include "control/wire/consul_codec/args.h"
+#include "control/wire/consul_codec/relayed.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

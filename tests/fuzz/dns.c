@@ -9,10 +9,10 @@
 #include <string.h>
 #include <urcu-qsbr.h>
 
+#include "dataplane/dns/compile/dns_compile.h"
 #include "dataplane/dns/dns_burst.h"
-#include "dataplane/dns/dns_compile.h"
-#include "dataplane/dns/dns_plain.h"
 #include "dataplane/dns/dns_wire.h"
+#include "dataplane/dns/parse/dns_plain.h"
 #include "dataplane/packet/checksum.h"
 #include "lictor/bytes.h"
 #include "tests/dataplane/dns/dns_text.h"

@@ -1,6 +1,6 @@
 #include <stdlib.h>
 
-#include "control/cluster/follow/follow_codec.h"
+#include "control/cluster/feed/feed_codec.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -5,8 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "control/cluster/server/forward_codec.h"
-#include "control/cluster/server/introduction.h"
+#include "control/cluster/server/bootstrap/hello_codec.h"
+#include "control/cluster/server/forward/forward_codec.h"
 #include "control/state/fsm/result_codec.h"
 
 static void check_same(const struct byte_buffer *again, const uint8_t *data, size_t size)

@@ -1,8 +1,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "control/gossip/keyring.h"
-#include "control/gossip/message.h"
+#include "control/gossip/swim/keyring.h"
+#include "control/gossip/swim/message.h"
 
 /* Any packet from the network: every wrapper, then the message as each type there is. */
 

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "control/api/peering.h"
+#include "control/api/v1/peering.h"
 #include "control/cluster/subscribe/subscriptions.h"
 #include "control/state/store/store_write.h"
 #include "control/wire/grpc/grpc_session.h"

@@ -3,9 +3,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "control/base/text/json_plain.h"
-#include "control/base/text/json_syntax.h"
-#include "control/base/text/json_writer.h"
+#include "control/base/json/json_plain.h"
+#include "control/base/json/json_syntax.h"
+#include "control/base/json/json_writer.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -7,7 +7,7 @@
 #include "control/gossip/member/member_snapshot.h"
 #include "control/gossip/member/member_tags.h"
 #include "control/gossip/member/members_internal.h"
-#include "control/gossip/serf.h"
+#include "control/gossip/serf/serf.h"
 
 /* What an agent makes of what members say: tags and events out of Serf's machine, and the files
  * beside it. */

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "control/agent/health/probe_text.h"
+#include "control/agent/lb_health/probe_text.h"
 #include "control/base/bytes/memory.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

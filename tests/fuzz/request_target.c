@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "control/base/filter/filter.h"
 #include "control/base/text/duration.h"
-#include "control/base/text/filter.h"
 #include "control/base/text/uri.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "control/local/ask/request_url.h"
-#include "control/local/ask/route.h"
+#include "control/wire/http_client/proxy.h"
+#include "control/wire/http_client/request_url.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

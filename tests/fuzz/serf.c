@@ -3,7 +3,7 @@
 #include <stdint.h>
 #include <string.h>
 
-#include "control/gossip/serf.h"
+#include "control/gossip/serf/serf.h"
 
 /*
  * A node of Serf's layer that hears whatever packets the network brings while time passes, and that

@@ -3,7 +3,7 @@
 #include <stdint.h>
 #include <string.h>
 
-#include "control/gossip/swim.h"
+#include "control/gossip/swim/swim.h"
 
 /*
  * A node that hears whatever packets the network brings while time passes: it stays a member of its

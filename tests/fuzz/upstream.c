@@ -1,13 +1,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "control/cluster/mirror/http_answer.h"
-#include "control/cluster/mirror/rows.h"
-#include "control/cluster/upstream/change.h"
-#include "control/cluster/upstream/dump.h"
-#include "control/cluster/upstream/stream_events.h"
+#include "control/cluster/consul_client/commands.h"
+#include "control/cluster/consul_mirror/http/answer.h"
+#include "control/cluster/consul_mirror/rows.h"
+#include "control/cluster/consul_mirror/rpc/dump.h"
+#include "control/cluster/consul_mirror/rpc/stream_events.h"
 #include "control/state/store/store_write.h"
-#include "control/wire/rpc/rpc_codec.h"
+#include "control/wire/consul_rpc/rpc_codec.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -1,4 +1,4 @@
-#include "control/api/insight/why/records.h"
+#include "control/api/v1/lictor/why/records.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -1,6 +1,6 @@
 // Any text as a master file; if it loads, its names are asked for.
 
-#include "control/dns/zones/master/master.h"
+#include "control/dns/zones/zonefile/zonefile.h"
 #include "tests/control/dns/zones/fixture.h"
 
 #define RECORDS_MAX 1000u

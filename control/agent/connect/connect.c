@@ -1,9 +1,8 @@
 #include <errno.h>
 #include <stdlib.h>
 
-#include "control/agent/connect/authority.h"
+#include "control/agent/connect/ca.h"
 #include "control/agent/connect/connect_internal.h"
-#include "control/agent/enroll/enroll.h"
 
 int connect_create(struct agent *agent, connect_serve_fn serve, void (*cancel)(void *take_call))
 {
@@ -22,7 +21,6 @@ int connect_create(struct agent *agent, connect_serve_fn serve, void (*cancel)(v
         if (serve == NULL)
                 return 0;
         authority_start(agent);
-        enroll_maintain(agent);
         return 0;
 }
 

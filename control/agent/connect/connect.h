@@ -9,7 +9,7 @@
  */
 
 #include "control/agent/agent.h"
-#include "control/cluster/upstream/upstream.h"
+#include "control/cluster/consul_client/client.h"
 
 #define CONNECT_DISABLED_TEXT "Connect must be enabled in order to use this endpoint"
 #define CONNECT_LIMITED_TEXT  "Rate limit reached, try again later"

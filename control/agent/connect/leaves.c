@@ -5,7 +5,7 @@
 #include <time.h>
 
 #include "control/agent/connect/connect.h"
-#include "control/cluster/authority/ca_state.h"
+#include "control/cluster/ca/ca_state.h"
 #include "control/config/settings.h"
 
 // After a rotation, renewals are spread over this time so that they do not all come at once.

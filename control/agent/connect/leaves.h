@@ -8,7 +8,7 @@
  * context  the control thread.
  */
 
-#include "control/agent/connect/mirror.h"
+#include "control/agent/connect/cache.h"
 
 /** Wait for the answer of ConnectCA.Roots in a datacenter, from its mirror. */
 void roots_read(struct task *task, const char *datacenter, uint64_t min_index, uint64_t wait_ms,

@@ -14,7 +14,7 @@
 #include <sys/queue.h>
 
 #include "control/agent/agent.h"
-#include "control/base/text/json_schema.h"
+#include "control/base/json/json_schema.h"
 #include "control/state/fsm/propose.h"
 
 struct task;

@@ -1,5 +1,5 @@
 #include "control/agent/connect/connect_internal.h"
-#include "control/agent/remote.h"
+#include "control/agent/rpc_client.h"
 #include "control/cluster/server/server.h"
 
 // Threads of libuv's pool that may generate keys and sign; the others stay free for files.

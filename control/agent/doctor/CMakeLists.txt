@@ -1,11 +1,11 @@
 lictor_shell(ct_doctor
   SOURCES
-    examine_host.c
-    examine_network.c
-    judge.c
-    judge_dataplane.c
-    judge_host.c
-    judge_network.c
+    facts_host.c
+    facts_network.c
     report.c
+    rules.c
+    rules_dataplane.c
+    rules_host.c
+    rules_network.c
     settings.c
   DEPENDS PkgConfig::JANSSON PkgConfig::UV PkgConfig::URCU PkgConfig::CURL)

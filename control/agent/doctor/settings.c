@@ -4,12 +4,12 @@
 #include <netdb.h>
 #include <stdlib.h>
 
+#include "control/agent/acl/agent_identity.h"
 #include "control/agent/agent.h"
 #include "control/agent/doctor/doctor_internal.h"
-#include "control/agent/remote.h"
-#include "control/agent/rights/own_rights.h"
-#include "control/cluster/follow/follower.h"
-#include "dataplane/port/ethdev/hugepages.h"
+#include "control/agent/rpc_client.h"
+#include "control/cluster/feed/feed_client.h"
+#include "dataplane/port/kernel/hugepages.h"
 
 unsigned doctor_split_address(const struct sockaddr_storage *address, char host[INET6_ADDRSTRLEN])
 {

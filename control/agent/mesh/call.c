@@ -2,20 +2,20 @@
 #include <strings.h>
 #include <sys/random.h>
 
-#include "control/agent/connect/authority.h"
+#include "control/agent/acl/caller.h"
+#include "control/agent/connect/ca.h"
 #include "control/agent/limits/request_limits.h"
 #include "control/agent/mesh/mesh.h"
-#include "control/agent/remote.h"
-#include "control/agent/rights/rights.h"
+#include "control/agent/rpc_client.h"
 #include "control/base/bytes/arena.h"
 #include "control/base/bytes/memory.h"
 #include "control/base/bytes/uuid.h"
 #include "control/base/text/timestamp.h"
 #include "control/cluster/server/server.h"
-#include "control/config/connect.h"
+#include "control/config/blocks/connect.h"
 #include "control/config/query_time.h"
 #include "control/state/mesh/entries/entry.h"
-#include "control/wire/consul/mesh_wire.h"
+#include "control/wire/consul_codec/mesh_wire.h"
 
 #define NS_PER_MS           1000000
 #define WAIT_JITTER_DIVISOR 16

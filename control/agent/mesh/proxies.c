@@ -1,8 +1,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "control/agent/acl/caller.h"
 #include "control/agent/mesh/mesh.h"
-#include "control/agent/rights/rights.h"
 #include "control/base/bytes/memory.h"
 #include "control/base/log/log.h"
 #include "control/config/settings.h"

@@ -1,8 +1,8 @@
 #include <stdlib.h>
 
-#include "control/agent/front/front.h"
+#include "control/agent/acl/caller.h"
+#include "control/agent/follow/follow.h"
 #include "control/agent/mesh/mesh.h"
-#include "control/agent/rights/rights.h"
 #include "control/dns/resolver.h"
 
 struct question {

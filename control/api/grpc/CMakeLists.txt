@@ -1,4 +1,4 @@
-lictor_shell(ct_grpc_api
+lictor_shell(ct_api_grpc
   SOURCES
     certificates.c
     dns.c

@@ -1,9 +1,9 @@
 // ConnectCAService, by the methods ConnectCA.Roots and ConnectCA.Sign.
 
-#include "control/agent/connect/authority.h"
+#include "control/agent/connect/ca.h"
 #include "control/api/grpc/services.h"
 #include "control/base/text/timestamp.h"
-#include "control/cluster/snapshot/consul_authority.h"
+#include "control/cluster/snapshot/consul_ca.h"
 
 enum { ROOTS_ACTIVE_ID = 1, ROOTS_TRUST_DOMAIN, ROOTS_ROOT };
 enum { ROOT_ID = 1, ROOT_NAME, ROOT_SERIAL, ROOT_KEY_ID, ROOT_PEM, ROOT_INTERMEDIATE, ROOT_ACTIVE };

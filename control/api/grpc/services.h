@@ -4,12 +4,12 @@
 // Each call runs as a task whose data is its job. The task's end is the call's: OK, or an error
 // whose text chooses the status.
 
+#include "control/agent/acl/caller.h"
 #include "control/agent/connect/task.h"
-#include "control/agent/rights/rights.h"
 #include "control/api/grpc/grpc_api.h"
-#include "control/api/rights/permission.h"
+#include "control/api/request/acl/permission.h"
+#include "control/base/protobuf/protobuf.h"
 #include "control/state/store/watch.h"
-#include "control/wire/grpc/protobuf.h"
 
 enum grpc_place { ALL_AGENTS, SERVERS, SERVER_PORT };
 

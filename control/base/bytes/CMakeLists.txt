@@ -1,2 +1,10 @@
-lictor_core(ct_bytes SOURCES arena.c ascii.c deadlines.c id_table.c memory.c msgpack.c rate_limit.c uuid.c
+lictor_core(ct_bytes
+  SOURCES
+    arena.c
+    ascii.c
+    id_table.c
+    memory.c
+    rate_limit.c
+    timer_heap.c
+    uuid.c
   DEPENDS PkgConfig::XXHASH m PkgConfig::JANSSON PkgConfig::UV PkgConfig::URCU PkgConfig::CURL)

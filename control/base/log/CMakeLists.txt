@@ -1,1 +1,1 @@
-lictor_shell(ct_log SOURCES log.c log_destination.c log_entry.c log_file.c log_outlet.c)
+lictor_shell(ct_log SOURCES log.c log_destination.c log_entry.c log_file.c log_queue.c)

@@ -8,7 +8,7 @@
 #include <time.h>
 
 #include "control/base/log/log_destination.h"
-#include "control/base/log/log_outlet.h"
+#include "control/base/log/log_queue.h"
 #include "control/base/text/uri.h"
 #include "lictor/bytes.h"
 

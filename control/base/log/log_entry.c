@@ -5,7 +5,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "control/base/text/json_writer.h"
+#include "control/base/json/json_writer.h"
 #include "lictor/bytes.h"
 
 static const char *const level_names[] = {

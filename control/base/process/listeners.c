@@ -1,6 +1,6 @@
 #include "control/base/process/listeners.h"
 
-#include "dataplane/handover/heritage.h"
+#include "dataplane/port/handover/fd_store.h"
 
 static int offer(const uv_handle_t *handle)
 {

@@ -3,21 +3,9 @@ lictor_core(ct_text
     base64.c
     duration.c
     encoding.c
-    filter_check.c
-    filter_compile.c
-    filter_grammar.c
-    filter_lexer.c
-    filter_match.c
-    filter_select.c
-    json_plain.c
-    json_read.c
-    json_schema.c
-    json_syntax.c
-    json_writer.c
     service_rules.c
     strconv.c
     timestamp.c
     uri.c
     utf8.c
-    wide_json.c
   DEPENDS PkgConfig::JANSSON)

@@ -4,10 +4,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "control/base/text/json_text.h"
+#include "control/base/json/json_text.h"
 #include "control/cli/acl/acl.h"
-#include "control/cli/client_flags.h"
-#include "control/state/tokens/model.h"
+#include "control/cli/common/client_flags.h"
+#include "control/state/acl/methods/model.h"
 #include "lictor/bytes.h"
 
 // One run of a command. All texts and values that the functions below return are the run's, and

@@ -1,7 +1,7 @@
 // acl bootstrap, set-agent-token and templated-policy.
 
 #include "control/cli/acl/acl_internal.h"
-#include "control/config/acl.h"
+#include "control/config/blocks/acl.h"
 
 bool acl_run_bootstrap(struct acl_run *run)
 {

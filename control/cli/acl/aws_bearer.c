@@ -7,7 +7,7 @@
 #include "control/base/bytes/memory.h"
 #include "control/base/text/base64.h"
 #include "control/cli/acl/acl_internal.h"
-#include "control/state/login/aws.h"
+#include "control/state/acl/auth_methods/aws.h"
 
 #define DIGEST_SIZE 32
 

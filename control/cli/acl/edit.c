@@ -1,7 +1,7 @@
 // From flags to the members of an object.
 
+#include "control/base/json/json_read.h"
 #include "control/base/text/duration.h"
-#include "control/base/text/json_read.h"
 #include "control/cli/acl/acl_internal.h"
 #include "control/config/hcl/hcl.h"
 

@@ -3,7 +3,7 @@
 #include "control/base/text/base64.h"
 #include "control/base/text/timestamp.h"
 #include "control/cli/acl/acl_internal.h"
-#include "control/state/tokens/templates.h"
+#include "control/state/acl/methods/templates.h"
 
 enum { IF_SET = 1, IF_META = 2, NOT_LISTED = 4 };
 

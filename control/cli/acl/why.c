@@ -2,7 +2,7 @@
 #include <string.h>
 
 #include "control/base/bytes/memory.h"
-#include "control/base/text/json_text.h"
+#include "control/base/json/json_text.h"
 #include "control/base/text/uri.h"
 #include "control/cli/acl/acl_internal.h"
 #include "control/state/acl/explain.h"

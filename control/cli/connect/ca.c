@@ -2,8 +2,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "control/cli/common/fetch.h"
 #include "control/cli/connect/connect.h"
-#include "control/cli/fetch.h"
 #include "lictor/bytes.h"
 
 #define PATH "/v1/connect/ca/configuration"

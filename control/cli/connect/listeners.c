@@ -5,7 +5,7 @@
 #include <sys/un.h>
 
 #include "control/base/bytes/memory.h"
-#include "control/base/names/answer.h"
+#include "control/base/hosts/answer.h"
 #include "control/cli/connect/proxy_internal.h"
 
 struct listener {

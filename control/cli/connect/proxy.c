@@ -1,10 +1,10 @@
 #include <inttypes.h>
 #include <signal.h>
 
-#include "control/base/names/names.h"
+#include "control/base/hosts/lookup.h"
 #include "control/base/process/descriptors.h"
 #include "control/cli/connect/proxy_internal.h"
-#include "control/cluster/authority/ca_state.h"
+#include "control/cluster/ca/ca_state.h"
 
 #define RETRY_MS     1000
 #define PAUSE_MS     20

@@ -4,9 +4,9 @@
 #include <strings.h>
 
 #include "control/base/text/strconv.h"
+#include "control/cli/common/fetch.h"
 #include "control/cli/connect/connect.h"
 #include "control/cli/connect/proxy_internal.h"
-#include "control/cli/fetch.h"
 #include "lictor/bytes.h"
 
 #define LOG_FLUSH_MS 1000

@@ -3,9 +3,9 @@
 
 // `lictor connect proxy`: one thread, whose loop carries the connections and the agent's answers.
 
+#include "control/base/json/json_schema.h"
 #include "control/base/log/log.h"
-#include "control/base/text/json_schema.h"
-#include "control/cli/calls.h"
+#include "control/cli/common/http_multi.h"
 #include "control/wire/tls/stream.h"
 
 struct proxy;

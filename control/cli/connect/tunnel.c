@@ -3,9 +3,9 @@
 #include <strings.h>
 
 #include "control/base/bytes/memory.h"
-#include "control/base/names/names.h"
+#include "control/base/hosts/lookup.h"
 #include "control/cli/connect/proxy_internal.h"
-#include "control/cluster/authority/ca_state.h"
+#include "control/cluster/ca/ca_state.h"
 #include "lictor/random.h"
 
 #define STEP_TIMEOUT_MS 10000

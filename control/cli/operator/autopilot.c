@@ -3,8 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "control/cli/client_flags.h"
-#include "control/cli/kv.h"
+#include "control/cli/common/client_flags.h"
+#include "control/cli/kv/kv.h"
 #include "lictor/bytes.h"
 
 #define PATH "/v1/operator/autopilot/configuration"

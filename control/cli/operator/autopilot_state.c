@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "control/base/bytes/ascii.h"
-#include "control/base/text/json_text.h"
-#include "control/cli/client_flags.h"
+#include "control/base/json/json_text.h"
+#include "control/cli/common/client_flags.h"
 #include "lictor/bytes.h"
 
 struct options {

@@ -2,9 +2,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "control/base/text/json_schema.h"
-#include "control/base/text/json_text.h"
-#include "control/cli/client_flags.h"
+#include "control/base/json/json_schema.h"
+#include "control/base/json/json_text.h"
+#include "control/cli/common/client_flags.h"
 #include "lictor/bytes.h"
 
 struct options {

@@ -6,7 +6,7 @@
 
 #include "control/base/text/strconv.h"
 #include "control/cli/cli.h"
-#include "control/cli/environment.h"
+#include "control/cli/common/environment.h"
 #include "lictor/bytes.h"
 
 #define DEFAULT_PORTS     "8600,8500,8501,8502,8503,8301,8302,8300"

@@ -2,8 +2,8 @@
 #include <string.h>
 
 #include "control/base/bytes/ascii.h"
-#include "control/base/text/json_schema.h"
-#include "control/cli/fetch.h"
+#include "control/base/json/json_schema.h"
+#include "control/cli/common/fetch.h"
 #include "lictor/bytes.h"
 
 // Widths of columns: the longest cell and the gap that Consul leaves.

@@ -1,7 +1,7 @@
 #include <string.h>
 
-#include "control/base/text/json_schema.h"
-#include "control/cli/fetch.h"
+#include "control/base/json/json_schema.h"
+#include "control/cli/common/fetch.h"
 #include "lictor/bytes.h"
 
 struct options {

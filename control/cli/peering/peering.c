@@ -1,8 +1,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "control/base/text/json_text.h"
-#include "control/cli/fetch.h"
+#include "control/base/json/json_text.h"
+#include "control/cli/common/fetch.h"
 #include "lictor/bytes.h"
 
 struct options {

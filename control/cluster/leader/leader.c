@@ -1,6 +1,6 @@
 #include "control/cluster/leader/leader.h"
-#include "control/base/bytes/deadlines.h"
 #include "control/base/bytes/memory.h"
+#include "control/base/bytes/timer_heap.h"
 #include "control/base/log/log.h"
 #include "control/base/text/duration.h"
 #include "control/cluster/leader/lock_delays.h"

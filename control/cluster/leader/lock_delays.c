@@ -1,7 +1,7 @@
 #include "control/cluster/leader/lock_delays.h"
-#include "control/base/bytes/deadlines.h"
+#include "control/base/btree/btree.h"
 #include "control/base/bytes/memory.h"
-#include "control/state/store/ordered_index.h"
+#include "control/base/bytes/timer_heap.h"
 #include <stdlib.h>
 #include <string.h>
 

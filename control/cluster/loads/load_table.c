@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "control/base/btree/btree.h"
 #include "control/base/bytes/memory.h"
-#include "control/state/store/ordered_index.h"
 
 // Bounds on what other agents can make this one keep.
 #define ROW_MAX      (1u << 21)

@@ -13,7 +13,7 @@
  * Pure. Bytes may be hostile.
  */
 
-#include "control/base/bytes/msgpack.h"
+#include "control/base/msgpack/msgpack.h"
 
 #define LOAD_REPEAT_MS 20000u
 #define LOAD_FORGET_MS 60000u

@@ -1,23 +1,9 @@
 lictor_shell(ct_server
   SOURCES
-    autopilot.c
-    autopilot_json.c
-    autopilot_report.c
-    autopilot_settings.c
-    begin.c
-    bootstrap.c
     coordinates.c
-    duties.c
-    forward.c
-    forward_codec.c
-    introduction.c
-    introductions.c
-    introductions_target.c
-    leader_call.c
-    leader_serve.c
+    leader_loop.c
     leave.c
     member_row.c
-    membership.c
     operator.c
     peers_file.c
     port.c
@@ -27,5 +13,19 @@ lictor_shell(ct_server
     server.c
     server_read.c
     status_rpc.c
-    versions.c
+    autopilot/autopilot.c
+    autopilot/autopilot_json.c
+    autopilot/autopilot_report.c
+    autopilot/autopilot_settings.c
+    autopilot/membership.c
+    bootstrap/bootstrap.c
+    bootstrap/first_configuration.c
+    bootstrap/hello.c
+    bootstrap/hello_codec.c
+    bootstrap/hello_target.c
+    bootstrap/versions.c
+    forward/forward.c
+    forward/forward_codec.c
+    forward/leader_call.c
+    forward/leader_serve.c
   DEPENDS PkgConfig::JANSSON PkgConfig::XXHASH PkgConfig::UV PkgConfig::URCU)

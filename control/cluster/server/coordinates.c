@@ -1,7 +1,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "control/cluster/server/duties.h"
+#include "control/cluster/server/leader_loop.h"
 #include "control/state/store/store.h"
 
 // Writes the network coordinates of members, which gossip measures, to the catalog in batches, at

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "control/cluster/server/duties.h"
+#include "control/cluster/server/leader_loop.h"
 #include "control/state/store/store.h"
 
 #define REASON_MAX 512

@@ -7,8 +7,8 @@
 #include <string.h>
 
 #include "control/base/bytes/ascii.h"
-#include "control/base/text/json_read.h"
-#include "control/wire/rpc/dial.h"
+#include "control/base/json/json_read.h"
+#include "control/wire/server_port/dial.h"
 #include "raft/node/node.h"
 
 #define refuse(error, ...) error_set(error, PEERS_FILE_ERROR_MAX, __VA_ARGS__)

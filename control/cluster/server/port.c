@@ -3,7 +3,7 @@
 
 #include "control/cluster/server/raft_log.h"
 #include "control/cluster/server/server_internal.h"
-#include "control/wire/rpc/dial.h"
+#include "control/wire/server_port/dial.h"
 #include "control/wire/tls/context.h"
 
 static void on_raft_connection(void *arg, uv_tcp_t *take_connection, const char *peer)

@@ -7,7 +7,7 @@
 #include <time.h>
 
 #include "control/state/fsm/command_time.h"
-#include "control/state/store/settler.h"
+#include "control/state/store/background_work.h"
 #include "lictor/version.h"
 
 struct decode_job {

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "control/base/bytes/memory.h"
-#include "control/cluster/server/duties.h"
+#include "control/cluster/server/leader_loop.h"
 #include "control/cluster/server/member_row.h"
 
 #define WRITES_MAX  256u   /* at a time */

@@ -6,9 +6,9 @@
 #include <string.h>
 #include <sys/random.h>
 
+#include "control/cluster/server/bootstrap/versions.h"
 #include "control/cluster/server/recovery.h"
 #include "control/cluster/server/server_internal.h"
-#include "control/cluster/server/versions.h"
 #include "control/state/store/store.h"
 #include "lictor/version.h"
 #include "raft/wal/wal.h"

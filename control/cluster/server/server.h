@@ -9,10 +9,10 @@
  */
 
 #include "control/base/log/log.h"
-#include "control/cluster/server/autopilot.h"
+#include "control/cluster/server/autopilot/autopilot.h"
 #include "control/cluster/server/discovery.h"
-#include "control/cluster/server/forward_codec.h"
-#include "control/cluster/server/leader_call.h"
+#include "control/cluster/server/forward/forward_codec.h"
+#include "control/cluster/server/forward/leader_call.h"
 #include "control/config/config.h"
 #include "control/gossip/member/members.h"
 #include "control/state/fsm/propose.h"

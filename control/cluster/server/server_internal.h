@@ -1,11 +1,11 @@
 #ifndef CONTROL_CLUSTER_SERVER_SERVER_INTERNAL_H
 #define CONTROL_CLUSTER_SERVER_SERVER_INTERNAL_H
 
-#include "control/cluster/server/bootstrap.h"
-#include "control/cluster/server/introductions.h"
+#include "control/cluster/server/bootstrap/bootstrap.h"
+#include "control/cluster/server/bootstrap/hello.h"
 #include "control/cluster/server/server.h"
-#include "control/wire/rpc/consul_rpc.h"
-#include "control/wire/rpc/demux.h"
+#include "control/wire/consul_rpc/server.h"
+#include "control/wire/server_port/demux.h"
 #include "raft/transport/streams.h"
 
 struct duties;

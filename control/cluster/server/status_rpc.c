@@ -1,9 +1,9 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "control/base/pack/pack.h"
+#include "control/base/msgpack/pack.h"
 #include "control/cluster/server/server_internal.h"
-#include "control/wire/rpc/rpc_call.h"
+#include "control/wire/consul_rpc/rpc_call.h"
 
 // The part of Consul's "Status" service that autopilot calls: how far this server's log is.
 

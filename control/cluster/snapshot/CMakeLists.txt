@@ -3,7 +3,7 @@ lictor_shell(ct_snapshot
     archive_read.c
     archive_write.c
     consul.c
-    consul_authority.c
+    consul_ca.c
     consul_documents.c
     consul_export.c
     consul_json.c

@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "control/base/late/late.h"
+#include "control/base/dlopen/dlopen.h"
 #include "control/cluster/snapshot/archive.h"
 #include "control/cluster/snapshot/gunzip.h"
 #include "control/cluster/snapshot/sums.h"

@@ -4,15 +4,15 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "control/cluster/snapshot/consul_authority.h"
+#include "control/cluster/snapshot/consul_ca.h"
 #include "control/cluster/snapshot/consul_documents.h"
 #include "control/cluster/snapshot/consul_json.h"
 #include "control/cluster/snapshot/consul_rows.h"
 #include "control/cluster/snapshot/consul_types.h"
+#include "control/state/acl/methods/model.h"
 #include "control/state/fsm/virtual_ip.h"
 #include "control/state/store/store.h"
-#include "control/state/tokens/model.h"
-#include "control/wire/consul/wire.h"
+#include "control/wire/consul_codec/struct_codec.h"
 #include "lictor/bytes.h"
 
 #define INDEX_MAX (UINT64_MAX / 8)

@@ -5,14 +5,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "control/base/text/json_text.h"
-#include "control/cluster/authority/ca_state.h"
-#include "control/cluster/snapshot/consul_authority.h"
+#include "control/base/json/json_text.h"
+#include "control/cluster/ca/ca_state.h"
+#include "control/cluster/snapshot/consul_ca.h"
+#include "control/state/acl/methods/model.h"
 #include "control/state/fsm/virtual_ip.h"
-#include "control/state/tokens/model.h"
-#include "control/wire/consul/acl_json.h"
-#include "control/wire/consul/mesh_wire.h"
-#include "control/wire/consul/wire.h"
+#include "control/wire/consul_codec/acl_json.h"
+#include "control/wire/consul_codec/mesh_wire.h"
+#include "control/wire/consul_codec/struct_codec.h"
 #include "lictor/bytes.h"
 
 // Consul keeps a virtual address as its offset in 240.0.0.0/4.

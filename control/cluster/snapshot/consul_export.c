@@ -1,10 +1,10 @@
 #include <errno.h>
 #include <string.h>
 
-#include "control/cluster/server/autopilot_json.h"
+#include "control/cluster/server/autopilot/autopilot_json.h"
 #include "control/cluster/snapshot/consul.h"
 #include "control/cluster/snapshot/consul_documents.h"
-#include "control/wire/consul/rows.h"
+#include "control/wire/consul_codec/rows.h"
 
 #define FLUSH_LEN 65536u
 

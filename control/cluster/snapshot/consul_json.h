@@ -3,7 +3,7 @@
 
 /** Go-flavoured msgpack as JSON values. Any thread. */
 
-#include "control/base/pack/pack.h"
+#include "control/base/msgpack/pack.h"
 #include <jansson.h>
 
 /**

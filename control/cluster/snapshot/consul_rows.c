@@ -6,10 +6,10 @@
 #include <string.h>
 
 #include "control/base/text/duration.h"
-#include "control/cluster/server/autopilot_json.h"
-#include "control/state/bodies/decode.h"
+#include "control/cluster/server/autopilot/autopilot_json.h"
 #include "control/state/query/query.h"
-#include "control/state/store/record_json.h"
+#include "control/state/records/record_json.h"
+#include "control/state/requests/decode.h"
 #include "lictor/bytes.h"
 
 static uint64_t index_of(const struct consul_rows *rows, const json_t *object, const char *name)

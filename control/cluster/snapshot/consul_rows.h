@@ -5,7 +5,7 @@
 
 #include <jansson.h>
 
-#include "control/base/pack/pack.h"
+#include "control/base/msgpack/pack.h"
 #include "control/state/store/store_write.h"
 
 struct consul_rows {

@@ -4,8 +4,8 @@
 #include <math.h>
 #include <string.h>
 
+#include "control/base/protobuf/protobuf.h"
 #include "control/base/text/duration.h"
-#include "control/wire/grpc/protobuf.h"
 
 #define DEPTH_MAX 32u
 #define NS_PER_S  1000000000

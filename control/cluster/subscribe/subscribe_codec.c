@@ -3,8 +3,8 @@
 #include <errno.h>
 #include <string.h>
 
+#include "control/base/protobuf/protobuf.h"
 #include "control/cluster/subscribe/settings_codec.h"
-#include "control/wire/grpc/protobuf.h"
 
 // Field numbers are those of Consul's proto/pbsubscribe and proto/pbservice, up to 1.16.
 

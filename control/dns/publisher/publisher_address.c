@@ -1,5 +1,5 @@
 #include "control/dns/publisher/publisher_internal.h"
-#include "control/state/store/address.h"
+#include "control/state/records/address.h"
 #include <assert.h>
 #include <stddef.h>
 #include <string.h>

@@ -1,6 +1,6 @@
 #include "control/base/bytes/memory.h"
+#include "control/base/json/json_text.h"
 #include "control/base/text/duration.h"
-#include "control/base/text/json_text.h"
 #include "control/dns/publisher/publisher_internal.h"
 #include "control/state/query/query.h"
 #include "dataplane/plane/plane.h"

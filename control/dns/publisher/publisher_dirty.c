@@ -1,7 +1,7 @@
 #include "control/base/bytes/ascii.h"
 #include "control/base/bytes/memory.h"
 #include "control/dns/publisher/publisher_internal.h"
-#include "control/state/store/address.h"
+#include "control/state/records/address.h"
 #include <stdlib.h>
 #include <string.h>
 

@@ -8,7 +8,7 @@
  */
 
 #include "control/dns/publisher/publisher_internal.h"
-#include "dataplane/dns/dns_roster.h"
+#include "dataplane/dns/compile/dns_paged_entry.h"
 
 struct large_entry {
         struct lictor_service service; /* without instances */

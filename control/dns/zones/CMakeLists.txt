@@ -1,16 +1,21 @@
-lictor_core(ct_master
-  SOURCES master/entries.c master/generate.c master/naptr.c master/rdata.c master/tokens.c)
+lictor_core(ct_zones_core
+  SOURCES
+    zonefile/entries.c
+    zonefile/generate.c
+    zonefile/naptr.c
+    zonefile/rdata.c
+    zonefile/tokens.c)
 
 lictor_shell(ct_zones
   SOURCES
     record_list.c
-    registered/claims.c
-    registered/registered.c
-    registered/rule_names.c
-    registered/rule_parse.c
-    registered/rule_records.c
     zone_compile.c
     zone_read.c
     zone_set.c
     zones.c
+    from_catalog/claims.c
+    from_catalog/from_catalog.c
+    from_catalog/rule_names.c
+    from_catalog/rule_parse.c
+    from_catalog/rule_records.c
   DEPENDS PkgConfig::JANSSON PkgConfig::UV PkgConfig::URCU)

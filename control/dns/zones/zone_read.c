@@ -9,8 +9,8 @@
 
 #include "control/base/bytes/ascii.h"
 #include "control/base/bytes/memory.h"
-#include "control/dns/zones/master/master.h"
 #include "control/dns/zones/zone_set.h"
+#include "control/dns/zones/zonefile/zonefile.h"
 
 #define INCLUDE_DEPTH_MAX 8u
 

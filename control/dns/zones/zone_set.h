@@ -5,9 +5,9 @@
 
 #include <jansson.h>
 
+#include "control/base/btree/btree.h"
 #include "control/base/bytes/arena.h"
 #include "control/dns/zones/zones.h"
-#include "control/state/store/ordered_index.h"
 #include "dataplane/dns/auth/auth.h"
 
 struct zone {

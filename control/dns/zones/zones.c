@@ -5,7 +5,7 @@
 
 #include "control/base/bytes/memory.h"
 #include "control/base/log/log.h"
-#include "control/dns/zones/registered/registered.h"
+#include "control/dns/zones/from_catalog/from_catalog.h"
 #include "dataplane/plane/plane.h"
 #include "dataplane/table/svc_reader.h"
 

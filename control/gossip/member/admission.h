@@ -4,7 +4,7 @@
 /** Decides who may be a member of this agent's pools, by the rules of Consul's agents. Pure. */
 
 #include "control/gossip/member/member_tags.h"
-#include "control/gossip/message.h"
+#include "control/gossip/swim/message.h"
 
 #define ADMISSION_TEXT_MAX 600u
 

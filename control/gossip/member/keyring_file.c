@@ -6,8 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "control/base/json/json_read.h"
 #include "control/base/text/base64.h"
-#include "control/base/text/json_read.h"
 #include "raft/files/files.h"
 
 #define FILE_BYTES_MAX 4096u

@@ -6,7 +6,7 @@
  * the primary key first.
  */
 
-#include "control/gossip/keyring.h"
+#include "control/gossip/swim/keyring.h"
 
 /** Read a key's base64 text. returns  0 or -EINVAL. */
 int keyring_key_from_text(const char *text, size_t length, struct keyring_key *out);

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "control/base/text/json_text.h"
+#include "control/base/json/json_text.h"
 #include "control/gossip/member/keyring_file.h"
 #include "control/gossip/member/members_internal.h"
 

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "control/gossip/member/members_internal.h"
-#include "control/state/store/coordinate_record.h"
+#include "control/state/records/coordinate_record.h"
 
 #define SERVERS_MAX 64u /* of a datacenter, whose distances are compared */
 

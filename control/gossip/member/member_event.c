@@ -1,7 +1,7 @@
 #include <errno.h>
 #include <string.h>
 
-#include "control/base/pack/pack.h"
+#include "control/base/msgpack/pack.h"
 #include "control/gossip/member/member_event.h"
 
 #define EVENT_VERSION 1

@@ -3,7 +3,7 @@
 
 /** User events in the form in which Consul's agents put them in Serf's. Pure. */
 
-#include "control/gossip/serf.h"
+#include "control/gossip/serf/serf.h"
 #include "control/local/event/events.h"
 
 #define MEMBER_EVENT_PREFIX "consul:event:"

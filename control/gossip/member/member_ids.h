@@ -7,7 +7,7 @@
  */
 
 #include "control/base/bytes/id_table.h"
-#include "control/base/pack/pack.h"
+#include "control/base/msgpack/pack.h"
 
 struct member_ids {
         struct id_table table;

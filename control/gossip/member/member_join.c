@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "control/base/names/names.h"
+#include "control/base/hosts/lookup.h"
 #include "control/gossip/member/members_internal.h"
 
 #define JOIN_ADDRESSES_MAX 1024u

@@ -5,7 +5,7 @@
 #include "control/base/text/base64.h"
 #include "control/gossip/member/keyring_file.h"
 #include "control/gossip/member/members_internal.h"
-#include "control/gossip/serf_message.h"
+#include "control/gossip/serf/serf_message.h"
 
 #define KEYS_PER_ANSWER_MAX 64u
 

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "control/base/bytes/memory.h"
-#include "control/base/bytes/msgpack.h"
+#include "control/base/msgpack/msgpack.h"
 
 static size_t find(const struct member_snapshot *snapshot, const char *name)
 {

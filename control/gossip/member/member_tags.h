@@ -3,7 +3,7 @@
 
 /** The properties of agents in Serf's tags, as Consul 1.16 has them. Pure. */
 
-#include "control/gossip/tags.h"
+#include "control/gossip/serf/tags.h"
 
 #define MEMBER_TEXT_MAX 256u
 

@@ -2,8 +2,9 @@
 #define CONTROL_GOSSIP_POOL_POOL_H
 
 /**
- * A gossip pool: Serf's state machine (control/gossip/serf.h) on real sockets, UDP and TCP on one
- * port, on the loop. An agent has one for its datacenter, a server one more between datacenters.
+ * A gossip pool: Serf's state machine (control/gossip/serf/serf.h) on real sockets, UDP and TCP on
+ * one port, on the loop. An agent has one for its datacenter, a server one more between
+ * datacenters.
  *
  * context  the loop's thread; hooks run there too, and may call everything here but pool_stop.
  */
@@ -12,7 +13,7 @@
 
 #include "control/base/log/log.h"
 #include "control/gossip/pool/network.h"
-#include "control/gossip/serf.h"
+#include "control/gossip/serf/serf.h"
 
 struct pool;
 

@@ -1,8 +1,8 @@
 #ifndef CONTROL_GOSSIP_POOL_POOL_INTERNAL_H
 #define CONTROL_GOSSIP_POOL_POOL_INTERNAL_H
 
-#include "control/gossip/envelope.h"
 #include "control/gossip/pool/pool.h"
+#include "control/gossip/swim/encryption.h"
 
 #define STREAMS_IN_MAX 128u
 #define PACKET_MAX     65536u

@@ -10,7 +10,6 @@ lictor_shell(ct_checks
     http_request.c
     http_text.c
     icmp.c
-    named_url.c
     os_service.c
     script.c
     stream.c

@@ -3,10 +3,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "control/local/ask/transfer.h"
 #include "control/local/checks/h2_ping.h"
 #include "control/local/checks/internal.h"
 #include "control/local/checks/stream.h"
+#include "control/wire/http_client/transfer.h"
 #include "lictor/random.h"
 
 // Checks by TCP, UDP and HTTP/2 PING, which need little more than a connection.

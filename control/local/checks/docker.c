@@ -3,11 +3,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "control/base/late/late.h"
+#include "control/base/dlopen/dlopen.h"
 #include "control/base/text/uri.h"
-#include "control/local/ask/transfer.h"
 #include "control/local/checks/docker_stream.h"
 #include "control/local/checks/internal.h"
+#include "control/wire/http_client/transfer.h"
 
 // Runs a command in a container by the Docker daemon's HTTP API: creates, starts and inspects it.
 

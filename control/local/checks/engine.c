@@ -4,10 +4,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "control/base/late/late.h"
-#include "control/local/ask/transfer.h"
-#include "control/local/ask/trust.h"
+#include "control/base/dlopen/dlopen.h"
 #include "control/local/checks/internal.h"
+#include "control/wire/http_client/system_ca.h"
+#include "control/wire/http_client/transfer.h"
 #include "lictor/random.h"
 
 static const struct check_ops *const kinds[CHECK_KIND_COUNT] = {

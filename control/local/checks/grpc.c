@@ -4,13 +4,13 @@
 #include <string.h>
 #include <strings.h>
 
-#include "control/base/late/late.h"
-#include "control/local/ask/transfer.h"
+#include "control/base/dlopen/dlopen.h"
 #include "control/local/checks/grpc_message.h"
 #include "control/local/checks/http_text.h"
 #include "control/local/checks/internal.h"
-#include "control/local/checks/named_url.h"
 #include "control/wire/grpc/grpc_wire.h"
+#include "control/wire/http_client/named_url.h"
+#include "control/wire/http_client/transfer.h"
 
 #define RESPONSE_MAX 1024
 #define MESSAGE_MAX  256

@@ -3,8 +3,8 @@
 #include <errno.h>
 #include <string.h>
 
+#include "control/base/protobuf/protobuf.h"
 #include "control/wire/grpc/grpc_wire.h"
-#include "control/wire/grpc/protobuf.h"
 
 #define FIELD_SERVICE 1
 #define FIELD_STATUS  1

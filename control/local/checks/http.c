@@ -4,13 +4,13 @@
 #include <string.h>
 #include <strings.h>
 
-#include "control/base/late/late.h"
+#include "control/base/dlopen/dlopen.h"
 #include "control/base/text/uri.h"
-#include "control/local/ask/route.h"
-#include "control/local/ask/transfer.h"
 #include "control/local/checks/http_request.h"
 #include "control/local/checks/http_text.h"
 #include "control/local/checks/internal.h"
+#include "control/wire/http_client/proxy.h"
+#include "control/wire/http_client/transfer.h"
 
 #define REQUESTS_MAX 10 // of one run, with redirects
 

@@ -6,7 +6,7 @@
 #include <stdbool.h>
 
 #include "control/local/checks/checks.h"
-#include "control/local/checks/named_url.h"
+#include "control/wire/http_client/named_url.h"
 
 struct http_request {
         struct curl_slist *headers;

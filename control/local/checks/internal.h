@@ -3,9 +3,9 @@
 
 #include <sys/socket.h>
 
-#include "control/base/bytes/deadlines.h"
-#include "control/local/ask/tail.h"
+#include "control/base/bytes/timer_heap.h"
 #include "control/local/checks/checks.h"
+#include "control/wire/http_client/tail.h"
 
 // Runs started in one turn of the loop; others wait for the next.
 #define CHECK_BURST     64

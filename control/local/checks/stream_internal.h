@@ -3,10 +3,10 @@
 
 #include <gnutls/gnutls.h>
 
-#include "control/base/names/names.h"
-#include "control/local/ask/trust.h"
+#include "control/base/hosts/lookup.h"
 #include "control/local/checks/internal.h"
 #include "control/local/checks/stream.h"
+#include "control/wire/http_client/system_ca.h"
 
 #define STREAM_HOST_MAX    256
 #define STREAM_PEER_MAX    80

@@ -5,8 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "control/base/json/json_text.h"
 #include "control/base/text/base64.h"
-#include "control/base/text/json_text.h"
 #include "control/base/text/uri.h"
 
 static int copy_field(const json_t *object, const char *name, char *out, size_t size)

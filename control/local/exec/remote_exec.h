@@ -13,7 +13,7 @@
 #include <uv.h>
 
 #include "control/base/log/log.h"
-#include "control/local/ask/ask.h"
+#include "control/wire/http_client/client.h"
 
 /* Jobs at a time; further ones are ignored. */
 #define REMOTE_EXEC_MAX 32u

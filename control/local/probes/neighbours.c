@@ -8,8 +8,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "control/base/bytes/deadlines.h"
 #include "control/base/bytes/memory.h"
+#include "control/base/bytes/timer_heap.h"
 #include "dataplane/probe/probe_lane.h"
 
 // Changes arrive as notifications. Asking keeps entries in use and makes up for lost ones.

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "control/base/bytes/ascii.h"
-#include "control/config/reflect.h"
+#include "control/config/blocks/reflect.h"
 #include "dataplane/runtime/networks/network_config.h"
 #include "lictor/bytes.h"
 

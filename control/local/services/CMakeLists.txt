@@ -1,29 +1,29 @@
 lictor_shell(ct_services
   SOURCES
-    definition_check.c
-    definition_record.c
-    definition_runner.c
-    definition_schema.c
     edges.c
     edges_load.c
     edges_panic.c
     edges_push.c
     edges_run.c
     local.c
+    local_ack.c
     local_alias.c
+    local_anti_entropy.c
     local_catalog.c
     local_change.c
     local_checks.c
     local_configure.c
-    local_durable.c
+    local_disk.c
     local_files.c
+    local_log.c
     local_proxies.c
     local_push.c
-    local_receipt.c
-    local_report.c
-    local_sync.c
     local_tables.c
     local_time.c
-    mesh_schema.c
-    sidecar.c
+    definition/check.c
+    definition/mesh_schema.c
+    definition/record.c
+    definition/runner.c
+    definition/schema.c
+    definition/sidecar.c
   DEPENDS PkgConfig::JANSSON PkgConfig::UV PkgConfig::URCU PkgConfig::XXHASH PkgConfig::CURL)

@@ -2,10 +2,10 @@
 #include <string.h>
 #include <strings.h>
 
+#include "control/base/btree/btree.h"
 #include "control/base/bytes/ascii.h"
 #include "control/base/bytes/memory.h"
 #include "control/local/services/local_internal.h"
-#include "control/state/store/ordered_index.h"
 
 // When most of a service fails at once, the fault is more likely the prober's or a switch's. Edges
 // that would take more than dataplane.panic_share of its instances out of answers are held until

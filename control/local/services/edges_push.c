@@ -4,7 +4,7 @@
 
 #include "control/base/bytes/memory.h"
 #include "control/local/services/local_internal.h"
-#include "control/state/tokens/model.h"
+#include "control/state/acl/methods/model.h"
 
 // A batch is one ordinary registration with many checks, which servers of any version apply,
 // Consul's too. It ends early when its texts reach this size.

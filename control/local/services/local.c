@@ -6,8 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "control/local/services/definition/sidecar.h"
 #include "control/local/services/local_internal.h"
-#include "control/local/services/sidecar.h"
 
 static void on_closed(uv_handle_t *handle)
 {

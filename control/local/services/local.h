@@ -15,7 +15,7 @@
 #include "control/config/config.h"
 #include "control/local/services/local_catalog.h"
 #include "control/state/fsm/propose.h"
-#include "control/state/store/records.h"
+#include "control/state/records/records.h"
 #include "raft/files/files.h"
 
 struct local_state;

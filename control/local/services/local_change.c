@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "control/base/text/utf8.h"
+#include "control/local/services/definition/sidecar.h"
 #include "control/local/services/local_internal.h"
-#include "control/local/services/sidecar.h"
 
 static void set_record(struct local_state *local, struct local_check_entry *entry,
                        struct check_record *record)

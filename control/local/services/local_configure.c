@@ -7,8 +7,8 @@
 #include "control/base/bytes/arena.h"
 #include "control/base/bytes/ascii.h"
 #include "control/config/settings.h"
+#include "control/local/services/definition/sidecar.h"
 #include "control/local/services/local_internal.h"
-#include "control/local/services/sidecar.h"
 #include "lictor/version.h"
 
 // The definitions of a configuration, in canonical form and checked.

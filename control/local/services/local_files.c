@@ -8,7 +8,7 @@
 #include <unistd.h>
 #include <xxhash.h>
 
-#include "control/base/access/access.h"
+#include "control/base/process/file_access.h"
 #include "control/local/services/local_internal.h"
 
 // Saved as DATA_DIR/services/HASH, checks/HASH and checks/state/HASH: one JSON object each.

@@ -1,9 +1,9 @@
 #ifndef CONTROL_LOCAL_SERVICES_LOCAL_INTERNAL_H
 #define CONTROL_LOCAL_SERVICES_LOCAL_INTERNAL_H
 
-#include "control/base/bytes/deadlines.h"
+#include "control/base/bytes/timer_heap.h"
 #include "control/local/probes/probes.h"
-#include "control/local/services/definition.h"
+#include "control/local/services/definition/definition.h"
 #include "control/local/services/edges_internal.h"
 #include "control/local/services/local.h"
 #include "control/local/services/local_proxies.h"

@@ -5,7 +5,7 @@
 
 #include <jansson.h>
 
-#include "control/state/store/records.h"
+#include "control/state/records/records.h"
 
 struct local_state;
 

@@ -6,7 +6,7 @@
 #include "control/base/bytes/memory.h"
 #include "control/local/services/local_internal.h"
 #include "control/state/acl/identity.h"
-#include "control/state/tokens/model.h"
+#include "control/state/acl/methods/model.h"
 
 // A running proposal. Its service or check is looked up by id when it is answered.
 struct push {

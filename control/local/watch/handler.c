@@ -7,8 +7,8 @@
 #include <string.h>
 
 #include "control/base/bytes/ascii.h"
+#include "control/base/json/json_text.h"
 #include "control/base/text/duration.h"
-#include "control/base/text/json_text.h"
 #include "control/base/text/uri.h"
 #include "lictor/bytes.h"
 

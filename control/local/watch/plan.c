@@ -3,8 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "control/base/text/json_text.h"
-#include "control/base/text/wide_json.h"
+#include "control/base/json/json_text.h"
+#include "control/base/json/json_uint64.h"
 #include "control/local/watch/internal.h"
 #include "lictor/bytes.h"
 

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "control/base/bytes/uuid.h"
-#include "control/base/text/json_writer.h"
+#include "control/base/json/json_writer.h"
 #include "control/local/watch/internal.h"
 #include "lictor/bytes.h"
 

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "control/base/late/late.h"
+#include "control/base/dlopen/dlopen.h"
 #include "control/base/process/process.h"
 #include "control/local/watch/handler.h"
 

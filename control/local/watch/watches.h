@@ -13,7 +13,7 @@
 #include <uv.h>
 
 #include "control/base/log/log.h"
-#include "control/local/ask/ask.h"
+#include "control/wire/http_client/client.h"
 
 struct watches;
 

@@ -8,7 +8,7 @@
 #include <uv.h>
 
 #include "control/start/upgrade/message.h"
-#include "dataplane/handover/heritage.h"
+#include "dataplane/port/handover/fd_store.h"
 
 /* An agent takes requests on the abstract socket of this name followed by its process ID. */
 #define UPGRADE_SOCKET_PREFIX "lictor-upgrade-"

@@ -13,7 +13,7 @@
 #include <unistd.h>
 
 #include "control/base/bytes/memory.h"
-#include "control/base/text/json_text.h"
+#include "control/base/json/json_text.h"
 #include "control/start/upgrade/upgrade_internal.h"
 #include "dataplane/port/thread.h"
 #include "lictor/bytes.h"

@@ -6,8 +6,8 @@
 #include <sys/param.h>
 #include <unistd.h>
 
-#include "control/agent/health/health_answers.h"
-#include "control/agent/remote.h"
+#include "control/agent/lb_health/health_answers.h"
+#include "control/agent/rpc_client.h"
 #include "control/dns/dns_tcp.h"
 #include "control/start/notify.h"
 #include "control/start/start.h"

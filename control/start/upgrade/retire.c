@@ -5,12 +5,12 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "control/agent/health/health_answers.h"
-#include "control/agent/rights/own_rights.h"
-#include "control/agent/tokens/tokens.h"
+#include "control/agent/acl/agent_identity.h"
+#include "control/agent/acl/resolver.h"
+#include "control/agent/lb_health/health_answers.h"
 #include "control/api/api.h"
 #include "control/cluster/server/server.h"
-#include "control/gossip/serf.h"
+#include "control/gossip/serf/serf.h"
 #include "control/start/start.h"
 #include "control/start/upgrade/upgrade_internal.h"
 #include "control/state/acl/identity.h"

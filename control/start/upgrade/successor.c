@@ -7,11 +7,11 @@
 #include <sys/prctl.h>
 #include <unistd.h>
 
-#include "control/base/text/json_text.h"
+#include "control/base/json/json_text.h"
 #include "control/dns/zones/zones.h"
 #include "control/local/services/local.h"
-#include "control/start/check.h"
 #include "control/start/upgrade/upgrade_internal.h"
+#include "control/start/validate.h"
 #include "control/wire/tls/context.h"
 #include "dataplane/runtime/runtime_handover.h"
 #include "lictor/version.h"

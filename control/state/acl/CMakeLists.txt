@@ -1,11 +1,8 @@
+add_subdirectory(auth_methods)
+add_subdirectory(methods)
+
 # What readers of the store need.
-lictor_core(ct_acl
-  SOURCES
-    authorizer.c
-    identity.c
-    rules.c
-    visible.c
-  DEPENDS PkgConfig::JANSSON)
+lictor_core(ct_acl SOURCES authorizer.c identity.c rules.c visible.c DEPENDS PkgConfig::JANSSON)
 
 lictor_core(ct_acl_policy
   SOURCES

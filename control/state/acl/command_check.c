@@ -5,7 +5,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "control/base/text/json_text.h"
+#include "control/base/json/json_text.h"
 #include "control/state/acl/visible.h"
 
 // The store finds names in any letter case and nodes also by ID, while rules match exactly. So a

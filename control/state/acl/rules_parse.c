@@ -5,7 +5,7 @@
 #include <strings.h>
 
 #include "control/base/bytes/memory.h"
-#include "control/base/text/json_read.h"
+#include "control/base/json/json_read.h"
 #include "control/base/text/strconv.h"
 #include "control/config/hcl/hcl.h"
 #include "control/state/acl/rules.h"

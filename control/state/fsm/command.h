@@ -18,7 +18,7 @@
  */
 
 #include "control/state/fsm/documents.h"
-#include "control/state/store/records.h"
+#include "control/state/records/records.h"
 #include "control/state/store/store_write.h"
 #include <stddef.h>
 #include <stdint.h>

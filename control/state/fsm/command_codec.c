@@ -1,6 +1,6 @@
 #include "control/state/fsm/command.h"
 #include "control/state/fsm/fsm_internal.h"
-#include "control/state/store/record_codec.h"
+#include "control/state/records/record_codec.h"
 #include <errno.h>
 #include <string.h>
 

@@ -3,7 +3,7 @@
 #include "control/base/text/service_rules.h"
 #include "control/state/fsm/command.h"
 #include "control/state/fsm/fsm_internal.h"
-#include "control/state/store/address.h"
+#include "control/state/records/address.h"
 #include "lictor/bytes.h"
 #include <errno.h>
 #include <stdio.h>

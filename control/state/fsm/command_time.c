@@ -6,8 +6,8 @@
 #include <string.h>
 
 #include "control/base/bytes/arena.h"
-#include "control/base/pack/pack.h"
-#include "control/state/store/record_codec.h"
+#include "control/base/msgpack/pack.h"
+#include "control/state/records/record_codec.h"
 
 #define PREFIX "~at="
 

@@ -1,5 +1,5 @@
 #include "control/state/fsm/documents.h"
-#include "control/state/store/record_codec.h"
+#include "control/state/records/record_codec.h"
 #include <errno.h>
 #include <string.h>
 

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "control/state/fsm/fsm_internal.h"
-#include "control/state/store/record_codec.h"
+#include "control/state/records/record_codec.h"
 
 static void put_row(const struct txn_result_row *row, struct byte_buffer *out)
 {

@@ -6,8 +6,8 @@
 
 #include "control/base/bytes/arena.h"
 #include "control/base/bytes/memory.h"
-#include "control/base/text/json_schema.h"
-#include "control/base/text/json_text.h"
+#include "control/base/json/json_schema.h"
+#include "control/base/json/json_text.h"
 
 // The pool is one document with the number of addresses given out so far, and one empty document
 // for each address that has come back. Holders are counted apart from the addresses, so that

@@ -1,6 +1,9 @@
 lictor_core(ct_mesh
   SOURCES
     central.c
+    topology.c
+    value.c
+    view.c
     chain/compile.c
     chain/graph.c
     chain/resolve.c
@@ -23,11 +26,8 @@ lictor_core(ct_mesh
     methods/gateways.c
     methods/intentions.c
     methods/services.c
-    shape/decode.c
-    shape/encode.c
-    shape/scalar.c
-    shape/text.c
-    topology.c
-    value.c
-    view.c
+    schema/decode.c
+    schema/encode.c
+    schema/scalar.c
+    schema/text.c
   DEPENDS PkgConfig::JANSSON PkgConfig::GNUTLS)

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "control/state/mesh/entries/entry.h"
-#include "control/state/mesh/shape/fields.h"
+#include "control/state/mesh/schema/fields.h"
 
 static SHAPE(upstream_shape, SHOWN_TEXT("DestinationType"), TEXT("DestinationNamespace"),
              TEXT("DestinationPartition"), TEXT("DestinationPeer"), SHOWN_TEXT("DestinationName"),

@@ -3,7 +3,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "control/base/text/json_text.h"
+#include "control/base/json/json_text.h"
 #include "control/state/mesh/central.h"
 #include "control/state/mesh/chain/chain.h"
 #include "control/state/mesh/intentions/intentions.h"

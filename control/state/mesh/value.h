@@ -10,7 +10,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "control/base/text/json_text.h"
+#include "control/base/json/json_text.h"
 
 #define MESH_ERROR_MAX 1000
 

@@ -4,9 +4,9 @@
 #include <strings.h>
 
 #include "control/base/bytes/ascii.h"
-#include "control/base/text/json_text.h"
+#include "control/base/json/json_text.h"
 #include "control/state/query/query.h"
-#include "control/state/store/record_json.h"
+#include "control/state/records/record_json.h"
 
 // A query for a peer's instances selects no local ones: it demands a reserved key of node metadata.
 // In that form the stored record means the same to older releases.

@@ -13,12 +13,12 @@
  * machine.
  */
 
-#include "control/state/store/coordinate_record.h"
-#include "control/state/store/document_record.h"
-#include "control/state/store/kv_record.h"
-#include "control/state/store/ordered_index.h"
-#include "control/state/store/records.h"
-#include "control/state/store/setting_record.h"
+#include "control/base/btree/btree.h"
+#include "control/state/records/coordinate_record.h"
+#include "control/state/records/document_record.h"
+#include "control/state/records/kv_record.h"
+#include "control/state/records/records.h"
+#include "control/state/records/setting_record.h"
 #include "control/state/store/watch.h"
 
 struct store;

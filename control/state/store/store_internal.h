@@ -7,7 +7,7 @@
  * undoes it.
  */
 
-#include "control/state/store/record_key.h"
+#include "control/state/records/record_key.h"
 #include "control/state/store/store_write.h"
 
 /* The last index that concerned a node or service name, kept outside of the records. */

@@ -1,4 +1,4 @@
-#include "control/state/store/mesh_key.h"
+#include "control/state/records/mesh_key.h"
 #include "control/state/store/store_internal.h"
 #include "lictor/bytes.h"
 #include <string.h>

@@ -1,6 +1,6 @@
 #include "control/base/bytes/memory.h"
+#include "control/state/records/record_codec.h"
 #include "control/state/store/check_times.h"
-#include "control/state/store/record_codec.h"
 #include "control/state/store/store_internal.h"
 #include "lictor/bytes.h"
 #include <errno.h>

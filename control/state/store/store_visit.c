@@ -1,11 +1,11 @@
 #include <errno.h>
 #include <string.h>
 
+#include "control/state/records/coordinate_record.h"
+#include "control/state/records/kv_record.h"
+#include "control/state/records/record_codec.h"
+#include "control/state/records/setting_record.h"
 #include "control/state/store/check_times.h"
-#include "control/state/store/coordinate_record.h"
-#include "control/state/store/kv_record.h"
-#include "control/state/store/record_codec.h"
-#include "control/state/store/setting_record.h"
 #include "control/state/store/store_internal.h"
 
 struct visit {

@@ -2,11 +2,11 @@
 #define CONTROL_STATE_SUMMARY_SUMMARY_H
 
 /**
- * The health of services and nodes, summed up for people (control/api/insight/README.md). Pure.
+ * The health of services and nodes, summed up for people (control/api/v1/lictor/README.md). Pure.
  * The writers add members to an open JSON object.
  */
 
-#include "control/base/text/json_writer.h"
+#include "control/base/json/json_writer.h"
 #include "control/state/acl/identity.h"
 #include "control/state/store/store.h"
 

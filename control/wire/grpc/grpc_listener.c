@@ -8,7 +8,7 @@
 
 #include "control/base/bytes/memory.h"
 #include "control/base/process/listeners.h"
-#include "dataplane/handover/heritage.h"
+#include "dataplane/port/handover/fd_store.h"
 #include "lictor/address.h"
 
 struct grpc_listener {

@@ -7,7 +7,7 @@
  * context  the loop's thread.
  */
 
-#include "control/wire/rpc/demux.h"
+#include "control/wire/server_port/demux.h"
 
 struct grpc_listener;
 

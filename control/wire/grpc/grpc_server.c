@@ -7,7 +7,7 @@
 #include <sys/queue.h>
 
 #include "control/wire/grpc/grpc_session.h"
-#include "control/wire/rpc/chunk_writer.h"
+#include "control/wire/server_port/chunk_writer.h"
 #include "control/wire/tls/context.h"
 #include "lictor/address.h"
 

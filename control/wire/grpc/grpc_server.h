@@ -12,7 +12,7 @@
 
 #include "control/base/log/log.h"
 #include "control/wire/grpc/grpc_call.h"
-#include "control/wire/rpc/demux.h"
+#include "control/wire/server_port/demux.h"
 
 struct grpc_server;
 struct tls_context;

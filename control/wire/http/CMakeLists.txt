@@ -3,19 +3,20 @@ lictor_core(ct_http_core SOURCES chunks.c head.c)
 lictor_shell(ct_http
   SOURCES
     access.c
-    browser.c
+    client_counts.c
     compress.c
     connection.c
+    csrf.c
     drain.c
     guard.c
-    inject.c
+    internal_request.c
     listen.c
-    peers.c
     receive.c
     reply.c
     request.c
     router.c
     send.c
     server.c
-    spool.c spool_work.c
+    spool.c
+    spool_work.c
   DEPENDS PkgConfig::UV PkgConfig::ZLIB)

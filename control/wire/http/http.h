@@ -9,7 +9,7 @@
 #include <sys/socket.h>
 #include <uv.h>
 
-#include "control/base/text/json_writer.h"
+#include "control/base/json/json_writer.h"
 #include "control/wire/http/router.h"
 
 struct http_server;

@@ -1,12 +1,12 @@
 #ifndef CONTROL_WIRE_HTTP_HTTP_INTERNAL_H
 #define CONTROL_WIRE_HTTP_HTTP_INTERNAL_H
 
-#include "control/base/bytes/msgpack.h"
+#include "control/base/msgpack/msgpack.h"
 #include "control/base/text/uri.h"
+#include "control/wire/http/client_counts.h"
 #include "control/wire/http/head.h"
 #include "control/wire/http/http.h"
 #include "control/wire/http/limit_link.h"
-#include "control/wire/http/peers.h"
 #include "control/wire/http/spool.h"
 #include "control/wire/tls/context.h"
 #include "control/wire/tls/socket.h"

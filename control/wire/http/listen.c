@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "control/wire/http/http_internal.h"
-#include "dataplane/handover/heritage.h"
+#include "dataplane/port/handover/fd_store.h"
 #include "lictor/address.h"
 
 // Accepted in one turn of the loop, so that a flood of connections does not starve the rest.

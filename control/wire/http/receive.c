@@ -4,7 +4,7 @@
 #include <sys/socket.h>
 
 #include "control/wire/http/http_internal.h"
-#include "control/wire/http/screen.h"
+#include "control/wire/http/precheck.h"
 
 #define HEAD_ROOM 2048u
 #define BODY_ROOM 65536u

@@ -6,7 +6,7 @@
 #include <strings.h>
 
 #include "control/base/bytes/ascii.h"
-#include "control/wire/http/browser.h"
+#include "control/wire/http/csrf.h"
 #include "control/wire/http/http_internal.h"
 
 // The most memory set aside for a body before it arrives.

@@ -23,10 +23,10 @@
  *                 bytes may be sent without it.
  *      PROPOSE    an encoded command: an encoded fsm_result
  *      INDEX      nothing: a relay_index
- *      FOLLOW     a follow_request: ITEMs (control/cluster/follow/follow_codec.h) until it ends
+ *      FOLLOW     a follow_request: ITEMs (control/cluster/feed/feed_codec.h) until it ends
  *      DNS        1 byte, bit 0 for TCP and bit 1 for WAN addresses; the longest answer allowed (2
  *                 bytes); the query: a DNS message or nothing
- *      CALL       a method of Consul's RPC (control/wire/consul/relayed.h): its outcome
+ *      CALL       a method of Consul's RPC (control/wire/consul_codec/relayed.h): its outcome
  *     ENVELOPE   a kind (1 byte), an ACL token and a NUL, a message of that kind: as that kind
  *      LOADS      changed loads (control/cluster/loads/load_table.h): those of the server
  *      SUBSCRIBE  a SubscribeRequest (control/cluster/subscribe/subscribe_codec.h): ITEMs with
@@ -41,7 +41,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "control/base/bytes/msgpack.h"
+#include "control/base/msgpack/msgpack.h"
 
 #define RELAY_BYTE        0x52 /* DEMUX_RELAY */
 #define RELAY_VERSION     1

@@ -3,8 +3,8 @@
 
 #include <sys/queue.h>
 
-#include "control/base/bytes/deadlines.h"
 #include "control/base/bytes/id_table.h"
+#include "control/base/bytes/timer_heap.h"
 #include "control/wire/relay/relay.h"
 #include "control/wire/tls/credentials.h"
 

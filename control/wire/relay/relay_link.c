@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "control/wire/relay/relay_internal.h"
-#include "control/wire/rpc/dial.h"
+#include "control/wire/server_port/dial.h"
 
 #define CONNECT_TIMEOUT_MS 3000u
 #define IDLE_MS            60000u

@@ -13,7 +13,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "control/config/tls.h"
+#include "control/config/blocks/tls.h"
 
 #define TLS_ERROR_MAX 256
 

@@ -10,7 +10,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "dataplane/packet/presence.h"
+#include "dataplane/packet/announce_timer.h"
 #include "dataplane/port/port_error.h"
 
 #define BOND_MEMBER_MAX 8u

@@ -14,7 +14,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-#include "dataplane/port/ethdev/hugepages.h"
+#include "dataplane/port/kernel/hugepages.h"
 
 #define ARGUMENT_MAX 64u
 

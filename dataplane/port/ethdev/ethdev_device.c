@@ -12,7 +12,7 @@
 #include "dataplane/port/ethdev/eal.h"
 #include "dataplane/port/ethdev/ethdev_internal.h"
 #include "dataplane/port/kernel/kernel_interface.h"
-#include "dataplane/port/peer/socket_path.h"
+#include "dataplane/port/shm/socket_path.h"
 #include "dataplane/port/vhost/port_vhost.h"
 
 #define DESCRIPTOR_COUNT 1024u

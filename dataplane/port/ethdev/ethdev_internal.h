@@ -5,11 +5,11 @@
 
 #include <rte_spinlock.h>
 
-#include "dataplane/handover/devices.h"
 #include "dataplane/packet/trunk.h"
 #include "dataplane/port/ethdev/device_backing.h"
 #include "dataplane/port/ethdev/ethdev_queue.h"
 #include "dataplane/port/ethdev/port_ethdev.h"
+#include "dataplane/port/handover/devices.h"
 #include "dataplane/port/kernel/interface_watch.h"
 #include "dataplane/port/rx_interrupt.h"
 

@@ -9,7 +9,7 @@
 #include "dataplane/port/ethdev/dpdk_versions.h"
 #include "dataplane/port/ethdev/eal.h"
 #include "dataplane/port/ethdev/ethdev_internal.h"
-#include "dataplane/port/peer/socket_path.h"
+#include "dataplane/port/shm/socket_path.h"
 
 // "net_tap0,iface=x" and "vdev:net_tap0" both name the device "net_tap0".
 static void device_name(const char *device, char *name, size_t size)

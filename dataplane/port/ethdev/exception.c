@@ -4,8 +4,8 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "dataplane/handover/devices.h"
-#include "dataplane/port/kernel/taps.h"
+#include "dataplane/port/ethdev/taps.h"
+#include "dataplane/port/handover/devices.h"
 
 int exception_open(const struct exception_config *config, struct ethdev_port **out,
                    const struct port_error *error)

@@ -10,8 +10,8 @@
 
 #include "dataplane/port/ethdev/ethdev_internal.h"
 #include "dataplane/port/ethdev/xdp_queues.h"
-#include "dataplane/port/peer/socket_path.h"
 #include "dataplane/port/port_memory.h"
+#include "dataplane/port/shm/socket_path.h"
 #include "dataplane/table/svc_reader.h"
 
 int ethdev_port_open(const struct ethdev_config *config, struct ethdev_port **out,

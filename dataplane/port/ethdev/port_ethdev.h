@@ -6,7 +6,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "dataplane/packet/presence.h"
+#include "dataplane/packet/announce_timer.h"
 #include "dataplane/port/ethdev/bond.h"
 #include "dataplane/port/ethdev/ethdev_rss.h"
 #include "dataplane/port/port.h"

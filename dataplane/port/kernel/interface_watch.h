@@ -5,7 +5,7 @@
 
 #include <stdbool.h>
 
-#include "dataplane/packet/presence.h"
+#include "dataplane/packet/announce_timer.h"
 #include <stddef.h>
 
 #define INTERFACE_NAME_SIZE 16u /* net/if.h's IFNAMSIZ */

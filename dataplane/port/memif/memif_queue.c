@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <sys/eventfd.h>
 
-#include "dataplane/port/peer/slots.h"
+#include "dataplane/port/shm/slots.h"
 
 static unsigned memif_receive(struct port_queue *q, struct port_packet packets[], unsigned n)
 {

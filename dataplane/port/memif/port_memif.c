@@ -6,8 +6,8 @@
 #include <stdlib.h>
 
 #include "dataplane/port/memif/memif_queue.h"
-#include "dataplane/port/peer/peer_memory.h"
-#include "dataplane/port/peer/peer_socket.h"
+#include "dataplane/port/shm/peer_memory.h"
+#include "dataplane/port/shm/peer_socket.h"
 #include "dataplane/table/svc_reader.h"
 
 struct memif_port {

@@ -8,7 +8,7 @@
 #include <sys/param.h>
 #include <unistd.h>
 
-#include "dataplane/handover/heritage.h"
+#include "dataplane/port/handover/fd_store.h"
 #include "dataplane/port/port_memory.h"
 #include "dataplane/port/socket/datagram.h"
 #include "dataplane/port/socket/socket_batch.h"

@@ -7,9 +7,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "dataplane/port/peer/peer_memory.h"
-#include "dataplane/port/peer/peer_socket.h"
 #include "dataplane/port/port_memory.h"
+#include "dataplane/port/shm/peer_memory.h"
+#include "dataplane/port/shm/peer_socket.h"
 #include "dataplane/port/vhost/vhost_queue.h"
 #include "dataplane/table/svc_reader.h"
 #include "dataplane/virtio/vhost_session.h"

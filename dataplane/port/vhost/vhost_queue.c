@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <sys/eventfd.h>
 
-#include "dataplane/port/peer/slots.h"
+#include "dataplane/port/shm/slots.h"
 
 static_assert(PORT_BURST_MAX == VIRTQUEUE_BURST, "what the worker asks for is staged at once");
 

@@ -9,8 +9,8 @@
 #include <sys/param.h>
 #include <unistd.h>
 
-#include "dataplane/handover/devices.h"
 #include "dataplane/port/ethdev/xdp_queues.h"
+#include "dataplane/port/handover/devices.h"
 #include "dataplane/port/kernel/kernel_interface.h"
 #include "dataplane/port/xdp/xdp_filter.h"
 #include "dataplane/port/xdp/xdp_queue.h"

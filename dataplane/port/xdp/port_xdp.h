@@ -7,7 +7,7 @@
  * process. Needs Linux 5.9, CAP_BPF, CAP_NET_ADMIN and CAP_NET_RAW; neither EAL nor huge pages.
  */
 
-#include "dataplane/handover/heritage.h"
+#include "dataplane/port/handover/fd_store.h"
 #include "dataplane/port/port.h"
 #include "dataplane/port/port_error.h"
 #include "dataplane/port/xdp/xdp_interface.h"

@@ -9,9 +9,9 @@
 
 #include <pthread.h>
 
-#include "dataplane/handover/devices.h"
 #include "dataplane/packet/trunk.h"
-#include "dataplane/port/kernel/taps.h"
+#include "dataplane/port/ethdev/taps.h"
+#include "dataplane/port/handover/devices.h"
 #include "dataplane/runtime/networks/network_config.h"
 
 struct network_state {

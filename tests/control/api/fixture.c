@@ -11,7 +11,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "control/base/names/names.h"
+#include "control/base/hosts/lookup.h"
 #include "control/cluster/server/server.h"
 #include "control/gossip/member/members.h"
 

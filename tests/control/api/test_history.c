@@ -1,7 +1,7 @@
 #include <criterion/criterion.h>
 #include <string.h>
 
-#include "control/api/insight/history.h"
+#include "control/api/v1/lictor/history.h"
 
 static void expect_written(const struct history *history, unsigned seconds, const char *part)
 {

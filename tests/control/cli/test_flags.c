@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "control/cli/agent_flags.h"
+#include "control/cli/agent/agent_flags.h"
 #include "control/cli/cli.h"
 #include "lictor/bytes.h"
 

@@ -5,7 +5,7 @@
  * A group of swim nodes on simulated time and a simulated network, from one seed.
  */
 
-#include "control/gossip/swim.h"
+#include "control/gossip/swim/swim.h"
 
 struct sim;
 

@@ -1,4 +1,4 @@
-#include "control/start/loop_meter.h"
+#include "control/start/metrics/loop_meter.h"
 
 #include <criterion/criterion.h>
 

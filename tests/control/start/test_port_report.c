@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "control/start/port_report.h"
+#include "control/start/reports/port_report.h"
 #include "lictor/bytes.h"
 
 static struct port_told told;

@@ -1,7 +1,7 @@
 #include <math.h>
 
-#include "control/start/telemetry/naming.h"
-#include "control/start/telemetry/statsd.h"
+#include "control/start/metrics/telemetry/naming.h"
+#include "control/start/metrics/telemetry/statsd.h"
 #include "lictor/bytes.h"
 #include "tests/control/quoted_json.h"
 

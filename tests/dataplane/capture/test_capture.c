@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "control/api/traffic/ranking.h"
+#include "control/api/v1/lictor/capture/ranking.h"
 #include "dataplane/capture/dissect.h"
 #include "dataplane/capture/tap.h"
 

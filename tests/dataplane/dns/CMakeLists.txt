@@ -11,7 +11,7 @@ foreach(helper dns_text dns_world)
   target_compile_definitions(${helper} PRIVATE _GNU_SOURCE)
 endforeach()
 
-foreach(part alias clients compile edns limits node random ready roster service wire zone)
+foreach(part alias clients compile edns limits node random ready paged_entry service wire zone)
   lictor_test(test_dns_${part} SOURCES test_dns_${part}.c LIBS dns_world)
 endforeach()
 

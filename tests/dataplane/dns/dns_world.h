@@ -3,8 +3,8 @@
 
 /** A zone, a table and a responder for tests: records in, questions asked, answers as text. */
 
+#include "dataplane/dns/compile/dns_compile.h"
 #include "dataplane/dns/dns_burst.h"
-#include "dataplane/dns/dns_compile.h"
 #include "dataplane/dns/dns_wire.h"
 #include "lictor/bytes.h"
 #include "tests/dataplane/dns/dns_text.h"

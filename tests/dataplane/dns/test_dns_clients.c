@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "dataplane/dns/dns_roster.h"
+#include "dataplane/dns/compile/dns_paged_entry.h"
 #include "tests/dataplane/dns/dns_world.h"
 
 enum { INSTANCES = 5000, SET = 4 };

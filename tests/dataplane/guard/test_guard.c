@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "dataplane/guard/envelope.h"
+#include "dataplane/guard/edns_edit.h"
 #include "dataplane/guard/guard.h"
 #include "lictor/random.h"
 

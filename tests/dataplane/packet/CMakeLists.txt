@@ -5,4 +5,4 @@ lictor_test(test_frame_drop SOURCES test_frame_drop.c frame_builder.c LIBS dp_pa
 lictor_test(test_frame_neighbour SOURCES test_frame_neighbour.c frame_builder.c
   LIBS dp_packet)
 lictor_test(test_frame_echo SOURCES test_frame_echo.c frame_builder.c LIBS dp_packet)
-lictor_test(test_presence SOURCES test_presence.c LIBS dp_packet)
+lictor_test(test_announce_timer SOURCES test_announce_timer.c LIBS dp_packet)

@@ -1,6 +1,6 @@
 #include <criterion/criterion.h>
 
-#include "dataplane/port/ethdev/hugepages.h"
+#include "dataplane/port/kernel/hugepages.h"
 #include "lictor/bytes.h"
 
 #define MEMINFO(total, free, size)                                                                 \

@@ -7,7 +7,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "dataplane/port/peer/socket_path.h"
+#include "dataplane/port/shm/socket_path.h"
 #include "lictor/bytes.h"
 
 static char folder[64], path[96], text[256];

@@ -3,7 +3,7 @@
 
 // ui_config.dir: the operator's files in place of the built-in page.
 
-#include "control/api/context.h"
+#include "control/api/request/context.h"
 
 /**
  * Answer with the requested file, which is read and compressed off the loop. Only regular files

@@ -7,7 +7,7 @@
 #include <strings.h>
 #include <xxhash.h>
 
-#include "control/agent/rights/rights.h"
+#include "control/agent/acl/caller.h"
 #include "control/api/ui/serve/embedded.h"
 
 struct placeholder {

@@ -3,7 +3,7 @@
 
 // A file of the web page on its way to a browser, from the program or from ui_config.dir.
 
-#include "control/api/context.h"
+#include "control/api/request/context.h"
 
 #define UI_INDEX "index.html"
 

@@ -1,4 +1,4 @@
-#include "control/api/handlers.h"
+#include "control/api/v1/handlers.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -6,7 +6,7 @@
  * and defaults; and whether the entries agree with each other. Pure.
  */
 
-#include "control/state/mesh/shape/shape.h"
+#include "control/state/mesh/schema/schema.h"
 #include "control/state/mesh/view.h"
 
 /* Splitters or redirects behind each other, and splits of a chain once they are multiplied out. */

@@ -6,7 +6,7 @@
 #include "control/state/mesh/chain/chain.h"
 #include "control/state/mesh/chain/chain_internal.h"
 #include "control/state/mesh/entries/entry.h"
-#include "control/state/mesh/shape/fields.h"
+#include "control/state/mesh/schema/fields.h"
 
 // Names of nodes end with the namespace and the partition.
 #define SCOPE ".default.default"

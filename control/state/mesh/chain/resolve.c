@@ -3,7 +3,7 @@
 
 #include "control/state/mesh/chain/chain_internal.h"
 #include "control/state/mesh/entries/entry.h"
-#include "control/state/mesh/shape/fields.h"
+#include "control/state/mesh/schema/fields.h"
 
 #define CONNECT_TIMEOUT_NS INT64_C(5000000000)
 #define RESOLVER_SETTINGS                                                                          \

@@ -4,7 +4,7 @@
 // The kinds, and what several of them share.
 
 #include "control/state/mesh/entries/entry.h"
-#include "control/state/mesh/shape/fields.h"
+#include "control/state/mesh/schema/fields.h"
 
 #define HEAD_FIELDS SHOWN_TEXT("Kind"), SHOWN_TEXT("Name")
 #define TAIL_FIELDS TEXT_MAP("Meta"), FIELD("Hash", UINT64, 0), INDEX_FIELDS

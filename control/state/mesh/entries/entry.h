@@ -6,7 +6,7 @@
  * its Kind, and is stored as a document of that kind. Pure.
  */
 
-#include "control/state/mesh/shape/shape.h"
+#include "control/state/mesh/schema/schema.h"
 
 #define ENTRY_SERVICE_DEFAULTS "service-defaults"
 #define ENTRY_PROXY_DEFAULTS   "proxy-defaults"

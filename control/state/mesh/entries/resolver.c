@@ -1,7 +1,7 @@
 #include <string.h>
 
+#include "control/base/filter/filter_grammar.h"
 #include "control/base/text/duration.h"
-#include "control/base/text/filter_grammar.h"
 #include "control/state/mesh/entries/entries_internal.h"
 #include "control/state/mesh/entries/entry.h"
 

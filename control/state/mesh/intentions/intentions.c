@@ -4,7 +4,7 @@
 
 #include "control/base/text/base64.h"
 #include "control/state/mesh/entries/entry.h"
-#include "control/state/mesh/shape/fields.h"
+#include "control/state/mesh/schema/fields.h"
 
 SHAPE(intention_shape, FIELD("CreatedAt", TIME, 0), FIELD("UpdatedAt", TIME, 0), TEXT("ID"),
       TEXT("Description"), SHOWN_TEXT("SourceNS"), SHOWN_TEXT("SourceName"),

@@ -6,7 +6,7 @@
  * All are returned as new references, lists with the highest precedence first. Pure.
  */
 
-#include "control/state/mesh/shape/shape.h"
+#include "control/state/mesh/schema/schema.h"
 #include "control/state/mesh/view.h"
 
 extern const struct shape_field intention_shape[];

@@ -1,7 +1,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "control/base/text/filter.h"
+#include "control/base/filter/filter.h"
 #include "control/state/mesh/chain/chain.h"
 #include "control/state/mesh/entries/entry.h"
 #include "control/state/mesh/methods/methods_internal.h"

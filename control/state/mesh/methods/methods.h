@@ -9,7 +9,7 @@
  */
 
 #include "control/state/acl/identity.h"
-#include "control/state/mesh/shape/shape.h"
+#include "control/state/mesh/schema/schema.h"
 #include "control/state/mesh/view.h"
 
 #define MESH_DISABLED_TEXT     "Connect must be enabled in order to use this endpoint"

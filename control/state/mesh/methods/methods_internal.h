@@ -4,7 +4,7 @@
 // What all methods have in their arguments and replies. Forwarded is not Consul's.
 
 #include "control/state/mesh/methods/methods.h"
-#include "control/state/mesh/shape/fields.h"
+#include "control/state/mesh/schema/fields.h"
 
 #define WRITE_FIELDS TEXT("Datacenter"), TEXT("Token"), FLAG("Forwarded")
 #define QUERY_FIELDS                                                                               \

@@ -3,7 +3,7 @@
 #include "control/state/mesh/chain/chain.h"
 #include "control/state/mesh/entries/entry.h"
 #include "control/state/mesh/methods/methods_internal.h"
-#include "control/state/store/address.h"
+#include "control/state/records/address.h"
 
 // What is derived for one service: its chain, its proxy's defaults, its virtual addresses.
 

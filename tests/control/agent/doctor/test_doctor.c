@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "control/agent/doctor/doctor.h"
-#include "control/base/text/json_text.h"
+#include "control/base/json/json_text.h"
 
 // A case names what differs from a good host.
 #pragma GCC diagnostic ignored "-Woverride-init"

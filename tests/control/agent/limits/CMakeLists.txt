@@ -1,1 +1,1 @@
-lictor_test(test_limiter SOURCES test_limiter.c LIBS ct_limits_core ct_bytes)
+lictor_test(test_limiter SOURCES test_limiter.c LIBS ct_limits_core lictor-cores)

@@ -1,5 +1,5 @@
+#include "control/base/json/json_writer.h"
 #include "control/base/text/base64.h"
-#include "control/base/text/json_writer.h"
 #include "lictor/bytes.h"
 #include <criterion/criterion.h>
 #include <stdlib.h>

@@ -3,9 +3,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "control/base/json/json_read.h"
+#include "control/base/json/json_uint64.h"
 #include "control/base/text/encoding.h"
-#include "control/base/text/json_read.h"
-#include "control/base/text/wide_json.h"
 #include "lictor/bytes.h"
 
 #define TEXT(literal) (literal), sizeof(literal) - 1

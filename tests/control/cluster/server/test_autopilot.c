@@ -2,7 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "control/cluster/server/autopilot.h"
+#include "control/cluster/server/autopilot/autopilot.h"
 
 #define NS_PER_S INT64_C(1000000000)
 

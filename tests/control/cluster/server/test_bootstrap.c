@@ -2,7 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "control/cluster/server/bootstrap.h"
+#include "control/cluster/server/bootstrap/bootstrap.h"
 #include "lictor/bytes.h"
 
 // Server n of a cluster of equals.

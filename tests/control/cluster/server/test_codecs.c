@@ -3,8 +3,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "control/cluster/server/forward_codec.h"
-#include "control/cluster/server/introduction.h"
+#include "control/cluster/server/bootstrap/hello_codec.h"
+#include "control/cluster/server/forward/forward_codec.h"
 #include "control/state/fsm/result_codec.h"
 #include "lictor/bytes.h"
 

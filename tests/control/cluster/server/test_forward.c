@@ -5,8 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "control/cluster/server/forward.h"
-#include "control/wire/rpc/demux.h"
+#include "control/cluster/server/forward/forward.h"
+#include "control/wire/server_port/demux.h"
 
 #define LONG_MS 60000u
 

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "control/cluster/server/forward.h"
+#include "control/cluster/server/forward/forward.h"
 #include "lictor/bytes.h"
 
 /* What servers of version 0.1 said to each other, in hexadecimal: servers of all versions have to

@@ -2,7 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "control/cluster/server/membership.h"
+#include "control/cluster/server/autopilot/membership.h"
 #include "lictor/bytes.h"
 
 // Servers are written as an ID and an address, each one character. A member's third one says

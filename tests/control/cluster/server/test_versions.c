@@ -1,7 +1,7 @@
 #include <criterion/criterion.h>
 #include <stdio.h>
 
-#include "control/cluster/server/versions.h"
+#include "control/cluster/server/bootstrap/versions.h"
 #include "control/state/fsm/command.h"
 #include "lictor/bytes.h"
 

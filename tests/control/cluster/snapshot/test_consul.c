@@ -1,4 +1,4 @@
-#include "control/base/pack/pack.h"
+#include "control/base/msgpack/pack.h"
 #include "control/cluster/snapshot/consul.h"
 #include "control/state/store/store.h"
 #include <criterion/criterion.h>

@@ -6,9 +6,9 @@
 #include <string.h>
 #include <strings.h>
 
+#include "control/base/protobuf/protobuf.h"
 #include "control/cluster/subscribe/subscriptions.h"
 #include "control/state/query/query.h"
-#include "control/wire/grpc/protobuf.h"
 #include "tests/control/state/fsm/machine.h"
 
 #define INSTANCE_MAX 64

@@ -1,3 +1,3 @@
 lictor_test(test_publisher
   SOURCES test_publisher.c fake_dataplane.c ${PROJECT_SOURCE_DIR}/tests/control/state/fsm/machine.c
-  LIBS ct_publisher ct_fsm ct_pack ct_query ct_acl ct_record_json ct_text ct_pattern ct_store ct_bytes)
+  LIBS ct_publisher ct_fsm ct_query ct_acl lictor-cores)

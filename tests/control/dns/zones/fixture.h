@@ -6,8 +6,8 @@
 #include <stdlib.h>
 
 #include "control/config/config.h"
-#include "control/dns/zones/registered/claims.h"
-#include "control/dns/zones/registered/rule.h"
+#include "control/dns/zones/from_catalog/claims.h"
+#include "control/dns/zones/from_catalog/rule.h"
 
 #define FIXTURE_ERROR_MAX 512u
 

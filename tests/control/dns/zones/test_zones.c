@@ -1,7 +1,7 @@
 #include <criterion/criterion.h>
 #include <stdio.h>
 
-#include "control/dns/zones/master/master.h"
+#include "control/dns/zones/zonefile/zonefile.h"
 #include "lictor/random.h"
 #include "tests/control/dns/zones/fixture.h"
 

@@ -13,7 +13,7 @@
 #include <string.h>
 
 #include "control/gossip/pool/pool.h"
-#include "control/gossip/tags.h"
+#include "control/gossip/serf/tags.h"
 
 struct peer {
         struct pool *pool;

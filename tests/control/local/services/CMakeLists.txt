@@ -1,5 +1,5 @@
 lictor_test(test_definition SOURCES test_definition.c LIBS lictor-control)
-lictor_test(test_local_sync SOURCES test_local_sync.c local_fixture.c LIBS lictor-control)
+lictor_test(test_local_anti_entropy SOURCES test_local_anti_entropy.c local_fixture.c LIBS lictor-control)
 lictor_test(test_local SOURCES test_local.c local_fixture.c LIBS lictor-control)
-lictor_test(test_local_report SOURCES test_local_report.c local_fixture.c LIBS lictor-control)
+lictor_test(test_local_log SOURCES test_local_log.c local_fixture.c LIBS lictor-control)
 lictor_test(test_local_edges SOURCES test_local_edges.c local_fixture.c LIBS lictor-control)

@@ -1,7 +1,7 @@
 #ifndef TESTS_CONTROL_AGENT_LOCAL_FIXTURE_H
 #define TESTS_CONTROL_AGENT_LOCAL_FIXTURE_H
 
-#include "control/base/names/names.h"
+#include "control/base/hosts/lookup.h"
 #include "control/local/services/local_internal.h"
 #include "control/state/store/store.h"
 

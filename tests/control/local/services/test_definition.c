@@ -2,7 +2,7 @@
 #include <errno.h>
 #include <string.h>
 
-#include "control/local/services/definition.h"
+#include "control/local/services/definition/definition.h"
 
 static json_t *canonical(const char *text)
 {

@@ -1,12 +1,12 @@
 #include <errno.h>
 #include <stdlib.h>
 
-#include "control/cluster/follow/feed_filter.h"
-#include "control/cluster/follow/follow_codec.h"
+#include "control/cluster/feed/feed_codec.h"
+#include "control/cluster/feed/feed_filter.h"
 #include "control/state/acl/command_check.h"
 #include "control/state/acl/visible.h"
-#include "control/state/bodies/decode.h"
 #include "control/state/fsm/fsm.h"
+#include "control/state/requests/decode.h"
 #include "lictor/random.h"
 #include "tests/control/state/acl/identities.h"
 

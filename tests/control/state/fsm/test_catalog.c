@@ -1,4 +1,4 @@
-#include "control/state/store/address.h"
+#include "control/state/records/address.h"
 #include "control/state/store/store.h"
 #include "lictor/bytes.h"
 #include "tests/control/state/fsm/machine.h"

@@ -1,5 +1,5 @@
 #include "control/base/bytes/arena.h"
-#include "control/base/bytes/msgpack.h"
+#include "control/base/msgpack/msgpack.h"
 #include "control/state/fsm/command.h"
 #include "lictor/bytes.h"
 #include <criterion/criterion.h>

@@ -1,4 +1,4 @@
-#include "control/base/bytes/msgpack.h"
+#include "control/base/msgpack/msgpack.h"
 #include "machine.h"
 #include <criterion/criterion.h>
 #include <stdio.h>

@@ -8,7 +8,7 @@
 #include "control/state/fsm/virtual_ip.h"
 #include "control/state/mesh/chain/chain.h"
 #include "control/state/mesh/entries/entry.h"
-#include "control/wire/consul/mesh_wire.h"
+#include "control/wire/consul_codec/mesh_wire.h"
 
 #include "lictor/bytes.h"
 #include "tests/control/state/fsm/machine.h"

@@ -1,8 +1,8 @@
 #include <criterion/criterion.h>
 #include <string.h>
 
-#include "control/state/query/census.h"
 #include "control/state/query/query.h"
+#include "control/state/query/usage.h"
 #include "control/state/store/store_write.h"
 
 #define SEEDS 40

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "control/base/bytes/ascii.h"
-#include "control/base/text/json_text.h"
+#include "control/base/json/json_text.h"
 #include "control/state/summary/summary.h"
 #include "tests/control/state/fsm/machine.h"
 

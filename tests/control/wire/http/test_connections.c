@@ -8,8 +8,8 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include "control/wire/http/client_counts.h"
 #include "control/wire/http/http.h"
-#include "control/wire/http/peers.h"
 
 #define CLIENT_COUNT 700
 

@@ -6,7 +6,7 @@
 #include "control/base/log/log.h"
 #include "control/wire/relay/relay.h"
 #include "control/wire/relay/relay_server.h"
-#include "control/wire/rpc/demux.h"
+#include "control/wire/server_port/demux.h"
 
 #define SERVER_MAX 3
 

@@ -1,0 +1,170 @@
+#ifndef LICTOR_AGENT_ACL_RESOLVER_INTERNAL_H
+#define LICTOR_AGENT_ACL_RESOLVER_INTERNAL_H
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "control/agent/acl/call.h"
+#include "control/agent/acl/resolver.h"
+#include "control/agent/agent.h"
+#include "control/base/json/json_text.h"
+#include "control/cluster/server/server.h"
+#include "control/state/acl/methods/grant.h"
+#include "control/state/acl/methods/request.h"
+#include "raft/node/quantiles.h"
+
+TAILQ_HEAD(acl_calls, acl_call);
+TAILQ_HEAD(cached_tokens, cached_token);
+LIST_HEAD(tokens_listeners, tokens_listener);
+LIST_HEAD(logins, login);
+
+#define TIMED_METHOD_COUNT 13
+
+// Tokens that servers elsewhere have resolved.
+struct token_cache {
+        struct id_table table;       // by the secret's keyed hash
+        struct cached_tokens by_use; // least recently used first
+        size_t fetch_count;
+        uint64_t hits, misses;
+        uv_timer_t tick, pause;
+        struct acl_call *watch; // for changes
+        json_t *seen;           // its last answer
+};
+
+// The replication of one kind from the primary datacenter.
+struct replica_stream {
+        struct tokens *tokens;
+        enum acl_kind kind;
+        uv_timer_t timer;
+        struct acl_call *call;
+        json_t *versions; // ID to modify index, as last listed
+        json_t *pending;  // IDs that are yet to be copied
+        uint64_t index, listed_index, restores;
+        unsigned failures;
+};
+
+struct tokens {
+        struct agent *agent;
+        const struct config_acl *config;
+        struct acl_model *model; // NULL on a client, and with ACLs off
+        struct acl_compiler compiler;
+        struct acl_identity *unrestricted, *recovery, *anonymous, *while_down;
+        bool in_primary, is_stopped;
+
+        struct tokens_listeners listeners;
+        uv_timer_t notice;
+
+        const char *own[OWN_TOKEN_COUNT]; // in `given` or the configuration
+        json_t *given;                    // by request, as in the file
+        struct token_saving *saving;      // the first is under way
+
+        struct token_cache cache;
+        struct acl_calls calls;
+        struct acl_calls in_turn; // changes that have collided; only the first runs
+
+        struct asker *asker; // for logins; made when first needed
+        json_t *key_sets;
+        struct logins logins;
+        unsigned login_count;
+
+        bool leads, is_initialized;
+        uint64_t initialized_restores; // the store's count at that time
+        uv_timer_t duty_timer;
+        struct acl_call *duty;
+        uint64_t expired_until_ms; // listeners know of expiries until then
+        struct replica_stream streams[ACL_ROLES + 1];
+        uint64_t awaited_until_ms; // loop time; 0 until a secret has waited for the first copy
+        struct timespec replicated_at, failed_at;
+        struct acl_error replication_error;
+
+        struct summary resolve_times, method_times[TIMED_METHOD_COUNT];
+};
+
+struct acl_call {
+        struct tokens *tokens;
+        const struct acl_method *method;
+        json_t *args, *input, *input_for;
+        json_t *answer;   // of the change being proposed; NULL for a part of one
+        acl_done_fn done; // NULL once it has ended
+        void *arg;
+        TAILQ_ENTRY(acl_call) entry, turn;
+        uv_timer_t timer;
+        struct tokens_listener listener; // while it blocks
+        struct tokens_wait *wait;
+        struct upstream_call *remote;
+        struct login *login;
+        uv_work_t work; // reads the reset file
+        uint64_t reset_index;
+        uint64_t served_ns; // when this server began to serve it, or 0
+        unsigned collisions;
+        bool is_held; // by an operation that cannot be cancelled
+        bool is_in_turn, has_waited;
+};
+
+// --- tokens.c
+void tokens_notify(struct tokens *tokens);
+uint64_t tokens_unix_ms(void);
+// Whether this agent's store has all tokens that are valid here.
+bool tokens_are_stored(const struct tokens *tokens);
+// Whether local tokens can be made here.
+bool tokens_may_be_local(const struct tokens *tokens);
+// The error for an unknown secret.
+const char *tokens_not_found(const struct tokens *tokens);
+
+// --- own.c. returns  0, or a negative errno and a line in @error.
+int own_tokens_load(struct tokens *tokens, char *error, size_t error_size);
+
+// --- cache.c
+void token_cache_init(struct tokens *tokens);
+void token_cache_stop(struct tokens *tokens);
+// As tokens_resolve().
+const struct acl_identity *token_cache_get(struct tokens *tokens, const char *secret,
+                                           const char **error);
+
+// --- fetch.c: asks servers for a secret's grant, which is the answer.
+struct grant_fetch {
+        struct tokens *tokens;
+        const char *secret;
+        acl_done_fn done;
+        void *arg;
+        struct acl_call *call; // NULL unless it is under way
+        json_t *grant;
+        unsigned attempts;
+};
+
+// returns  false without memory, and `done` is not called.
+bool grant_fetch_start(struct grant_fetch *fetch);
+void grant_fetch_cancel(struct grant_fetch *fetch);
+
+// --- call.c
+void acl_call_finish(struct acl_call *take_call, json_t *answer, const char *error);
+// Ends a hold. returns  false if the call has ended meanwhile.
+bool acl_call_resume(struct acl_call *call);
+// Sends the call to the servers of a datacenter.
+void acl_call_forward(struct acl_call *call, const char *datacenter);
+void acl_call_forward_to_leader(struct acl_call *call);
+// Runs the call again after its change was refused, when the changes before it have ended.
+void acl_call_retry(struct acl_call *call);
+
+// --- serve.c: runs a call on this server, once the store is fresh enough.
+void acl_call_serve(struct acl_call *call);
+
+// --- duties.c: looks what is due, after a change.
+void token_duties_wake(struct tokens *tokens);
+// Whether a secret is of the initial management token, which this server is about to create.
+bool token_is_due(const struct tokens *tokens, const char *secret);
+
+// --- figures.c
+void token_times_add(struct summary *times, uint64_t start_ns);
+// Records the time of a call that ends.
+void acl_call_record(const struct acl_call *call);
+
+// --- replication.c
+// Stops replication, and starts it again if this server is to replicate.
+void replication_restart(struct tokens *tokens);
+// Whether a secret should wait for the first copy, so that a token which works here can be read
+// here. True for a few seconds from the first call, as replication may never succeed.
+bool replication_is_awaited(struct tokens *tokens);
+json_t *replication_status(const struct tokens *tokens);
+
+#endif

@@ -1,0 +1,46 @@
+#ifndef LICTOR_AGENT_CONNECT_CA_H
+#define LICTOR_AGENT_CONNECT_CA_H
+
+/**
+ * The certificate authority on a server. Any server signs and configures, since the key is in the
+ * replicated state; the leader also prunes roots and keeps a secondary datacenter's intermediate
+ * current. Functions that take a task are first steps.
+ *
+ * context  the control thread.
+ */
+
+#include "control/agent/connect/task.h"
+#include "control/cluster/ca/ca_state.h"
+
+struct acl_identity;
+
+/** Begin the leader's duties; does nothing on a client. */
+void authority_start(struct agent *agent);
+
+/** The stored state, with CreateIndex and ModifyIndex. returns  a new reference, or NULL. */
+json_t *authority_load(const struct store *store);
+
+/** The public part of a state: ActiveRootID, TrustDomain and Roots. returns  a new reference. */
+json_t *authority_roots(const json_t *state);
+
+/** Write the trust domain. returns  false while there is no authority. */
+bool authority_trust_domain(const struct store *store, char out[SPIFFE_PART_SIZE]);
+
+/** Whether this datacenter has the roots' keys. */
+bool authority_is_primary(const struct agent *agent);
+
+/** Result: the current state, which is made if there is none. */
+void authority_open(struct task *task);
+
+/** Take the variable Configuration, if any, and do what is due. Result: the new state. */
+void authority_update(struct task *task);
+
+/** Sign the variable CSR. Result: an IssuedCert. The variable Node admits only that agent's. */
+void authority_sign(struct task *task);
+/** Limit an authority_sign() that has not begun to the rights of a token. */
+void authority_sign_as(struct task *task, const struct acl_identity *identity);
+
+/** Sign the variable CSR of a secondary datacenter. Result: the certificate. */
+void authority_sign_intermediate(struct task *task);
+
+#endif

@@ -1,0 +1,9 @@
+lictor_shell(ct_agent_dns
+  SOURCES
+    datacenters.c
+    max_stale.c
+    query_failover.c
+    settings.c
+    via_consul.c
+    via_relay.c
+  DEPENDS PkgConfig::JANSSON PkgConfig::UV PkgConfig::URCU PkgConfig::XXHASH PkgConfig::CURL)

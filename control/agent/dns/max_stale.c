@@ -1,0 +1,139 @@
+#include "control/agent/dns/max_stale.h"
+
+#include <stdlib.h>
+#include <time.h>
+#include <uv.h>
+
+#include "control/agent/agent.h"
+#include "control/agent/consul_servers.h"
+#include "control/agent/rpc_client.h"
+#include "control/cluster/feed/feed_client.h"
+#include "control/cluster/server/server.h"
+#include "control/dns/publisher/publisher.h"
+#include "dataplane/plane/plane.h"
+
+#define LOOK_MIN_MS 50u
+#define LOOK_MAX_MS 1000u
+
+struct dns_freshness {
+        struct agent *agent;
+        uv_timer_t timer;
+        uv_prepare_t prepare;
+        uint64_t commits; // of the publisher, when the origin was last noted
+};
+
+static bool is_stale(const struct agent *agent)
+{
+        const struct config_dns *dns = &agent->config->dns;
+        struct follower_state copy;
+        struct server_contact contact;
+
+        if (agent->server != NULL) {
+                server_contact(agent->server, &contact);
+                return contact.last_contact_ms > dns->max_stale_ms ||
+                       (!dns->allow_stale && !server_reads_at_once(agent->server));
+        }
+        remote_copy_state(agent, &copy);
+        // Before the first copy the zone is unready instead.
+        return copy.age_ms != UINT64_MAX && (!dns->allow_stale || copy.age_ms > dns->max_stale_ms);
+}
+
+// Check about ten times within max_stale.
+static uint64_t next_look_ms(const struct config_dns *dns)
+{
+        uint64_t tenth_ms = dns->allow_stale ? dns->max_stale_ms / 10 : 0;
+
+        if (tenth_ms < LOOK_MIN_MS)
+                return LOOK_MIN_MS;
+        return tenth_ms < LOOK_MAX_MS ? tenth_ms : LOOK_MAX_MS;
+}
+
+static void note_origin(const struct agent *agent)
+{
+        // Current until the next look.
+        const uint32_t until_s = (uint32_t)time(NULL) + LOOK_MAX_MS / 1000;
+        struct follower_state copy;
+        struct server_contact contact;
+
+        // The table is still being filled with what the store has.
+        if (store_is_settling(agent->store) || store_expects_more(agent->store))
+                return;
+        if (agent->server != NULL) {
+                server_contact(agent->server, &contact);
+                copy.index = store_applied_index(agent->store);
+                copy.age_ms = contact.known_leader || contact.last_contact_ms > 0
+                                  ? contact.last_contact_ms
+                                  : UINT64_MAX;
+        } else {
+                remote_copy_state(agent, &copy);
+        }
+        if (copy.age_ms / 1000 < until_s)
+                plane_set_origin(agent->dataplane, copy.index,
+                                 until_s - (uint32_t)(copy.age_ms / 1000));
+}
+
+static void on_prepare(uv_prepare_t *prepare)
+{
+        struct dns_freshness *freshness = prepare->data;
+        struct publisher_stats stats;
+
+        // The age of a copy of Consul's catalog takes a walk: that is left to the timer.
+        if (freshness->agent->front != NULL ||
+            consul_servers_in_use(freshness->agent->consul_servers))
+                return;
+        publisher_stats(freshness->agent->publisher, &stats);
+        if (stats.commits != freshness->commits)
+                note_origin(freshness->agent);
+        freshness->commits = stats.commits;
+}
+
+static void on_timer(uv_timer_t *timer)
+{
+        dns_freshness_check(timer->data);
+}
+
+void dns_freshness_check(struct dns_freshness *freshness)
+{
+        if (freshness == NULL)
+                return;
+        publisher_set_stale(freshness->agent->publisher, is_stale(freshness->agent));
+        note_origin(freshness->agent);
+        uv_timer_start(&freshness->timer, on_timer, next_look_ms(&freshness->agent->config->dns),
+                       0);
+}
+
+struct dns_freshness *dns_freshness_start(struct agent *agent)
+{
+        struct dns_freshness *freshness = calloc(1, sizeof(*freshness));
+
+        if (freshness == NULL)
+                return NULL;
+        freshness->agent = agent;
+        uv_timer_init(&agent->loop, &freshness->timer);
+        freshness->timer.data = freshness;
+        uv_prepare_init(&agent->loop, &freshness->prepare);
+        freshness->prepare.data = freshness;
+        uv_prepare_start(&freshness->prepare, on_prepare);
+        dns_freshness_check(freshness);
+        return freshness;
+}
+
+static void on_closed(uv_handle_t *handle)
+{
+        free(handle->data);
+}
+
+static void on_timer_closed(uv_handle_t *handle)
+{
+        struct dns_freshness *freshness = handle->data;
+
+        uv_close((uv_handle_t *)&freshness->prepare, on_closed);
+}
+
+void dns_freshness_stop(struct dns_freshness *take_freshness)
+{
+        if (take_freshness == NULL)
+                return;
+        uv_prepare_stop(&take_freshness->prepare);
+        uv_close((uv_handle_t *)&take_freshness->timer, on_timer_closed);
+}

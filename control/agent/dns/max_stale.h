@@ -1,0 +1,25 @@
+#ifndef LICTOR_AGENT_DNS_MAX_STALE_H
+#define LICTOR_AGENT_DNS_MAX_STALE_H
+
+/**
+ * Applies allow_stale and max_stale of dns_config: tells the data plane when its entries are too
+ * old to answer from. The slow path then waits for fresh ones, or answers SERVFAIL.
+ *
+ * context  the control thread.
+ */
+
+#include <stdbool.h>
+
+struct agent;
+struct dns_freshness;
+
+/** Begin, after the publisher and the server or follower. returns  NULL when out of memory. */
+struct dns_freshness *dns_freshness_start(struct agent *agent);
+
+/** End, before those. NULL is allowed and does nothing. */
+void dns_freshness_stop(struct dns_freshness *take_freshness);
+
+/** Check at once, after new settings or a new copy. NULL is allowed and does nothing. */
+void dns_freshness_check(struct dns_freshness *freshness);
+
+#endif

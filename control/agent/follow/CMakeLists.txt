@@ -1,0 +1,8 @@
+lictor_shell(ct_follow
+  SOURCES
+    datacenters.c
+    follow.c
+    queries.c
+    remote_settings.c
+    virtual_ips.c
+  DEPENDS PkgConfig::JANSSON PkgConfig::UV PkgConfig::URCU PkgConfig::XXHASH)

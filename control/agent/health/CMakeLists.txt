@@ -1,4 +1,0 @@
-lictor_core(ct_health_core SOURCES probe_text.c service_health.c)
-lictor_shell(ct_health
-  SOURCES bound_addresses.c drain_keys.c health_answers.c health_listener.c
-  DEPENDS PkgConfig::JANSSON PkgConfig::UV PkgConfig::URCU PkgConfig::XXHASH)

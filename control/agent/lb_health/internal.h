@@ -1,0 +1,71 @@
+#ifndef LICTOR_LB_HEALTH_INTERNAL_H
+#define LICTOR_LB_HEALTH_INTERNAL_H
+
+/* The parts of health_answers.h. Each begins zeroed, and its memory outlives its closed handles. */
+
+#include <sys/queue.h>
+
+#include "control/agent/agent.h"
+#include "control/agent/lb_health/health_answers.h"
+#include "dataplane/packet/announce_timer.h"
+
+#define HEALTH_CACHE_SETS 1024u
+#define HEALTH_CACHE_WAYS 4u
+
+/* Keeps a source's drained names equal to the keys below lictor/drain/, and makes it ready. */
+struct drain_keys {
+        struct agent *agent;
+        struct health_source *source;
+        uv_timer_t timer;
+        struct watch watch; /* on a server */
+        struct ask *ask;    /* on a client, as the rest */
+        uint64_t index;
+        bool is_failing;
+};
+
+void drain_keys_start(struct drain_keys *keys, struct agent *agent, struct health_source *source);
+/** The keys as ?keys lists them. */
+json_t *drain_keys_list(const struct drain_keys *keys);
+void drain_keys_set(struct drain_keys *keys, const json_t *list);
+void drain_keys_freeze(struct drain_keys *keys);
+void drain_keys_stop(struct drain_keys *keys);
+
+/* The kernel's sockets of ports.health. */
+struct health_listener {
+        const struct health_source *source;
+        uv_tcp_t sockets[CONFIG_LISTEN_MAX];
+        size_t socket_count;
+        uv_timer_t timer;
+        TAILQ_HEAD(connection_queue, health_connection) connections; /* the oldest first */
+        size_t connection_count;
+        struct health_view *cache[HEALTH_CACHE_SETS][HEALTH_CACHE_WAYS]; /* the latest used first */
+        struct health_listener_stats stats;
+};
+
+/** To be stopped even after a failure. returns  0, or a negative errno with the error written. */
+int health_listener_start(struct health_listener *listener, struct agent *agent,
+                          const struct health_source *source, char *error, size_t error_size);
+void health_listener_close_sockets(struct health_listener *listener);
+void health_listener_stop(struct health_listener *listener);
+
+/* Keeps the lcores' table in step with dataplane.reflect and with the health of its services. */
+struct bound_addresses {
+        struct agent *agent;
+        struct reflector *reflector; /* NULL until an address is bound */
+        struct reflect_table *table; /* the reflector's */
+        struct health_view **views;  /* one for each binding */
+        size_t count;
+        size_t next;   /* the view to read next */
+        size_t unread; /* views left in the present pass */
+        uv_timer_t timer;
+        struct presence presences[RUNTIME_PORT_MAX];
+};
+
+/** Also makes itself the source's `changed`, until it stops. */
+void bound_addresses_start(struct bound_addresses *bound, struct agent *agent,
+                           struct health_source *source);
+/** Bind what the agent's settings say. returns  0, or a negative errno with nothing changed. */
+int bound_addresses_configure(struct bound_addresses *bound, const struct health_source *source);
+void bound_addresses_stop(struct bound_addresses *bound, struct health_source *source);
+
+#endif

@@ -1,0 +1,28 @@
+lictor_shell(ct_api_consul_rpc
+  SOURCES
+    acl.c
+    acl_check.c
+    auto_config.c
+    bridge.c
+    call.c
+    catalog.c
+    change.c
+    connect_ca.c
+    health.c
+    keys.c
+    mesh.c
+    methods.c
+    metrics.c
+    operator.c
+    query.c
+    read.c
+    relay.c
+    reports.c
+    service.c
+    sessions.c
+    snapshot.c
+    status.c
+    subscribe.c
+    topology.c
+    unsupported.c
+  DEPENDS PkgConfig::JANSSON PkgConfig::UV PkgConfig::URCU PkgConfig::XXHASH)

@@ -1,0 +1,353 @@
+#ifndef LICTOR_API_CONSUL_RPC_CONSUL_INTERNAL_H
+#define LICTOR_API_CONSUL_RPC_CONSUL_INTERNAL_H
+
+#include <sys/queue.h>
+#include <uv.h>
+
+#include "control/agent/acl/caller.h"
+#include "control/agent/agent.h"
+#include "control/api/consul_rpc/service.h"
+#include "control/api/grpc/grpc_api.h"
+#include "control/api/request/acl/permission.h"
+#include "control/api/request/render.h"
+#include "control/cluster/server/server.h"
+#include "control/state/query/nearest.h"
+#include "control/state/store/store_write.h"
+#include "control/wire/consul_codec/args.h"
+#include "control/wire/consul_rpc/rpc_call.h"
+
+struct filter;
+
+#define CONSUL_UNREADABLE_TEXT "the arguments cannot be read"
+#define CONSUL_MEMORY_TEXT     "out of memory"
+
+LIST_HEAD(consul_calls, consul_call);
+LIST_HEAD(consul_followings, following);
+LIST_HEAD(consul_snapshots, snapshot_link);
+
+struct consul_service {
+        struct agent *agent;
+        uint64_t random;           // state of the jitter's generator
+        struct consul_calls calls; // not ended yet
+        size_t kept;               // bytes of long arguments that waiting reads hold
+        struct grpc_services grpc_services;
+        struct grpc_server *grpc;
+        struct consul_rpc *anonymous; // connections of agents without a certificate
+        struct subscriptions *subscriptions;
+        struct consul_followings followings; // calls of it, not ended yet
+        struct consul_snapshots snapshots;   // connections
+        unsigned snapshot_count;
+        struct consul_call_time *times;
+        size_t time_count;
+};
+
+// --- call.c: a call, from a client's connection or from another datacenter. It ends when it is
+// answered, refused or cancelled.
+
+struct consul_call;
+
+struct consul_method {
+        struct rpc_method rpc; // its name, and consul_serve
+        void (*serve)(struct consul_call *call);
+        const void *what; // for serve: a text, a kind of read, ...
+        bool anywhere;    // answered here whatever datacenter it names
+        enum api_permission permission;
+};
+
+typedef void consul_put_fn(struct byte_buffer *b, const struct fsm_result *result);
+
+struct consul_call {
+        struct consul_service *service; // NULL once a held call has ended
+        const struct consul_method *method;
+        struct pack_slice args; // until serve returns, or kept
+        struct arena *arena;    // for what serve reads of them
+        uint8_t *kept_args;
+        struct acl_identity *identity; // the caller; NULL with ACLs off
+        char *secret;                  // likewise
+        struct rights_lookup lookup;
+        void (*admitted)(struct consul_call *call); // see consul_admit()
+        struct rpc_call *rpc;                       // the caller: this, incoming or own_done
+        struct relay_incoming *incoming;
+        upstream_done_fn own_done;
+        void *own_arg;
+        void (*cancelled)(void *arg);
+        void *arg;
+        uint64_t began_ns;
+        struct consul_call_labels labels;
+        bool is_held;
+        bool is_filtered;                        // ACLs hid instances of a prepared query
+        void (*go_on)(struct consul_call *call); // see consul_call_when_readable()
+        consul_put_fn *put;                      // see consul_propose()
+        const char *refusal_prefix;
+        struct byte_buffer body;
+        LIST_ENTRY(consul_call) entry; // of the service
+};
+
+// Serves a call. @take_rpc, @take_incoming  one is NULL.
+void consul_call_serve(struct consul_service *service, const struct consul_method *method,
+                       struct pack_slice args, struct rpc_call *take_rpc,
+                       struct relay_incoming *take_incoming);
+// Runs a step of a call with a new arena.
+void consul_call_run(struct consul_call *call, void (*serve)(struct consul_call *call));
+// Refuses a call because its service ends.
+void consul_call_stop(struct consul_call *take_call);
+// Answers with one msgpack value; the buffer is emptied.
+void consul_call_answer(struct consul_call *take_call, struct byte_buffer *take_body);
+// Likewise with a JSON value; NULL stands for a lack of memory.
+void consul_call_answer_json(struct consul_call *take_call, json_t *take_value);
+void consul_call_refuse(struct consul_call *take_call, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
+// Sets the function that forgets the call when it is cancelled; NULL: none.
+void consul_call_on_cancel(struct consul_call *call, void (*cancelled)(void *arg), void *arg);
+// Reads the arguments of a method that changes nothing; false when the call has been refused.
+bool consul_call_query(struct consul_call *call, struct consul_query *out);
+
+// Before an operation that cannot be cancelled: the call's memory stays until consul_call_resume().
+void consul_call_hold(struct consul_call *call);
+// When that operation is done. returns  false when the call has ended meanwhile.
+bool consul_call_resume(struct consul_call *take_call);
+// Keeps the arguments until the call ends, or until somebody takes them to free them before.
+void consul_call_keep_args(struct consul_call *call);
+uint8_t *consul_call_take_args(struct consul_call *call);
+// The bytes that kept arguments add to consul_service.kept: 0 for short ones, and outside of reads.
+size_t consul_kept_size(const struct consul_call *call);
+// Goes on, with the arguments, when the store is as fresh as asked for; refuses when it cannot be.
+void consul_call_when_readable(struct consul_call *call, enum server_consistency consistency,
+                               void (*go_on)(struct consul_call *call));
+
+// --- times.c: the metric consul.rpc.server.call.
+
+// Sets the labels that a new call's arguments decide.
+void consul_times_begin(struct consul_call *call, const char *datacenter);
+void consul_times_end(const struct consul_call *call, bool errored);
+
+// --- rights.c: ACLs.
+
+// Runs the method of a new call if the caller's token has the method's permission.
+void consul_serve_checked(struct consul_call *call);
+// Resolves the token, again for a call that has waited, and goes on if it has that permission.
+// Before a refusal the call's cancel function runs.
+void consul_admit(struct consul_call *call, void (*go_on)(struct consul_call *call));
+// Goes on with the token of a prepared query, unless that is "". returns  false when the caller
+// must return, because @again is run with that token.
+bool consul_assume_token(struct consul_call *call, const char *secret,
+                         void (*again)(struct consul_call *call));
+// Asks for a right. returns  false when the call has been refused.
+bool consul_require(struct consul_call *call, enum acl_resource resource, enum acl_access access,
+                    const char *name);
+
+// --- read.c: methods that read.
+
+#define CONSUL_WATCHES_MAX 4
+
+struct consul_waiting;
+
+// One reading of the store for a call.
+struct consul_read {
+        const struct consul_call *call;
+        struct consul_service *service;
+        const struct store *store;
+        const struct consul_read_kind *kind;
+        struct consul_query query;
+        struct filter *filter;
+        struct consul_waiting *waiting;      // once the call waits for a change
+        const struct acl_identity *identity; // the caller; NULL with ACLs off
+        bool *is_filtered;                   // set by write when ACLs hide something
+};
+
+// A set of store tables, a bit each.
+#define CONSUL_TABLE(table) (1u << (table))
+#define CONSUL_CATALOG                                                                             \
+        (CONSUL_TABLE(STORE_NODES) | CONSUL_TABLE(STORE_SERVICES) | CONSUL_TABLE(STORE_CHECKS))
+
+struct consul_read_kind {
+        // Checks the arguments. returns  an error text or NULL. May be NULL.
+        const char *(*check)(const struct consul_query *query);
+        // Sets @error when the store cannot answer. May be NULL.
+        void (*refuse)(const struct consul_read *read, struct store_error *error);
+        // The tables that the answer depends on: its index is the largest of theirs, and a change
+        // in one of them wakes the call.
+        unsigned tables;
+        // Instead, for answers that depend on less. watch adds consul_next_watch() to a hub.
+        uint64_t (*index)(const struct consul_read *read);
+        void (*watch)(const struct consul_read *read);
+        // The pairs beside those of the meta data; NULL: @pair alone, which is always @empty.
+        void (*write)(const struct consul_read *read, struct byte_buffer *b);
+        // Instead of write, for an answer that is made later.
+        void (*answer)(struct consul_call *take_call, const struct consul_read *read,
+                       const struct consul_meta *meta);
+        uint32_t pair_count;          // 0: 1
+        const char *const *selectors; // fields a filter may name; NULL: no filter
+        const char *pair; // with write: nil when nothing has changed, if the caller allows it
+        uint8_t empty;    // one of the msgpack values below
+};
+
+#define CONSUL_NIL         0xc0
+#define CONSUL_EMPTY_ARRAY 0x90
+#define CONSUL_EMPTY_MAP   0x80
+
+void consul_read_serve(struct consul_call *call);
+// Whether an item of a list may be read; if not, the answer says that it is filtered.
+bool consul_may_list(const struct consul_read *read, enum acl_resource resource, const char *name);
+// Likewise for a record of the store, by acl_sees().
+bool consul_sees(const struct consul_read *read, const struct record *record);
+// For consul_read_kind.refuse: asks for a right. returns  false with @error set.
+bool consul_read_require(const struct consul_read *read, enum acl_resource resource,
+                         enum acl_access access, const char *name, struct store_error *error);
+// consul_call_when_readable() for the freshness that the arguments ask for.
+void consul_call_when_fresh(struct consul_call *call, void (*go_on)(struct consul_call *call));
+struct watch *consul_next_watch(const struct consul_read *read);
+uint64_t consul_tables_index(const struct consul_read *read, unsigned tables);
+void consul_watch_tables(const struct consul_read *read, unsigned tables);
+// Whether a node has the metadata asked for.
+bool consul_node_matches(const struct consul_read *read, const char *node_name);
+// Meta data of an answer given at this moment.
+void consul_meta_now(const struct agent *agent, bool stale, uint64_t index,
+                     struct consul_meta *out);
+
+// Records in a list: filtered by expression, in the order of distance if asked for. Ask
+// consul_sees() before selecting by tag, metadata or status, as for api_near_put().
+struct consul_items {
+        const struct consul_read *read;
+        struct byte_buffer *b;
+        api_item_fn shape; // as a filter sees it
+        void (*put)(const struct consul_items *items, const void *record);
+        struct nearest list;
+        size_t at;
+        uint32_t count;
+        bool is_barred; // from all items
+};
+
+// As api_is_barred() and api_list_is_settled().
+bool consul_is_barred(const struct consul_read *read, enum acl_resource resource);
+bool consul_list_is_settled(const struct consul_read *read, bool is_barred);
+// Whether more items could change the answer.
+bool consul_items_want_more(const struct consul_items *items);
+
+void consul_items_begin(struct consul_items *items, const struct consul_read *read,
+                        struct byte_buffer *b, const char *name, api_item_fn shape,
+                        void (*put)(const struct consul_items *items, const void *record));
+void consul_items_begin_instances(struct consul_items *items, const struct consul_read *read,
+                                  struct byte_buffer *b, const char *name, api_item_fn shape,
+                                  void (*put)(const struct consul_items *items,
+                                              const void *record));
+void consul_items_add(struct consul_items *items, const char *node, const void *record);
+void consul_items_end(struct consul_items *items);
+
+// Instances of one service; with ?connect those that take its mesh's traffic are among them.
+void consul_walk_service(const struct consul_read *read, struct store_iter *it);
+void consul_watch_service(const struct consul_read *read);
+void consul_watch_node(const struct consul_read *read);
+uint64_t consul_service_index(const struct consul_read *read);
+uint64_t consul_node_index(const struct consul_read *read);
+const char *consul_needs_node(const struct consul_query *query);
+// The node that is asked for; NULL if it is unknown or hidden.
+const struct node_record *consul_readable_node(const struct consul_read *read);
+// Whether an instance is readable and asked for: of the service, or its mesh's, with all tags, on a
+// node with the metadata.
+bool consul_is_wanted(const struct consul_read *read, const struct service_record *service);
+
+extern const struct consul_read_kind consul_list_nodes, consul_list_services, consul_service_list,
+    consul_service_nodes, consul_node_services, consul_node_service_list, consul_checks_in_state,
+    consul_node_checks, consul_service_checks, consul_health_nodes, consul_kvs_read,
+    consul_kvs_list, consul_kvs_keys, consul_session_get, consul_session_list,
+    consul_session_of_node, consul_coordinates, consul_node_coordinates, consul_node_info,
+    consul_node_dump, consul_service_dump, consul_query_get_kind, consul_query_list;
+
+// --- change.c: methods that change something.
+
+// Proposes a command. When it is applied, the answer is what @put writes; NULL: call->body, which
+// the caller has filled, or an empty structure.
+void consul_propose(struct consul_call *call, struct command *command, consul_put_fn *put);
+// Answers whether the change's condition was met.
+void consul_put_applied(struct byte_buffer *b, const struct fsm_result *result);
+
+void consul_register(struct consul_call *call);
+void consul_deregister(struct consul_call *call);
+void consul_kvs_apply(struct consul_call *call);
+void consul_coordinate_update(struct consul_call *call);
+void consul_txn_apply(struct consul_call *call);
+void consul_txn_read(struct consul_call *call);
+
+void consul_session_apply(struct consul_call *call);
+void consul_session_renew(struct consul_call *call);
+
+// --- reports.c
+
+extern const struct consul_read_kind consul_usage, consul_exported_to_peer;
+void consul_catalog_overview(struct consul_call *call);
+
+void consul_raft_configuration(struct consul_call *call);
+
+// --- operator.c
+
+void consul_remove_peer(struct consul_call *call);
+void consul_server_health(struct consul_call *call);
+void consul_autopilot_state(struct consul_call *call);
+void consul_autopilot_configuration(struct consul_call *call);
+void consul_autopilot_set(struct consul_call *call);
+void consul_keyring(struct consul_call *call);
+// Has the leader do something. @done  begins with consul_leader_agreed(); its arg is the call.
+void consul_ask_leader(struct consul_call *call, enum operator_action action, const char *argument,
+                       operator_done_fn done);
+// Whether the call goes on; otherwise it has ended, or been refused in the leader's words.
+bool consul_leader_agreed(struct consul_call *call, const struct operator_answer *answer);
+
+// --- query.c: prepared queries.
+
+void consul_query_apply(struct consul_call *call);
+void consul_query_execute(struct consul_call *call);
+void consul_query_execute_remote(struct consul_call *call);
+void consul_query_explain(struct consul_call *call);
+
+// --- absent.c: what this server does not have.
+
+extern const struct consul_read_kind consul_gateway_dump, consul_gateway_intentions,
+    consul_federation_states, consul_federation_state, consul_mesh_gateways;
+void consul_federation_apply(struct consul_call *call);
+// Refuses with the method's text.
+void consul_refuse(struct consul_call *call);
+
+// --- mesh.c: methods whose `what` is a struct mesh_method, which checks the rights.
+
+void consul_mesh_serve(struct consul_call *call);
+
+// --- status.c: methods that need no store.
+
+void consul_ping(struct consul_call *call);
+void consul_leader(struct consul_call *call);
+void consul_peers(struct consul_call *call);
+void consul_datacenters(struct consul_call *call);
+void consul_coordinate_datacenters(struct consul_call *call);
+void consul_event_fire(struct consul_call *call);
+
+// --- subscribe.c: gRPC.
+
+// returns  0 or a negative errno; to be stopped in any case.
+int consul_subscribe_start(struct consul_service *service);
+void consul_subscribe_stop(struct consul_service *service);
+
+// --- snapshot.c: snapshots, a connection each.
+
+void consul_snapshot_start(struct consul_service *service);
+void consul_snapshot_stop(struct consul_service *service);
+
+// --- methods.c
+
+// Takes a call from the transport. @owner  the service, NULL once it has ended.
+void consul_serve(void *owner, struct rpc_call *call);
+
+extern const struct consul_method consul_methods[];
+extern const size_t consul_method_count;
+// By its name; NULL when there is none.
+const struct consul_method *consul_find_method(struct pack_slice name);
+
+// --- relay.c: calls for other datacenters.
+
+// Passes a call on, which ends with the answer from there.
+void consul_call_relay(struct consul_call *take_call, const char *datacenter);
+
+// topology.c
+extern const struct consul_read_kind consul_service_topology;
+
+#endif

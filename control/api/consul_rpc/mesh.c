@@ -1,0 +1,46 @@
+#include "control/agent/mesh/mesh.h"
+#include "control/api/consul_rpc/consul_internal.h"
+#include "control/wire/consul_codec/mesh_wire.h"
+
+// Arguments are decoded, and kept while the call waits.
+#define READ_ARGS_MAX (64u << 10)
+// Lower than for other reads, as decoded arguments take several times their length.
+#define KEPT_MAX ((size_t)16 << 20)
+
+static void on_done(void *arg, const char *error, json_t *reply)
+{
+        struct consul_call *call = arg;
+        const struct mesh_method *method = call->method->what;
+        struct byte_buffer body = BYTE_BUFFER_INIT;
+
+        if (error != NULL) {
+                consul_call_refuse(call, "%s", error);
+                return;
+        }
+        mesh_wire_put(&body, &method->reply, reply);
+        consul_call_answer(call, &body);
+}
+
+void consul_mesh_serve(struct consul_call *call)
+{
+        const struct mesh_method *method = call->method->what;
+        uint32_t limit = method->flags & MESH_WRITES ? DOCUMENT_JSON_MAX : READ_ARGS_MAX;
+        json_t *args;
+
+        if (call->args.length > limit) {
+                consul_call_refuse(call, "the arguments are longer than %u bytes", limit);
+                return;
+        }
+        if (consul_kept_size(call) > 0 && call->service->kept > KEPT_MAX) {
+                consul_call_refuse(call, "too many calls with long arguments are waiting");
+                return;
+        }
+        args = mesh_wire_get(call->args, &method->args);
+        // So that long arguments of waiting calls count against the limit of reads.
+        consul_call_keep_args(call);
+        if (args == NULL)
+                consul_call_refuse(call, CONSUL_UNREADABLE_TEXT);
+        else
+                consul_call_on_cancel(call, task_cancel,
+                                      mesh_call(call->service->agent, method, args, on_done, call));
+}

@@ -1,0 +1,320 @@
+#include <string.h>
+
+#include "control/agent/dns/query_failover.h"
+#include "control/api/consul_rpc/consul_internal.h"
+#include "control/base/json/json_text.h"
+#include "control/state/acl/command_check.h"
+#include "control/state/acl/visible.h"
+#include "control/state/query/query.h"
+#include "control/state/requests/decode.h"
+#include "control/state/requests/query_change.h"
+#include "lictor/random.h"
+
+// --- Reads of definitions.
+
+static void put_query(const struct consul_read *read, struct byte_buffer *b,
+                      const struct query_record *record)
+{
+        json_t *definition = json_loads(record->query.raw_json, 0, NULL);
+
+        acl_redact_query(read->identity, definition);
+        query_add_indexes(definition, record);
+        wire_put_json(b, definition);
+        json_decref(definition);
+}
+
+static void write_query(const struct consul_read *read, struct byte_buffer *b)
+{
+        wire_put_name(b, "Queries");
+        pack_put_array(b, 1);
+        put_query(read, b, store_query_get(read->store, read->query.query_id));
+}
+
+static void refuse_missing(const struct consul_read *read, struct store_error *error)
+{
+        const struct query_record *record = store_query_get(read->store, read->query.query_id);
+
+        if (record == NULL)
+                store_error_set(error, "Query not found");
+        else if (acl_governs_query(&record->query) && !acl_sees(read->identity, &record->head))
+                store_error_set(error, ACL_DENIED_TEXT);
+}
+
+const struct consul_read_kind consul_query_get_kind = {
+    .refuse = refuse_missing, .tables = CONSUL_TABLE(STORE_QUERIES), .write = write_query};
+
+static void write_queries(const struct consul_read *read, struct byte_buffer *b)
+{
+        const bool is_barred = !acl_sees_any_query(read->identity);
+        const struct query_record *record;
+        struct store_iter it;
+        uint32_t count = 0;
+        size_t at = consul_begin_list(b, "Queries");
+        store_queries(read->store, &it);
+        while (!consul_list_is_settled(read, is_barred) &&
+               (record = store_next_query(&it)) != NULL) {
+                if (acl_sees(read->identity, &record->head)) {
+                        put_query(read, b, record);
+                        count++;
+                } else if (acl_governs_query(&record->query)) {
+                        *read->is_filtered = true;
+                }
+        }
+        consul_end_list(b, at, count);
+}
+
+const struct consul_read_kind consul_query_list = {.tables = CONSUL_TABLE(STORE_QUERIES),
+                                                   .write = write_queries};
+
+// --- Changes.
+
+static void set_query(struct consul_call *call, enum query_op op, const json_t *query)
+{
+        char new_id[37] = "", wrong[JSON_SCHEMA_ERROR_MAX];
+        const char *id = op == QUERY_CREATE ? new_id : json_text(query, "ID");
+        struct query_change change = {.definition = NULL};
+        struct acl_error refusal;
+        struct store_error error;
+        json_t *body;
+
+        if (json_schema_apply(&api_query_schema, 0, query, &body, wrong) < 0) {
+                consul_call_refuse(call, "Request decode failed: %s", wrong);
+                return;
+        }
+        if (!acl_check_template(call->identity, body, &refusal)) {
+                consul_call_refuse(call, "%s", refusal.text);
+        } else if (op == QUERY_CREATE && !api_make_uuid(new_id)) {
+                consul_call_refuse(call, "no random numbers");
+        } else if (query_change_set(&change, op, call->service->agent->store, body, id, &error) <
+                   0) {
+                consul_call_refuse(call, "%s", error.text);
+        } else {
+                pack_put_text(&call->body, new_id);
+                consul_propose(call, &change.command, NULL);
+        }
+        query_change_fini(&change);
+        json_decref(body);
+}
+
+void consul_query_apply(struct consul_call *call)
+{
+        struct consul_query_change request;
+        struct query_change change;
+        struct store_error error;
+
+        if (consul_query_change_get(call->args, call->arena, &request) < 0) {
+                consul_call_refuse(call, CONSUL_UNREADABLE_TEXT);
+                return;
+        }
+        if (!json_is_object(request.query)) {
+                consul_call_refuse(call, "Must provide a query");
+        } else if (strcmp(request.op, "create") == 0) {
+                set_query(call, QUERY_CREATE, request.query);
+        } else if (strcmp(request.op, "update") == 0) {
+                set_query(call, QUERY_REPLACE, request.query);
+        } else if (strcmp(request.op, "delete") != 0) {
+                consul_call_refuse(call, "Unknown prepared query operation: %.60s", request.op);
+        } else if (query_change_delete(&change, json_text(request.query, "ID"), &error) < 0) {
+                consul_call_refuse(call, "%s", error.text);
+        } else {
+                pack_put_text(&call->body, "");
+                consul_propose(call, &change.command, NULL);
+        }
+        json_decref(request.query);
+}
+
+// --- Execution.
+
+static void on_cancelled(void *arg)
+{
+        remote_query_cancel(arg);
+}
+
+// The answer of another datacenter is in the JSON of the HTTP API, which has durations as text.
+static void on_elsewhere(void *arg, json_t *take_answer, unsigned asked)
+{
+        struct consul_call *call = arg;
+        json_t *answer = remote_query_answer(call->service->agent, take_answer, asked);
+        json_t *node, *check;
+        size_t i, k;
+
+        json_array_foreach(json_object_get(answer, "Nodes"), i, node)
+        {
+                json_array_foreach(json_object_get(node, "Checks"), k, check)
+                    wire_parse_durations(json_object_get(check, "Definition"));
+        }
+        consul_call_answer_json(call, answer);
+}
+
+// Has other datacenters carry out a query that selects nothing here. returns  whether one is asked.
+static bool fail_over(struct consul_call *call, const struct query_plan *plan, const char *origin,
+                      const char *secret, size_t limit)
+{
+        const struct remote_query_wish wish = {.definition = plan->definition,
+                                               .origin = origin,
+                                               .token = secret,
+                                               .connect = plan->connect,
+                                               .limit = limit};
+        struct remote_query *query =
+            remote_query_start(call->service->agent, &wish, on_elsewhere, call);
+
+        if (query != NULL)
+                consul_call_on_cancel(call, on_cancelled, query);
+        return query != NULL;
+}
+
+static void put_meta(const struct consul_call *call, const struct consul_query *query,
+                     struct byte_buffer *b)
+{
+        const struct agent *agent = call->service->agent;
+        bool stale = query->stale && !query->consistent;
+        struct consul_meta meta;
+
+        consul_meta_now(agent, stale, store_table_index(agent->store, STORE_QUERIES), &meta);
+        meta.consistency = query->consistent ? "consistent" : stale ? "stale" : "leader";
+        meta.is_filtered = call->is_filtered && *query->token != '\0';
+        consul_put_meta(b, &meta);
+}
+
+static void answer_nodes(struct consul_call *call, const struct consul_query *query,
+                         const struct query_plan *plan, const struct nearest *found, size_t limit)
+{
+        const struct agent *agent = call->service->agent;
+        const struct query_source source =
+            remote_query_source(agent, plan->definition, found->count > 0);
+        size_t count = found->count < limit ? found->count : limit;
+        struct byte_buffer body = BYTE_BUFFER_INIT;
+
+        pack_put_map(&body, 6 + CONSUL_META_PAIRS);
+        wire_pair_text(&body, "Service", plan->query.service);
+        wire_put_name(&body, "Nodes");
+        pack_put_array(&body, (uint32_t)count);
+        for (size_t i = 0; i < count; i++)
+                consul_put_instance(&body, agent->store, nearest_at(found, i));
+        wire_put_name(&body, "DNS");
+        pack_put_map(&body, 1);
+        wire_pair_text(&body, "TTL", json_text(json_object_get(plan->definition, "DNS"), "TTL"));
+        wire_pair_text(&body, "Datacenter", source.datacenter);
+        wire_pair_text(&body, "PeerName", source.peer);
+        wire_pair_uint(&body, "Failovers", source.failovers);
+        put_meta(call, query, &body);
+        consul_call_answer(call, &body);
+}
+
+// Reads the arguments and makes the query ready; false when the call has been refused.
+static bool prepare(struct consul_call *call, struct consul_query *query,
+                    const struct query_record **record, struct query_plan *plan)
+{
+        char error[QUERY_ERROR_MAX];
+
+        if (!consul_call_query(call, query))
+                return false;
+        if (query_plan_find(call->service->agent->store, query->query_id_or_name, record, plan,
+                            error) == 0)
+                return true;
+        consul_call_refuse(call, "%s", error);
+        return false;
+}
+
+static void execute(struct consul_call *call)
+{
+        const struct agent *agent = call->service->agent;
+        const struct query_record *record;
+        struct consul_query query;
+        struct query_plan plan;
+        struct nearest found;
+        const char *origin;
+        size_t limit;
+
+        if (!prepare(call, &query, &record, &plan))
+                return;
+        if (!consul_assume_token(call, plan.query.token, execute)) {
+                query_plan_fini(&plan);
+                return;
+        }
+        plan.identity = call->identity;
+        origin = query.agent.node[0] != '\0' ? query.agent.node : agent->config->node_name;
+        limit = query.limit > 0 ? (size_t)query.limit : SIZE_MAX;
+        plan.connect = plan.connect || query.connect;
+        if (query.source.node[0] != '\0')
+                plan.query.near = query.source.node;
+        call->is_filtered =
+            query_select(agent->store, &plan, origin, random_next(&call->service->random), &found);
+        if (found.count > 0 || !fail_over(call, &plan, origin,
+                                          call->secret != NULL ? call->secret : query.token, limit))
+                answer_nodes(call, &query, &plan, &found, limit);
+        nearest_fini(&found);
+        query_plan_fini(&plan);
+}
+
+void consul_query_execute(struct consul_call *call)
+{
+        consul_call_when_fresh(call, execute);
+}
+
+// A query of another datacenter has failed over: it comes with its definition, and goes no further.
+static void execute_remote(struct consul_call *call)
+{
+        struct consul_query_change sent;
+        struct query_plan plan = {0};
+        struct consul_query query;
+        struct nearest found;
+
+        if (!consul_call_query(call, &query))
+                return;
+        if (consul_query_change_get(call->args, call->arena, &sent) < 0) {
+                consul_call_refuse(call, CONSUL_UNREADABLE_TEXT);
+                return;
+        }
+        plan.definition = sent.query;
+        json_object_del(json_object_get(plan.definition, "Service"), "Failover");
+        plan.connect =
+            query.connect ||
+            json_is_true(json_object_get(json_object_get(sent.query, "Service"), "Connect"));
+        query_definition_read(plan.definition, &plan.arena, &plan.query);
+        if (!consul_assume_token(call, plan.query.token, execute_remote)) {
+                query_plan_fini(&plan);
+                return;
+        }
+        plan.identity = call->identity;
+        plan.query.near = ""; // a node of the datacenter that asks
+        call->is_filtered = query_select(call->service->agent->store, &plan, "",
+                                         random_next(&call->service->random), &found);
+        answer_nodes(call, &query, &plan, &found, query.limit > 0 ? (size_t)query.limit : SIZE_MAX);
+        nearest_fini(&found);
+        query_plan_fini(&plan);
+}
+
+void consul_query_execute_remote(struct consul_call *call)
+{
+        consul_call_when_fresh(call, execute_remote);
+}
+
+static void explain(struct consul_call *call)
+{
+        struct byte_buffer body = BYTE_BUFFER_INIT;
+        const struct query_record *record;
+        struct consul_query query;
+        struct query_plan plan;
+
+        if (!prepare(call, &query, &record, &plan))
+                return;
+        if (!acl_sees(call->identity, &record->head)) {
+                consul_call_refuse(call, ACL_DENIED_TEXT);
+                query_plan_fini(&plan);
+                return;
+        }
+        acl_redact_query(call->identity, plan.definition);
+        pack_put_map(&body, 1 + CONSUL_META_PAIRS);
+        wire_put_name(&body, "Query");
+        query_add_indexes(plan.definition, record);
+        wire_put_json(&body, plan.definition);
+        put_meta(call, &query, &body);
+        consul_call_answer(call, &body);
+        query_plan_fini(&plan);
+}
+
+void consul_query_explain(struct consul_call *call)
+{
+        consul_call_when_fresh(call, explain);
+}

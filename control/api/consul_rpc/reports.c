@@ -1,0 +1,61 @@
+#include "control/api/v1/operator/reports.h"
+
+#include "control/api/consul_rpc/consul_internal.h"
+#include "control/state/query/usage.h"
+
+static void on_report(void *call, json_t *take_report)
+{
+        if (consul_call_resume(call))
+                consul_call_answer_json(call, take_report);
+        else
+                json_decref(take_report);
+}
+
+static void answer_usage(struct consul_call *take_call, const struct consul_read *read,
+                         const struct consul_meta *meta)
+{
+        const struct usage_wish wish = {.global = read->query.global,
+                                        .token = read->query.token,
+                                        .consistency = "",
+                                        .meta = meta};
+
+        consul_call_hold(take_call);
+        report_usage(read->service->agent, &wish, on_report, take_call);
+}
+
+const struct consul_read_kind consul_usage = {
+    .tables = CONSUL_TABLE(STORE_NODES) | CONSUL_TABLE(STORE_SERVICES), .answer = answer_usage};
+
+static void answer_overview(struct consul_call *call)
+{
+        consul_call_answer_json(call, census_health(call->service->agent->store));
+}
+
+void consul_catalog_overview(struct consul_call *call)
+{
+        consul_call_when_fresh(call, answer_overview);
+}
+
+static void answer_raft(struct consul_call *call)
+{
+        struct consul_query query;
+
+        if (!consul_call_query(call, &query))
+                return;
+        consul_call_hold(call);
+        report_raft(call->service->agent, query.stale, on_report, call);
+}
+
+void consul_raft_configuration(struct consul_call *call)
+{
+        consul_call_when_fresh(call, answer_raft);
+}
+
+static const char *needs_peer(const struct consul_query *query)
+{
+        return *query->peer == '\0' ? "must provide PeerName" : NULL;
+}
+
+// There are no peerings, so nothing is exported.
+const struct consul_read_kind consul_exported_to_peer = {
+    .check = needs_peer, .pair = "Services", .empty = CONSUL_NIL};

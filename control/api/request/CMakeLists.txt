@@ -1,0 +1,21 @@
+lictor_shell(ct_api_request
+  SOURCES
+    blocking.c
+    cache.c
+    dispatch.c
+    follow_mode.c
+    forward.c
+    limits.c
+    near.c
+    read.c
+    render.c
+    request_log.c
+    service_counts.c
+    translate.c
+    write.c
+    acl/admit.c
+    acl/local_state.c
+    acl/permission.c
+    acl/require.c
+    acl/restore.c
+  DEPENDS PkgConfig::JANSSON PkgConfig::UV PkgConfig::URCU PkgConfig::XXHASH PkgConfig::ZLIB)

@@ -1,0 +1,31 @@
+#ifndef LICTOR_REQUEST_CONTEXT_H
+#define LICTOR_REQUEST_CONTEXT_H
+
+#include <jansson.h>
+
+#include "control/agent/agent.h"
+#include "control/base/bytes/rate_limit.h"
+#include "control/wire/http/http.h"
+
+struct api_cache;
+struct api_request_times;
+
+// The HTTP API of an agent: what every handler gets as @app.
+struct api {
+        struct agent *agent;
+        struct http_server *http;
+        struct http_header *headers; // of every answer; strings of the first configuration
+        const char **blocked;
+        struct http_route *routes; // of api_routes, with configured paths and limits
+        char *spool_dir;
+        json_t *header_strings;
+        json_t *blocked_strings;
+        struct api_cache *cache;
+        struct insight *insight;
+        struct api_request_times *times;
+        uint64_t random; // for the jitter of waits
+        struct log_limit handshake_complaints;
+        struct rate_limit own_calls; // limits.rpc_rate on a server; a client's is in its relay
+};
+
+#endif

@@ -1,0 +1,42 @@
+foreach(module IN ITEMS acl config_entries connect lictor)
+  add_subdirectory(${module})
+endforeach()
+
+lictor_shell(ct_api_v1
+  SOURCES
+    catalog_read.c
+    catalog_write.c
+    coordinate.c
+    event.c
+    health.c
+    internal_ui.c
+    kv.c
+    kv_stream.c
+    mesh.c
+    peering.c
+    peering_codec.c
+    query.c
+    query_execute.c
+    session.c
+    snapshot.c
+    snapshot_restore.c
+    status.c
+    tag_set.c
+    txn.c
+    agent/check.c
+    agent/cluster.c
+    agent/health.c
+    agent/heartbeat.c
+    agent/members.c
+    agent/metrics.c
+    agent/monitor.c
+    agent/self.c
+    agent/service.c
+    operator/keyring.c
+    operator/keyring_http.c
+    operator/pprof.c
+    operator/raft.c
+    operator/raft_report.c
+    operator/report_endpoints.c
+    operator/usage.c
+  DEPENDS PkgConfig::JANSSON PkgConfig::UV PkgConfig::URCU PkgConfig::XXHASH PkgConfig::ZLIB)

@@ -1,0 +1,148 @@
+#include "control/api/v1/config_entries/exchange.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "control/api/request/acl/require.h"
+#include "control/api/request/cache.h"
+#include "control/api/routes.h"
+#include "control/base/bytes/memory.h"
+#include "control/base/text/duration.h"
+#include "control/wire/relay/relay.h"
+
+#define NS_PER_MS 1000000
+
+struct exchange {
+        struct api *api;
+        struct http_request *request;
+        const struct mesh_method *method;
+        api_mesh_show_fn show;
+        struct task *call;
+};
+
+static void refuse(const struct exchange *exchange, const char *error)
+{
+        bool gets_intention = exchange->method == &mesh_intention_get;
+
+        if (gets_intention && strstr(error, MESH_NO_INTENTION_TEXT) != NULL)
+                http_reply_text(exchange->request, 404, "%s", error);
+        else if (gets_intention && strstr(error, "UUID") != NULL)
+                http_reply_text(exchange->request, 400, "%s", error);
+        else if (strcmp(error, RELAY_RATE_TEXT) == 0)
+                http_reply_text(exchange->request, 429, "%s", error);
+        else
+                api_reply_refusal(exchange->request, error);
+}
+
+static void put_headers(const struct api *api, struct http_request *request, const json_t *reply)
+{
+        http_reply_header_uint(request, "X-Consul-Index",
+                               mesh_has(reply, "Index") ? (uint64_t)mesh_int(reply, "Index") : 1);
+        http_reply_header(request, "X-Consul-KnownLeader",
+                          json_is_true(json_object_get(reply, "KnownLeader")) ? "true" : "false");
+        http_reply_header_uint(request, "X-Consul-LastContact",
+                               (uint64_t)mesh_int(reply, "LastContact") / NS_PER_MS);
+        http_reply_header(request, "X-Consul-Query-Backend", "blocking-query");
+        if (mesh_has(reply, "ResultsFilteredByACLs"))
+                http_reply_header(request, "X-Consul-Results-Filtered-By-ACLs", "true");
+        if (api_route_of(request)->rules & RENEWED) {
+                http_reply_header(request, "X-Consul-Effective-Consistency",
+                                  api_consistency(request));
+                api_reply_cached(api, request);
+        }
+}
+
+static void on_done(void *arg, const char *error, json_t *reply)
+{
+        const struct exchange exchange = *(struct exchange *)arg;
+        struct http_request *request = exchange.request;
+        struct json_writer w;
+        json_t *body;
+
+        free(arg);
+        http_request_on_cancel(request, NULL, NULL);
+        if (error != NULL) {
+                refuse(&exchange, error);
+                return;
+        }
+        if (exchange.method->flags & MESH_BLOCKS)
+                put_headers(exchange.api, request, reply);
+        body = exchange.show(request, reply);
+        if (body == NULL)
+                return;
+        json_writer_init(&w, http_request_pretty(request));
+        shape_write(&w, body);
+        json_decref(body);
+        http_reply_json(request, 200, &w);
+}
+
+static void on_cancelled(void *arg)
+{
+        struct exchange *exchange = arg;
+
+        task_cancel(exchange->call);
+        free(exchange);
+}
+
+// returns  false when the request has been refused.
+static bool add_read_options(struct api *api, struct http_request *request, json_t *args)
+{
+        int64_t wait_ns = 0, max_stale_ns = 0;
+        uint64_t min_index, jittered_ms;
+
+        if (!api_check_consistency(request) ||
+            !api_parse_wait(api, request, &min_index, &jittered_ms))
+                return false;
+        // The server that blocks adds the jitter.
+        (void)duration_parse(api_param(request, "wait"), &wait_ns);
+        (void)duration_parse(api_param(request, "max_stale"), &max_stale_ns);
+        mesh_put_text(args, "Filter", api_param(request, "filter"));
+        json_object_update_new(
+            args,
+            json_pack("{sIsIsIsbsb}", "MinQueryIndex",
+                      (json_int_t)(min_index < INT64_MAX ? min_index : INT64_MAX), "MaxQueryTime",
+                      (json_int_t)wait_ns, "MaxStaleDuration", (json_int_t)max_stale_ns,
+                      "AllowStale", api_allows_stale(request), "RequireConsistent",
+                      http_request_param(request, "consistent") != NULL));
+        return true;
+}
+
+void api_mesh_ask(struct api *api, struct http_request *request, const struct mesh_method *method,
+                  json_t *take_args, api_mesh_show_fn show)
+{
+        struct exchange *exchange;
+
+        if (!(method->flags & MESH_WRITES) && !add_read_options(api, request, take_args)) {
+                json_decref(take_args);
+                return;
+        }
+        mesh_put_text(take_args, "Datacenter", api_wanted_datacenter(request));
+        mesh_put_text(take_args, "Token", api_secret(api, request));
+        exchange = memory_get(sizeof(*exchange));
+        *exchange = (struct exchange){api, request, method, show,
+                                      mesh_call(api->agent, method, take_args, on_done, exchange)};
+        http_request_on_cancel(request, on_cancelled, exchange);
+}
+
+json_t *api_mesh_body(const struct http_request *request, const struct shape_field *shape,
+                      enum shape_source source, struct mesh_error *error)
+{
+        static const struct json_schema any_object = {.open = true};
+        size_t len;
+        const char *text = http_request_body(request, &len);
+        json_t *body = shape_read(text, len), *decoded = NULL;
+
+        if (!json_is_object(body)) {
+                // The schema's parser has Go's words for what is wrong.
+                if (json_schema_parse(&any_object, 0, text, len, false, &decoded, error->text) == 0)
+                        mesh_fail(error, "the body is no JSON object");
+                json_decref(decoded);
+                json_decref(body);
+                return NULL;
+        }
+        if (shape == NULL)
+                return body;
+        decoded = shape_decode(shape, body, source, error);
+        json_decref(body);
+        return decoded;
+}

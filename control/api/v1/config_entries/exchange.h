@@ -1,0 +1,23 @@
+#ifndef LICTOR_CONFIG_ENTRIES_EXCHANGE_H
+#define LICTOR_CONFIG_ENTRIES_EXCHANGE_H
+
+/** HTTP requests that one of the mesh's methods answers. */
+
+#include "control/agent/mesh/mesh.h"
+#include "control/api/request/context.h"
+#include "control/api/request/read.h"
+#include "control/wire/http/http.h"
+
+/** Makes the body from a reply. returns  a new reference; NULL when it has answered itself. */
+typedef json_t *(*api_mesh_show_fn)(struct http_request *request, const json_t *reply);
+
+/** Call a method with the request's token, datacenter and parameters of reads, then answer. */
+void api_mesh_ask(struct api *api, struct http_request *request, const struct mesh_method *method,
+                  json_t *take_args, api_mesh_show_fn show);
+
+/** The body, which is an object; with a @shape, decoded. returns  a new reference, or NULL with
+ * @error. */
+json_t *api_mesh_body(const struct http_request *request, const struct shape_field *shape,
+                      enum shape_source source, struct mesh_error *error);
+
+#endif

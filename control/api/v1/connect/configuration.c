@@ -1,0 +1,51 @@
+#include "control/api/v1/connect/connect_internal.h"
+#include "control/api/v1/connect/render.h"
+
+static void on_read(struct task *task)
+{
+        task_finish(task, connect_shape_configuration(task->result));
+}
+
+static void call_get(struct task *task)
+{
+        task_call(task, "ConnectCA.ConfigurationGet", json_incref(task->vars), on_read);
+}
+
+void api_ca_configuration(struct http_request *request, void *app)
+{
+        connect_answer_by(app, request, call_get, json_object());
+}
+
+static void on_written(struct task *task)
+{
+        task_finish(task, json_null());
+}
+
+static void call_set(struct task *task)
+{
+        task_call(task, "ConnectCA.ConfigurationSet", json_incref(task->vars), on_written);
+}
+
+void api_ca_configure(struct http_request *request, void *app)
+{
+        static const struct json_field fields[] = {
+            {"Provider", JSON_KIND_STRING, NULL},
+            {"Config", JSON_KIND_ANY, NULL},
+            {"State", JSON_KIND_STRING_MAP, NULL},
+            {"ForceWithoutCrossSigning", JSON_KIND_BOOL, NULL},
+            {"CreateIndex", JSON_KIND_IGNORED, NULL},
+            {"ModifyIndex", JSON_KIND_IGNORED, NULL},
+        };
+        static const struct json_schema schema = JSON_SCHEMA(fields);
+        const json_t *config;
+        json_t *body;
+
+        if (!api_parse_body(request, &schema, JSON_SCHEMA_SNAKE_CASE, false, &body))
+                return;
+        config = json_object_get(body, "Config");
+        if (config != NULL && !json_is_object(config))
+                http_reply_text(request, 400, "Request decode failed: Config must be an object");
+        else
+                connect_answer_by(app, request, call_set, json_pack("{sO}", "Config", body));
+        json_decref(body);
+}

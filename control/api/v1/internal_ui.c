@@ -1,0 +1,485 @@
+#include "control/api/v1/internal_ui.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "control/api/request/read.h"
+#include "control/api/v1/handlers.h"
+#include "control/base/bytes/ascii.h"
+#include "control/base/bytes/memory.h"
+#include "control/base/json/json_schema.h"
+#include "control/gossip/member/members.h"
+#include "control/state/acl/visible.h"
+#include "control/state/mesh/topology.h"
+#include "control/state/query/query.h"
+
+// The endpoints of Consul's web interface: nodes with their services and checks, and summaries of
+// services.
+
+// --- Nodes.
+
+static bool shows(const struct ui_node *dump, const struct record *record)
+{
+        return dump->request != NULL ? api_sees(dump->request, record)
+                                     : acl_sees(dump->identity, record);
+}
+
+#define VERSION_KEY "consul-version"
+
+// A node that gets its version from gossip if it has registered none.
+struct versioned_node {
+        struct ui_node dump;
+        json_t **versions; // by address; made when the first node needs it
+};
+
+static void add_versions(json_t *versions, const struct serf *serf)
+{
+        for (size_t i = 0; serf != NULL && i < serf_member_count(serf); i++) {
+                const struct serf_member *member = serf_member_at(serf, i);
+                char address[INET6_ADDRSTRLEN] = "", version[MEMBER_TEXT_MAX];
+                struct sockaddr_storage endpoint;
+                struct member_info info;
+
+                members_info(member, &info);
+                member_build_version(&info, version, sizeof(version));
+                pool_address_to(&member->address, &endpoint);
+                uv_ip_name((const struct sockaddr *)&endpoint, address, sizeof(address));
+                if (*version != '\0')
+                        json_object_set_new(versions, address, json_string(version));
+        }
+}
+
+// @version  added to the metadata; may be NULL.
+static void put_meta(const struct api *api, struct json_writer *w, const struct catalog_node *node,
+                     const char *version)
+{
+        if (version == NULL) {
+                api_put_map(w, "Meta", &node->meta,
+                            strcmp(node->name, api->agent->config->node_name) != 0);
+                return;
+        }
+        json_writer_key(w, "Meta");
+        json_writer_begin_object(w);
+        json_writer_put_string(w, VERSION_KEY, version);
+        for (uint32_t i = 0; i < node->meta.count; i++)
+                json_writer_put_string(w, node->meta.pairs[i].key, node->meta.pairs[i].value);
+        json_writer_end_object(w);
+}
+
+static void write_dump(const struct api *api, struct json_writer *w, const struct ui_node *dump,
+                       const char *version)
+{
+        const struct catalog_node *node = &dump->record->node;
+        const struct service_record *service;
+        const struct check_record *check;
+        struct store_iter it;
+
+        json_writer_begin_object(w);
+        json_writer_put_string(w, "ID", node->id);
+        json_writer_put_string(w, "Node", node->name);
+        json_writer_put_string(w, "Address", node->address);
+        api_put_map(w, "TaggedAddresses", &node->tagged_addresses, true);
+        put_meta(api, w, node, version);
+        json_writer_key(w, "Services");
+        json_writer_begin_array(w);
+        store_services_of_node(api->agent->store, node->name, &it);
+        while ((service = store_next_service(&it)) != NULL) {
+                if (shows(dump, &service->head))
+                        api_write_service(api, w, service);
+        }
+        json_writer_end_array(w);
+        json_writer_key(w, "Checks");
+        json_writer_begin_array(w);
+        store_checks_of_node(api->agent->store, node->name, &it);
+        while ((check = store_next_check(&it)) != NULL) {
+                if (shows(dump, &check->head))
+                        api_write_check(api, w, check);
+        }
+        json_writer_end_array(w);
+        json_writer_end_object(w);
+}
+
+void ui_write_node(const struct api *api, struct json_writer *w, const void *item)
+{
+        write_dump(api, w, item, NULL);
+}
+
+static void write_versioned(const struct api *api, struct json_writer *w, const void *item)
+{
+        const struct versioned_node *it = item;
+        const struct catalog_node *node = &it->dump.record->node;
+
+        if (text_map_get(&node->meta, VERSION_KEY) != NULL) {
+                write_dump(api, w, &it->dump, NULL);
+                return;
+        }
+        if (*it->versions == NULL) {
+                *it->versions = json_object();
+                add_versions(*it->versions, members_serf(api->agent->members, MEMBER_WAN));
+                add_versions(*it->versions, members_serf(api->agent->members, MEMBER_LAN));
+        }
+        write_dump(api, w, &it->dump,
+                   json_string_value(json_object_get(*it->versions, node->address)));
+}
+
+static void write_nodes(const struct api_read *read, struct json_writer *w)
+{
+        const bool is_barred = api_is_barred(read->request, ACL_NODE);
+        json_t *versions = NULL;
+        const struct node_record *node;
+        struct store_iter it;
+
+        json_writer_begin_array(w);
+        store_nodes(read->api->agent->store, &it);
+        while (!api_list_is_settled(read->request, is_barred) &&
+               (node = store_next_node(&it)) != NULL) {
+                if (api_sees(read->request, &node->head))
+                        api_write_item(
+                            read, w, NULL, write_versioned,
+                            &(struct versioned_node){{node, read->request, NULL}, &versions});
+        }
+        json_decref(versions);
+        json_writer_end_array(w);
+}
+
+void api_ui_nodes(struct http_request *request, void *app)
+{
+        static const struct api_query query = {api_index_health, write_nodes, ui_node_selectors,
+                                               .watch = api_watch_health,
+                                               .shows_consistency = true};
+
+        api_read(app, request, &query, "");
+}
+
+static void reply_node(const struct api_read *read)
+{
+        const struct node_record *node = store_node_get(read->api->agent->store, read->name);
+
+        // No node is imported from a peer.
+        if (node != NULL && *api_param(read->request, "peer") == '\0' &&
+            api_sees(read->request, &node->head)) {
+                api_reply_read(read);
+                return;
+        }
+        api_reply_index(read);
+        http_reply_empty(read->request, 404);
+}
+
+static void write_node(const struct api_read *read, struct json_writer *w)
+{
+        const struct ui_node dump = {store_node_get(read->api->agent->store, read->name),
+                                     read->request, NULL};
+        json_t *versions = NULL;
+
+        write_versioned(read->api, w, &(struct versioned_node){dump, &versions});
+        json_decref(versions);
+}
+
+void api_ui_node(struct http_request *request, void *app)
+{
+        static const struct api_query query = {
+            store_node_index,        write_node,          NULL,
+            .watch = api_watch_node, .reply = reply_node, .shows_consistency = true};
+
+        api_read_named(app, request, &query, "Missing node name");
+}
+
+// --- Services.
+
+struct list {
+        const void **items;
+        size_t count, capacity;
+        bool failed;
+};
+
+struct summary {
+        const char *kind, *datacenter, *peer;
+        size_t instance_count, proxy_count, transparent_count;
+        bool native;
+        const json_t *edge; // in a topology: how the service is connected
+        struct list tags, nodes, sources, checks;
+};
+
+static void add(struct list *list, const void *item)
+{
+        if (!ARRAY_TRY_RESERVE(list->items, list->count, list->capacity)) {
+                list->failed = true;
+                return;
+        }
+        list->items[list->count++] = item;
+}
+
+static int compare_places(const void *a, const void *b)
+{
+        const char *x = *(const char *const *)a, *y = *(const char *const *)b;
+
+        return (x > y) - (x < y);
+}
+
+static void sort(struct list *list, int (*compare)(const void *, const void *))
+{
+        size_t kept = 0;
+
+        if (list->count > 0)
+                qsort(list->items, list->count, sizeof(*list->items), compare);
+        for (size_t i = 0; i < list->count; i++) {
+                if (i == 0 || compare(&list->items[i], &list->items[kept - 1]) != 0)
+                        list->items[kept++] = list->items[i];
+        }
+        list->count = kept;
+}
+
+static void add_checks(const struct store *store, const struct catalog_service *service,
+                       struct list *checks)
+{
+        const char *const owners[] = {"", service->id};
+        const struct check_record *check;
+        struct store_iter it;
+
+        for (size_t i = 0; i < 2; i++) {
+                store_checks_of_instance(store, service->node, owners[i], &it);
+                while ((check = store_next_check(&it)) != NULL)
+                        add(checks, check);
+        }
+}
+
+static void add_instance(const struct store *store, const struct service_record *record,
+                         struct summary *sum)
+{
+        const struct catalog_service *service = &record->service;
+        const struct node_record *node = store_node_get(store, service->node);
+        const char *source = text_map_get(&service->meta, "external-source");
+
+        sum->kind = service->kind;
+        sum->datacenter = node != NULL ? node->node.datacenter : "";
+        sum->instance_count++;
+        sum->native |= *service->kind == '\0' && query_is_mesh_of(record, service->name);
+        add(&sum->nodes, node != NULL ? node->node.name : service->node);
+        for (uint32_t i = 0; i < service->tags.count; i++)
+                add(&sum->tags, service->tags.items[i]);
+        if (source != NULL && *source != '\0')
+                add(&sum->sources, source);
+        add_checks(store, service, &sum->checks);
+}
+
+static bool is_transparent(const struct service_record *proxy)
+{
+        json_t *json = json_loads(proxy->service.proxy_json, 0, NULL);
+        bool transparent = strcmp(json_schema_string(json, "Mode"), "transparent") == 0;
+
+        json_decref(json);
+        return transparent;
+}
+
+static void write_texts(struct json_writer *w, const char *key, const struct list *list)
+{
+        json_writer_key(w, key);
+        if (list->count == 0) {
+                json_writer_null(w);
+                return;
+        }
+        json_writer_begin_array(w);
+        for (size_t i = 0; i < list->count; i++)
+                json_writer_string(w, list->items[i]);
+        json_writer_end_array(w);
+}
+
+static void write_checks(struct json_writer *w, const struct list *checks)
+{
+        static const struct {
+                const char *key;
+                enum store_health health;
+        } counted[] = {{"ChecksPassing", STORE_PASSING},
+                       {"ChecksWarning", STORE_WARNING},
+                       {"ChecksCritical", STORE_CRITICAL}};
+
+        for (size_t i = 0; i < sizeof(counted) / sizeof(counted[0]); i++) {
+                int64_t count = 0;
+
+                for (size_t k = 0; k < checks->count; k++) {
+                        const struct check_record *check = checks->items[k];
+
+                        count += store_health_of(check->check.status) == counted[i].health;
+                }
+                json_writer_put_int(w, counted[i].key, count);
+        }
+}
+
+static void put_member(struct json_writer *w, const json_t *object, const char *key)
+{
+        char *text = json_dumps(json_object_get(object, key), JSON_COMPACT | JSON_ENCODE_ANY);
+
+        api_put_json(w, key, text != NULL ? text : "", "null");
+        free(text);
+}
+
+static void write_summary(struct json_writer *w, const char *name, struct summary *sum)
+{
+        sort(&sum->tags, text_order);
+        sort(&sum->nodes, text_order);
+        sort(&sum->sources, text_order);
+        sort(&sum->checks, compare_places);
+        w->failed = w->failed || sum->tags.failed || sum->nodes.failed || sum->sources.failed ||
+                    sum->checks.failed;
+        json_writer_begin_object(w);
+        if (*sum->kind != '\0')
+                json_writer_put_string(w, "Kind", sum->kind);
+        json_writer_put_string(w, "Name", name);
+        json_writer_put_string(w, "Datacenter", sum->datacenter);
+        write_texts(w, "Tags", &sum->tags);
+        write_texts(w, "Nodes", &sum->nodes);
+        write_texts(w, "ExternalSources", &sum->sources);
+        json_writer_put_int(w, "InstanceCount", (int64_t)sum->instance_count);
+        write_checks(w, &sum->checks);
+        json_writer_key(w, "GatewayConfig");
+        json_writer_begin_object(w);
+        json_writer_end_object(w);
+        json_writer_put_bool(w, "TransparentProxy",
+                             sum->proxy_count > 0 && sum->transparent_count == sum->proxy_count);
+        json_writer_put_bool(w, "ConnectNative", sum->native);
+        if (*sum->peer != '\0')
+                json_writer_put_string(w, "PeerName", sum->peer);
+        if (sum->edge != NULL) {
+                put_member(w, sum->edge, "Source");
+                put_member(w, sum->edge, "Intention");
+        } else {
+                json_writer_put_bool(w, "ConnectedWithProxy", sum->proxy_count > 0);
+                // Configuration entries would link services to gateways; there are none.
+                json_writer_put_bool(w, "ConnectedWithGateway", false);
+        }
+        json_writer_end_object(w);
+}
+
+static bool keeps(const struct api_read *read, const struct service_record *record)
+{
+        return read == NULL ||
+               (api_sees(read->request, &record->head) &&
+                api_filter_keeps(read->api, read->filter, api_write_instance, record));
+}
+
+// A hidden proxy does not make a topology count as filtered.
+static bool keeps_proxy(const struct ui_services *services, const struct service_record *record)
+{
+        if (services->edges == NULL || services->read == NULL)
+                return keeps(services->read, record);
+        return acl_sees(api_identity(services->read->request), &record->head);
+}
+
+static void sum_up(const struct ui_services *services, const char *name, bool is_barred,
+                   struct summary *sum)
+{
+        struct http_request *request = services->read != NULL ? services->read->request : NULL;
+        const struct store *store = services->store;
+        const struct service_record *record;
+        struct store_iter it;
+
+        sum->instance_count = sum->proxy_count = sum->transparent_count = 0;
+        sum->native = false;
+        sum->tags.count = sum->nodes.count = sum->sources.count = sum->checks.count = 0;
+        store_instances(store, name, &it);
+        while (!(is_barred && api_list_is_settled(request, is_barred)) &&
+               (record = store_next_service(&it)) != NULL) {
+                if (keeps(services->read, record))
+                        add_instance(store, record, sum);
+        }
+        store_mesh_instances(store, name, &it);
+        while (!is_barred && (record = store_next_service(&it)) != NULL) {
+                if (strcmp(record->service.kind, "connect-proxy") != 0 ||
+                    !query_is_mesh_of(record, name) || !keeps_proxy(services, record))
+                        continue;
+                sum->proxy_count++;
+                sum->transparent_count += is_transparent(record);
+                add_checks(store, &record->service, &sum->checks);
+        }
+}
+
+void ui_write_summaries(const struct ui_services *services, struct json_writer *w)
+{
+        struct http_request *request = services->read != NULL ? services->read->request : NULL;
+        const bool is_barred = request != NULL && !acl_sees_any_instance(api_identity(request));
+        struct summary sum = {.peer = services->peer};
+        struct store_iter it;
+        const char *name;
+
+        store_service_names(services->store, &it);
+        while (!(is_barred && api_list_is_settled(request, is_barred)) &&
+               (name = store_next_service_name(&it)) != NULL) {
+                sum.edge = json_object_get(services->edges, name);
+                if (services->edges != NULL && sum.edge == NULL)
+                        continue;
+                sum_up(services, name, is_barred, &sum);
+                if (sum.instance_count > 0)
+                        write_summary(w, name, &sum);
+        }
+        free(sum.tags.items);
+        free(sum.nodes.items);
+        free(sum.sources.items);
+        free(sum.checks.items);
+}
+
+static void write_summaries(const struct api_read *read, struct json_writer *w, const json_t *edges)
+{
+        json_writer_begin_array(w);
+        // No service is imported from a peer.
+        if (*api_param(read->request, "peer") == '\0')
+                ui_write_summaries(&(struct ui_services){read->api->agent->store, read, edges, ""},
+                                   w);
+        json_writer_end_array(w);
+}
+
+static void write_services(const struct api_read *read, struct json_writer *w)
+{
+        write_summaries(read, w, NULL);
+}
+
+void api_ui_services(struct http_request *request, void *app)
+{
+        static const struct api_query query = {api_index_health, write_services,
+                                               api_health_selectors, .watch = api_watch_health,
+                                               .shows_consistency = true};
+
+        api_read(app, request, &query, "");
+}
+
+// --- The neighbours of a service in the mesh.
+
+const struct ui_side ui_sides[UI_SIDE_COUNT] = {
+    {"Upstreams", "UpstreamSources", "UpstreamDecisions"},
+    {"Downstreams", "DownstreamSources", "DownstreamDecisions"},
+};
+
+static void write_topology(const struct api_read *read, struct json_writer *w)
+{
+        const struct agent *agent = read->api->agent;
+        const struct topology_request wanted = {read->name, agent->config->datacenter,
+                                                acl_allows_by_default(api_identity(read->request))};
+        json_t *topology = topology_of(agent->store, &wanted);
+
+        w->failed = w->failed || topology == NULL;
+        json_writer_begin_object(w);
+        put_member(w, topology, "Protocol");
+        put_member(w, topology, "TransparentProxy");
+        json_writer_key(w, "Upstreams");
+        write_summaries(read, w, json_object_get(topology, "Upstreams"));
+        json_writer_key(w, "Downstreams");
+        write_summaries(read, w, json_object_get(topology, "Downstreams"));
+        json_writer_put_bool(w, "FilteredByACLs", api_is_marked_filtered(read->request));
+        json_writer_end_object(w);
+        json_decref(topology);
+}
+
+static uint64_t topology_index(const struct store *store, const char *name)
+{
+        uint64_t catalog = api_index_health(store, name), entries = mesh_index(store);
+
+        return catalog > entries ? catalog : entries;
+}
+
+void api_ui_topology(struct http_request *request, void *app)
+{
+        static const struct api_query query = {topology_index, write_topology,
+                                               .shows_consistency = true,
+                                               .permits = api_permits_service};
+
+        api_read(app, request, &query, http_request_rest(request));
+}

@@ -1,0 +1,254 @@
+// A waiting read looks for changes by a timer instead of a watch. So a commit costs nothing for
+// each reader, and the changes of one interval leave as one answer.
+
+#include "control/api/v1/lictor/catalog.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <time.h>
+
+#include "control/api/request/acl/admit.h"
+#include "control/api/request/dispatch.h"
+#include "control/api/request/forward.h"
+#include "control/api/request/read.h"
+#include "control/cluster/consul_client/client.h"
+
+#define LOOK_INTERVAL_MS 250u
+// The pause after an answer is this multiple of the processor time that it took.
+#define PAUSE_FACTOR 150u
+#define PAUSE_MAX_MS 10000u
+
+uint64_t catalog_cpu_ns(void)
+{
+        struct timespec used;
+
+        clock_gettime(CLOCK_THREAD_CPUTIME_ID, &used);
+        return (uint64_t)used.tv_sec * 1000000000 + (uint64_t)used.tv_nsec;
+}
+
+static bool parse_cursor(const char *text, struct catalog_cursor *out)
+{
+        uint64_t parts[4];
+
+        for (size_t i = 0; i < 4; i++) {
+                char *end;
+
+                parts[i] = strtoull(text, &end, 16);
+                if (end == text || *end != (i < 3 ? '.' : '\0'))
+                        return false;
+                text = end + 1;
+        }
+        *out = (struct catalog_cursor){parts[0], parts[1], parts[2], parts[3] != 0};
+        return true;
+}
+
+void catalog_reply(const struct catalog_read *read, struct summary_view *view,
+                   const struct summary_changes *changes, struct catalog_cursor now)
+{
+        struct http_request *request = read->request;
+        struct json_writer w;
+        char cursor[64];
+
+        json_writer_init(&w, http_request_pretty(request));
+        json_writer_begin_object(&w);
+        if (changes != NULL)
+                summary_write_changes(view, read->kind, changes, read->seen.position, &w);
+        else if (read->name == NULL)
+                summary_write_list(view, read->kind, &w);
+        else if (read->kind == SUMMARY_SERVICES)
+                summary_write_service(view, read->name, &w);
+        else
+                summary_write_node(view, read->name, &w);
+        if (read->has_cursor)
+                now.pause_ms = (catalog_cpu_ns() - read->begun_ns) * PAUSE_FACTOR / 1000000;
+        snprintf(cursor, sizeof(cursor), "%" PRIx64 ".%" PRIx64 ".%" PRIx64 ".%d", now.epoch,
+                 now.position, now.pause_ms, now.has_leader);
+        json_writer_put_string(&w, "Cursor", cursor);
+        json_writer_put_uint(&w, "Now", insight_unix_ms());
+        json_writer_put_string(&w, "Datacenter", api_datacenter(read->api, request));
+        json_writer_put_bool(&w, "Leader", now.has_leader);
+        if (view->is_filtered)
+                api_mark_filtered(request);
+        if (api_is_marked_filtered(request))
+                json_writer_put_bool(&w, "Filtered", true);
+        json_writer_end_object(&w);
+        http_reply_json(request, 200, &w);
+}
+
+static void on_closed(uv_handle_t *timer)
+{
+        free(timer->data);
+}
+
+void catalog_read_end(struct catalog_read *take_read)
+{
+        uv_close((uv_handle_t *)&take_read->timer, on_closed);
+}
+
+// Only while the caller is admitted.
+static uint64_t epoch_of(const struct catalog_read *read)
+{
+        const struct acl_identity *identity = api_identity(read->request);
+        uint64_t epoch = read->api->insight->epoch + store_restore_count(read->api->agent->store);
+
+        return identity != NULL ? acl_rights_digest(identity, epoch) : epoch;
+}
+
+// Without its epoch.
+static struct catalog_cursor present_cursor(const struct catalog_read *read)
+{
+        const struct summary_changes *changes = insight_changes(read->api->insight);
+        const struct store *store = read->api->agent->store;
+        struct catalog_cursor now = {0};
+        uint64_t contact_ms;
+
+        api_contact(read->api, read->request, &now.has_leader, &contact_ms);
+        if (read->name == NULL)
+                now.position = summary_changes_position(changes);
+        else if (read->kind == SUMMARY_SERVICES)
+                now.position = store_service_index(store, read->name);
+        else
+                now.position = store_node_index(store, read->name);
+        return now;
+}
+
+static void on_admitted(void *arg, bool is_admitted)
+{
+        struct catalog_read *read = arg;
+
+        if (is_admitted) {
+                const struct summary_changes *changes = insight_changes(read->api->insight);
+                struct summary_view view = {read->api->agent->store, api_identity(read->request),
+                                            false};
+                struct catalog_cursor now = present_cursor(read);
+
+                read->begun_ns = catalog_cpu_ns();
+                now.epoch = epoch_of(read);
+                if (read->name != NULL || now.epoch != read->seen.epoch ||
+                    !summary_changes_reach(changes, read->seen.position))
+                        changes = NULL;
+                catalog_reply(read, &view, changes, now);
+        }
+        catalog_read_end(read);
+}
+
+static void on_look(uv_timer_t *timer)
+{
+        struct catalog_read *read = timer->data;
+        const struct catalog_cursor now = present_cursor(read);
+
+        if (now.position == read->seen.position && now.has_leader == read->seen.has_leader &&
+            read->restore_count == store_restore_count(read->api->agent->store) &&
+            uv_now(timer->loop) < read->deadline_ms)
+                uv_timer_start(timer, on_look, LOOK_INTERVAL_MS, 0);
+        else
+                api_readmit(read->request, on_admitted, read);
+}
+
+static void on_paused_for_consul(uv_timer_t *timer)
+{
+        catalog_ask_consul(timer->data);
+}
+
+static void on_cancelled(void *arg)
+{
+        struct catalog_read *read = arg;
+
+        if (read->call != NULL)
+                upstream_cancel(read->call);
+        api_readmit_cancel(read->request);
+        catalog_read_end(read);
+}
+
+// returns  false when the request has been refused.
+static bool parse_request(struct catalog_read *read, uint64_t *wait_ms)
+{
+        static const char *const refused[] = {"consistent", "max_stale", "index", "filter"};
+        struct http_request *request = read->request;
+        const char *cursor = api_param(request, "cursor");
+        uint64_t index;
+
+        for (size_t i = 0; i < ARRAY_LEN(refused); i++) {
+                if (http_request_param(request, refused[i]) != NULL) {
+                        http_reply_text(request, 400,
+                                        "Summaries take ?cursor, ?wait and ?dc, but no ?%s",
+                                        refused[i]);
+                        return false;
+                }
+        }
+        read->has_cursor = *cursor != '\0';
+        if (read->has_cursor && !parse_cursor(cursor, &read->seen)) {
+                http_reply_text(request, 400, "Invalid cursor");
+                return false;
+        }
+        if (read->name != NULL && *read->name == '\0') {
+                http_reply_text(request, 400, "Missing name");
+                return false;
+        }
+        return api_parse_wait(read->api, request, &index, wait_ms) &&
+               api_check_datacenter(read->api, request);
+}
+
+static uint64_t pause_ms(const struct catalog_read *read, uint64_t wait_ms)
+{
+        uint64_t ms =
+            read->seen.pause_ms > LOOK_INTERVAL_MS ? read->seen.pause_ms : LOOK_INTERVAL_MS;
+
+        if (!read->has_cursor)
+                return 0;
+        if (ms > PAUSE_MAX_MS)
+                ms = PAUSE_MAX_MS;
+        return ms < wait_ms ? ms : wait_ms;
+}
+
+static void begin(struct api *api, struct http_request *request, enum summary_kind kind,
+                  const char *name)
+{
+        struct catalog_read parsed = {.api = api, .request = request, .kind = kind, .name = name},
+                            *read;
+        const bool asks_consul = api_asks_consul(api, request);
+        uint64_t wait_ms;
+
+        if (!parse_request(&parsed, &wait_ms))
+                return;
+        read = asks_consul || insight_changes(api->insight) != NULL ? malloc(sizeof(*read)) : NULL;
+        if (read == NULL) {
+                http_reply_text(request, 500, "out of memory");
+                return;
+        }
+        *read = parsed;
+        read->restore_count = store_restore_count(api->agent->store);
+        read->deadline_ms = uv_now(&api->agent->loop) + wait_ms;
+        uv_timer_init(&api->agent->loop, &read->timer);
+        read->timer.data = read;
+        if (!asks_consul && !read->has_cursor) {
+                on_admitted(read, true);
+                return;
+        }
+        if (!asks_consul && read->seen.epoch != epoch_of(read))
+                read->deadline_ms = 0;
+        http_request_on_cancel(request, on_cancelled, read);
+        uv_timer_start(&read->timer, asks_consul ? on_paused_for_consul : on_look,
+                       pause_ms(read, wait_ms), 0);
+}
+
+void api_insight_services(struct http_request *request, void *app)
+{
+        begin(app, request, SUMMARY_SERVICES, NULL);
+}
+
+void api_insight_nodes(struct http_request *request, void *app)
+{
+        begin(app, request, SUMMARY_NODES, NULL);
+}
+
+void api_insight_service(struct http_request *request, void *app)
+{
+        begin(app, request, SUMMARY_SERVICES, http_request_rest(request));
+}
+
+void api_insight_node(struct http_request *request, void *app)
+{
+        begin(app, request, SUMMARY_NODES, http_request_rest(request));
+}

@@ -1,0 +1,66 @@
+// Calls to Consul's servers that are no commands and whose answers carry nothing.
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "control/agent/rpc_client.h"
+#include "control/api/request/acl/require.h"
+#include "control/api/request/forward.h"
+#include "control/api/request/read.h"
+#include "control/api/via_consul/via_consul_internal.h"
+#include "control/base/bytes/memory.h"
+
+struct order {
+        struct http_request *request;
+        struct upstream_call *call;
+        bool is_terse;             // a denial does not name the missing right
+        struct json_writer answer; // empty for a reply without a body
+};
+
+static void on_cancel(void *arg)
+{
+        struct order *order = arg;
+
+        upstream_cancel(order->call);
+        json_writer_fini(&order->answer);
+        free(order);
+}
+
+static void on_done(void *arg, const char *error, struct pack_slice body)
+{
+        struct order *order = arg;
+
+        (void)body;
+        http_request_on_cancel(order->request, NULL, NULL);
+        if (error != NULL) {
+                json_writer_fini(&order->answer);
+                api_reply_refusal(order->request,
+                                  order->is_terse && strstr(error, ACL_DENIED_TEXT) != NULL
+                                      ? ACL_DENIED_TEXT
+                                      : error);
+        } else if (order->answer.len > 0) {
+                http_reply_json(order->request, 200, &order->answer);
+        } else {
+                http_reply_empty(order->request, 200);
+        }
+        free(order);
+}
+
+void api_order_consul(const struct api *api, struct http_request *request, const char *method,
+                      json_t *take_args, struct json_writer *take_answer)
+{
+        struct order *order = memory_get_zeroed(1, sizeof(*order));
+        const struct upstream_question question = {
+            .method = method, .timeout_ms = UPSTREAM_ANSWER_MS, .done = on_done, .arg = order};
+
+        order->request = request;
+        order->is_terse = strcmp(method, "Internal.EventFire") == 0;
+        if (take_answer != NULL)
+                order->answer = *take_answer;
+        order->call = remote_call_json(api->agent, api_datacenter(api, request),
+                                       api_secret(api, request), take_args, &question);
+        if (order->call != NULL)
+                http_request_on_cancel(request, on_cancel, order);
+        else
+                on_done(order, "out of memory", (struct pack_slice){NULL, 0});
+}

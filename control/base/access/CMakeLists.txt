@@ -1,1 +1,0 @@
-lictor_shell(ct_access SOURCES access.c)

@@ -1,0 +1,18 @@
+// In the place of late_*.c when the libraries are linked: none of them can be missing.
+
+#include "control/base/dlopen/dlopen.h"
+
+const char *late_archive_error(void)
+{
+        return "out of memory";
+}
+
+const char *late_cares_error(void)
+{
+        return "out of memory";
+}
+
+const char *late_curl_error(void)
+{
+        return "out of memory";
+}

@@ -1,0 +1,1 @@
+lictor_core(ct_msgpack SOURCES msgpack.c pack_read.c pack_write.c)

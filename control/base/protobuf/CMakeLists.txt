@@ -1,0 +1,1 @@
+lictor_core(ct_protobuf SOURCES protobuf.c)

@@ -1,0 +1,162 @@
+#include "control/agent/doctor/doctor.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "control/cli/agent/agent_flags.h"
+#include "control/cli/common/fetch.h"
+#include "control/cli/diagnose/commands.h"
+#include "control/cli/diagnose/output.h"
+
+#define AGENT_FLAGS_MAX 64
+
+struct options {
+        struct output_options output;
+        char *agent_flags[AGENT_FLAGS_MAX];
+        int agent_flag_count;
+};
+
+static int pass_on(void *context, const struct flag *flag, const char *value, const char **why)
+{
+        struct options *options = context;
+
+        *why = "too many flags";
+        if (options->agent_flag_count == AGENT_FLAGS_MAX ||
+            asprintf(&options->agent_flags[options->agent_flag_count], "-%s=%s", flag->name,
+                     value) < 0)
+                return -E2BIG;
+        options->agent_flag_count++;
+        return 0;
+}
+
+static const struct flag flags[] = {
+    OUTPUT_FLAGS,
+    {"bind", FLAG_STRING, "<address>", "As for the agent.", pass_on, NULL},
+    {"config-dir", FLAG_STRING, "<path>", "Examine this folder of settings, not a running agent.",
+     pass_on, NULL},
+    {"config-file", FLAG_STRING, "<path>", "Examine this file of settings, not a running agent.",
+     pass_on, NULL},
+    {"config-format", FLAG_STRING, "<format>", "As for the agent.", pass_on, NULL},
+    {"data-dir", FLAG_STRING, "<path>", "As for the agent.", pass_on, NULL},
+    {"dev", FLAG_BOOL, "", "Examine the settings of a development agent.", pass_on, NULL},
+    {"hcl", FLAG_STRING, "<text>", "As for the agent.", pass_on, NULL},
+    {"server", FLAG_BOOL, "", "As for the agent.", pass_on, NULL},
+};
+
+const struct flag_set doctor_flag_set = {
+    "Usage: lictor doctor [options]",
+    "  Tells how DNS is answered (DPDK, AF_XDP or sockets), why not faster, and what is wrong\n"
+    "  with the host, each with a command to fix it. It asks the running agent, which needs\n"
+    "  operator:read; given settings, it examines this host for them, with your own rights.\n"
+    "  The exit status is 0 without a failure, 2 with one, and 1 after an error.\n"
+    "\n"
+    "      $ lictor doctor\n"
+    "      $ lictor doctor -config-dir=/etc/lictor.d",
+    flags,
+    ARRAY_LEN(flags),
+};
+
+static json_t *examine_settings(const struct options *options)
+{
+        struct config_report problems;
+        struct agent_flags parsed;
+        struct doctor_facts *facts = NULL;
+        struct config *config;
+        json_t *report = NULL;
+
+        if (agent_flags_parse(options->agent_flag_count, options->agent_flags, &parsed) >= 0)
+                return NULL;
+        if (config_build(&parsed.input, &config, &problems) == 0)
+                facts = doctor_facts_create(config, &parsed.input);
+        if (facts != NULL) {
+                doctor_examine(facts);
+                report = doctor_judge(facts);
+        }
+        if (report == NULL)
+                fprintf(stderr, "Error reading the settings: %s\n",
+                        problems.error != NULL ? problems.error : "out of memory");
+        free(facts);
+        config_destroy(config);
+        config_report_fini(&problems);
+        agent_flags_fini(&parsed);
+        return report;
+}
+
+static json_t *ask_agent(const struct options *options)
+{
+        json_t *report =
+            fetch_json(&options->output.client, &(struct fetch){.path = "/v1/lictor/doctor",
+                                                                .what = "Error asking the agent"});
+
+        if (report == NULL)
+                fputs("Without an agent: lictor doctor -config-dir=/etc/lictor.d, or lictor doctor "
+                      "-dev\n",
+                      stderr);
+        return report;
+}
+
+static unsigned count_level(const json_t *findings, const char *level)
+{
+        unsigned count = 0;
+
+        for (size_t i = 0; i < json_array_size(findings); i++)
+                count += strcmp(json_text(json_array_get(findings, i), "Level"), level) == 0;
+        return count;
+}
+
+static void print_report(const json_t *report)
+{
+        const json_t *findings = json_object_get(report, "Findings");
+        const unsigned failures = count_level(findings, "failure"),
+                       warnings = count_level(findings, "warning");
+
+        output_line("%s %s: %u failure%s, %u warning%s",
+                    json_is_true(json_object_get(report, "Running")) ? "Agent" : "Settings of",
+                    json_text(report, "Node"), failures, failures == 1 ? "" : "s", warnings,
+                    warnings == 1 ? "" : "s");
+        putchar('\n');
+        for (size_t i = 0; i < json_array_size(findings); i++) {
+                const json_t *finding = json_array_get(findings, i);
+                char label[32];
+
+                snprintf(label, sizeof(label), "%-9.9s%-12.12s", json_text(finding, "Level"),
+                         json_text(finding, "Topic"));
+                output_folded(label, json_text(finding, "Text"));
+                if (*json_text(finding, "Fix") != '\0')
+                        output_line("%*s$ %s", (int)strlen(label), "", json_text(finding, "Fix"));
+        }
+}
+
+static int run(const struct options *options)
+{
+        json_t *report =
+            options->agent_flag_count > 0 ? examine_settings(options) : ask_agent(options);
+        unsigned failures;
+
+        if (report == NULL)
+                return 1;
+        (options->output.as_json ? output_json : print_report)(report);
+        failures = count_level(json_object_get(report, "Findings"), "failure");
+        json_decref(report);
+        return failures > 0 ? OUTPUT_EXIT_TROUBLE : 0;
+}
+
+int command_doctor(int argc, char *const argv[])
+{
+        struct options options = {0};
+        int rest = 0, status = 1;
+        enum flags_outcome outcome = flags_parse(&doctor_flag_set, argc, argv, &options, &rest);
+
+        if (outcome != FLAGS_OK)
+                status = outcome != FLAGS_HELP;
+        else if (rest < argc)
+                status = client_too_many(0, argc - rest);
+        else if (options.agent_flag_count > 0 && options.output.client.http_addr != NULL)
+                fputs("Give either settings or -http-addr\n", stderr);
+        else
+                status = run(&options);
+        for (int i = 0; i < options.agent_flag_count; i++)
+                free(options.agent_flags[i]);
+        return status;
+}

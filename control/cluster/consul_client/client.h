@@ -1,0 +1,92 @@
+#ifndef LICTOR_CONSUL_CLIENT_CLIENT_H
+#define LICTOR_CONSUL_CLIENT_CLIENT_H
+
+/**
+ * Calls to Consul's own servers, by Consul's RPC over a relay, which has the
+ * connections, limits and retries.
+ *
+ * context  the loop's thread.
+ */
+
+#include "control/wire/consul_codec/args.h"
+#include "control/wire/relay/relay.h"
+
+struct upstream;
+struct upstream_call;
+
+/* The time-out of calls that do not wait for a change. */
+#define UPSTREAM_ANSWER_MS 60000u
+
+/**
+ * @options     as the relay's, but for the transport.
+ * @datacenter  this agent's; copied.
+ * returns      NULL without memory.
+ */
+struct upstream *upstream_create(const struct relay_options *options, const char *datacenter);
+
+/**
+ * End all calls; their done is called. The memory is freed in the loop's next turns. NULL is
+ * allowed.
+ */
+void upstream_close(struct upstream *take_upstream);
+
+/** The relay, for its limit and counters. */
+struct relay *upstream_relay(struct upstream *upstream);
+
+/** This agent's datacenter. */
+const char *upstream_datacenter(const struct upstream *upstream);
+
+/**
+ * How a call ended; called exactly once unless it is cancelled, never before upstream_start
+ * returns.
+ * @error  NULL, or the text for users; borrowed until return, as @body.
+ * @body   one complete msgpack value, otherwise unchecked.
+ */
+typedef void (*upstream_done_fn)(void *arg, const char *error, struct pack_slice body);
+
+struct upstream_question {
+        const char *method;     /* "Catalog.Register" */
+        struct pack_slice args; /* one msgpack value; copied */
+        bool repeatable;        /* it only reads: repeated when its connection breaks */
+        bool unlimited;         /* limits.rpc_rate does not count it */
+        uint64_t timeout_ms;    /* 0: as long as the server is there */
+        upstream_done_fn done;
+        void *arg;
+        bool is_ordered; /* as in relay_question */
+};
+
+/**
+ * Start a call.
+ * returns  valid until done or cancelled; NULL without memory, and done is not called.
+ */
+struct upstream_call *upstream_start(struct upstream *upstream,
+                                     const struct upstream_question *question);
+
+/** Likewise by any relay. @datacenter  whose servers are asked; "": this agent's. */
+struct upstream_call *upstream_start_by(struct relay *relay, const char *datacenter,
+                                        const struct upstream_question *question);
+
+/** Cancel a call; done is not called. */
+void upstream_cancel(struct upstream_call *take_call);
+
+/** Start a call whose arguments are a query. */
+struct upstream_call *upstream_query(struct upstream *upstream, const struct consul_query *query,
+                                     const struct upstream_question *question);
+
+/** A proposer that turns commands into calls (change.h); others give -ENOTSUP. */
+struct log_proposer *upstream_proposer(struct upstream *upstream);
+
+/* A proposer like it for any datacenter and token. All is borrowed while a command is proposed. */
+struct upstream_route {
+        struct log_proposer proposer;
+        struct relay *relay;
+        const char *via;        /* the datacenter whose servers are called; "": this agent's */
+        const char *datacenter; /* where commands are applied */
+        const char *secret;
+        bool is_ordered; /* as in relay_question */
+};
+
+/** The proposer of a route whose other members are set. */
+struct log_proposer *upstream_route_proposer(struct upstream_route *route);
+
+#endif

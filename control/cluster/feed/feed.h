@@ -1,0 +1,71 @@
+#ifndef LICTOR_FEED_H
+#define LICTOR_FEED_H
+
+/**
+ * A server's side of following (follow_codec.h). It keeps the latest changes of the catalog for
+ * followers that were away for a moment. Others get a snapshot, encoded off the loop, one for all
+ * that wait.
+ *
+ * context  the loop's thread.
+ */
+
+#include <uv.h>
+
+#include "control/cluster/feed/feed_codec.h"
+#include "control/wire/relay/relay_server.h"
+
+struct acl_identity;
+struct feed;
+
+/* This server's contact with its cluster. */
+struct feed_contact {
+        uint64_t cluster_id;
+        uint64_t contact_ms; /* since the leader was heard; 0 on the leader */
+        bool known_leader;
+};
+
+struct feed_options {
+        uv_loop_t *loop;     /* borrowed, as all below */
+        struct store *store; /* earlier listeners hear of changes first: create the feed late */
+        void *arg;
+        void (*contact)(void *arg, struct feed_contact *out);
+        bool filters; /* followers come with a feed_reader */
+};
+
+/** returns  0 or a negative errno. */
+int feed_create(struct feed **out, const struct feed_options *options);
+
+/**
+ * Stop. Followers' calls must have ended. The loop's next turns free a snapshot that is being
+ * encoded; the store must last until then. NULL is allowed and does nothing.
+ */
+void feed_destroy(struct feed *take_feed);
+
+/* A follower that is sent only what it may read. */
+struct feed_reader {
+        struct acl_identity *identity;
+        void (*ended)(void *arg); /* called once, when the feed no longer uses the reader */
+        void *arg;
+};
+
+/** Serve a FOLLOW call from now on. @reader  NULL: with the whole catalog. */
+void feed_serve(struct feed *feed, struct relay_incoming *take_incoming, const uint8_t *bytes,
+                size_t len, const struct feed_reader *reader);
+
+/** End the call of one follower. */
+void feed_drop_reader(struct feed *feed, const struct feed_reader *reader);
+
+/** End the calls of all followers, as this server's state does not stay fresh any more. */
+void feed_drop_all(struct feed *feed);
+
+struct feed_stats {
+        unsigned followers;
+        uint64_t snapshots; /* sent, since the start */
+        uint64_t deltas;    /* likewise */
+        uint64_t dropped;   /* followers that did not keep up */
+};
+
+/** Counters since the start. */
+void feed_stats(const struct feed *feed, struct feed_stats *out);
+
+#endif

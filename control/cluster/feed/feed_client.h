@@ -1,0 +1,69 @@
+#ifndef LICTOR_FEED_CLIENT_H
+#define LICTOR_FEED_CLIENT_H
+
+/**
+ * A client agent's copy of the catalog: follows one of the servers, any of them, and goes on from
+ * where it was with the next one. It keeps what it has when no server is to be found.
+ *
+ * context  the loop's thread.
+ */
+
+#include <uv.h>
+
+#include "control/base/log/log.h"
+#include "control/state/store/store.h"
+#include "control/wire/relay/relay.h"
+
+struct follower;
+
+struct follower_options {
+        uv_loop_t *loop; /* borrowed, as all below */
+        const struct log *log;
+        struct relay *relay;
+        struct store *store;    /* written by nobody else */
+        const char *datacenter; /* of the servers asked; NULL: this agent's own */
+        const char *followed;   /* of the catalog asked for; NULL: those servers' own */
+        void *arg;
+        /* The copy has caught up with a server that was not followed before. */
+        void (*synced)(void *arg);
+        /* The server followed is gone: the copy grows old. May be NULL. */
+        void (*lost)(void *arg);
+        /* The token whose view of the catalog is followed. May be NULL. */
+        const char *(*token)(void *arg);
+};
+
+/** Begin to follow. returns  NULL without memory. */
+struct follower *follower_create(const struct follower_options *options);
+
+/** Stop, before the relay does. The loop's next turns free it. NULL is allowed and does nothing. */
+void follower_destroy(struct follower *take_follower);
+
+/** Look for a server now, if none is followed: others have become known. */
+void follower_wake(struct follower *follower);
+
+/** End the present call and make another, because the token has changed. */
+void follower_restart(struct follower *follower);
+
+/** @error  NULL: the copy may be read. Otherwise the reason why not. */
+typedef void (*follower_ready_fn)(void *arg, const char *error);
+
+/**
+ * Wait until the copy shows all that was acknowledged before this call.
+ * @done  called exactly once, perhaps before return.
+ */
+void follower_wait(struct follower *follower, follower_ready_fn done, void *arg);
+
+struct follower_state {
+        bool following;
+        bool known_leader; /* of the server followed, as far as is known */
+        uint64_t age_ms;   /* how old the copy may be; UINT64_MAX: there is none yet */
+        uint64_t index;    /* of the copy */
+        uint64_t cluster_id;
+        uint64_t snapshots; /* taken over, since the start */
+        uint64_t deltas;    /* likewise */
+};
+
+/** The copy's state. */
+void follower_state(const struct follower *follower, struct follower_state *out);
+
+#endif

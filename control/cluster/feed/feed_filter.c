@@ -1,0 +1,56 @@
+#include "control/cluster/feed/feed_filter.h"
+
+#include "control/cluster/feed/feed_codec.h"
+#include "control/state/acl/visible.h"
+
+bool feed_filter_keeps(const void *identity, const struct record *record)
+{
+        const union store_row row = {record};
+
+        // A query's token is a secret, and a template would answer for the names of hidden queries.
+        // Followers have servers execute what they lack.
+        if (record->kind == RECORD_QUERY &&
+            (*row.query->query.token != '\0' || *row.query->query.template_type != '\0'))
+                return false;
+        return acl_sees(identity, record);
+}
+
+static bool is_sent(const struct acl_identity *identity, const struct record *record)
+{
+        return record != NULL && feed_filter_keeps(identity, record);
+}
+
+// A stored check keeps the old name of a renamed service; snapshots go by the service.
+static bool is_check_of_sent(const struct acl_identity *identity, const struct store *store,
+                             union store_row row)
+{
+        if (row.record == NULL || row.record->kind != RECORD_CHECK)
+                return false;
+        row.service = store_service_get(store, row.check->check.node, row.check->check.service_id);
+        return is_sent(identity, row.record);
+}
+
+bool feed_filter_rows(const struct acl_identity *identity, const struct store *store,
+                      const struct store_change changes[], size_t count, struct byte_buffer *out)
+{
+        for (size_t i = 0; i < count; i++) {
+                struct store_change change = changes[i];
+                bool was_sent = is_sent(identity, change.before.record);
+                bool has_children = change.table == STORE_NODES || change.table == STORE_SERVICES;
+
+                if (!is_sent(identity, change.after.record))
+                        change.after.record = NULL;
+                else if (has_children && change.before.record != NULL && !was_sent)
+                        return false; // renamed into view, with rows that have not changed
+                if (change.after.record != NULL || was_sent ||
+                    is_check_of_sent(identity, store, change.before))
+                        follow_rows_encode(&change, 1, out);
+        }
+        return true;
+}
+
+uint64_t feed_filter_cluster_id(const struct acl_identity *identity, uint64_t cluster_id)
+{
+        return identity == NULL || cluster_id == 0 ? cluster_id
+                                                   : acl_rights_digest(identity, cluster_id);
+}

@@ -1,0 +1,26 @@
+#ifndef LICTOR_FEED_FILTER_H
+#define LICTOR_FEED_FILTER_H
+
+// The part of the catalog that a follower with a token is sent. Pure.
+
+#include "control/base/msgpack/msgpack.h"
+#include "control/state/acl/identity.h"
+#include "control/state/store/store.h"
+
+/** Whether a record is sent: a store_keep_fn whose argument is the identity. Any thread. */
+bool feed_filter_keeps(const void *identity, const struct record *record);
+
+/**
+ * Append the changes that an identity may see, as follow_rows_encode().
+ * returns  false when rows cannot express them, and the follower needs a snapshot.
+ */
+bool feed_filter_rows(const struct acl_identity *identity, const struct store *store,
+                      const struct store_change changes[], size_t count, struct byte_buffer *out);
+
+/**
+ * The number that a follower knows the cluster by. It depends on the rights, so that a copy made
+ * under other rights is not resumed, and it does not reveal the number that admits servers.
+ */
+uint64_t feed_filter_cluster_id(const struct acl_identity *identity, uint64_t cluster_id);
+
+#endif

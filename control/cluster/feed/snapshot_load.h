@@ -1,0 +1,40 @@
+#ifndef LICTOR_FEED_SNAPSHOT_LOAD_H
+#define LICTOR_FEED_SNAPSHOT_LOAD_H
+
+/**
+ * Takes a snapshot into a store without holding up the loop: another thread decodes it, then it
+ * takes the former state's place and listeners are told piece by piece.
+ *
+ * context  the loop's thread.
+ */
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <uv.h>
+
+#include "control/state/store/store.h"
+
+struct intake;
+
+/** @result  0: the store has the snapshot's state; a negative errno: it is unchanged. */
+typedef void (*intake_done_fn)(void *arg, int result);
+
+/** @store  borrowed. returns  NULL without memory. */
+struct intake *intake_create(uv_loop_t *loop, struct store *store, intake_done_fn done, void *arg);
+
+/** Give up what is under way; done is not called. Memory goes with the loop's next turns. */
+void intake_destroy(struct intake *take_intake);
+
+/**
+ * Begin to take in a snapshot; none may be under way. The store must not be written until done is
+ * called, which is never before return.
+ * @bytes   copied.
+ * returns  0 or a negative errno.
+ */
+int intake_begin(struct intake *intake, const uint8_t *bytes, size_t len);
+
+/** Whether a snapshot is being taken in. */
+bool intake_is_busy(const struct intake *intake);
+
+#endif

@@ -1,0 +1,37 @@
+#ifndef LICTOR_HEARTBEATS_JOURNAL_H
+#define LICTOR_HEARTBEATS_JOURNAL_H
+
+// A file that is appended to, and now and then replaced, by a thread of libuv's pool. Bytes that
+// could not be written are kept for the next flush.
+
+#include <uv.h>
+
+#include "control/base/log/log.h"
+#include "control/base/msgpack/msgpack.h"
+
+struct beats_journal;
+
+/** Touches no file yet. The first write replaces the file. Never NULL. */
+struct beats_journal *beats_journal_open(uv_loop_t *loop, const struct log *log, const char *path);
+
+/** Flush, then free it. NULL is allowed. */
+void beats_journal_close(struct beats_journal *take_journal);
+
+/** Read the file, blocking; a missing one is empty. @out  the caller's. returns 0 or -errno. */
+int beats_journal_read(const struct beats_journal *journal, struct byte_buffer *out);
+
+/** The buffer to append to; borrowed until the next call. */
+struct byte_buffer *beats_journal_tail(struct beats_journal *journal);
+
+/** Let these bytes replace the file and the tail. @take_contents  is empty afterwards. */
+void beats_journal_replace(struct beats_journal *journal, struct byte_buffer *take_contents);
+
+/** Begin to write the tail, unless a write is under way. */
+void beats_journal_flush(struct beats_journal *journal);
+
+/** Flush, and call done() with 0 or a negative errno when all so far is durable; perhaps at once.
+ */
+void beats_journal_wait(struct beats_journal *journal, void (*done)(void *arg, int error),
+                        void *arg);
+
+#endif

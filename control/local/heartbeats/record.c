@@ -1,0 +1,78 @@
+#include "control/local/heartbeats/record.h"
+
+#include <errno.h>
+
+#include "dataplane/heartbeat/beat.h"
+#include "lictor/bytes.h"
+
+#define MAGIC      "LICTORHB"
+#define MAGIC_SIZE (sizeof(MAGIC) - 1)
+
+static const struct pack_field fields[] = {
+    PACK_FIELD(struct beats_record, slot, "slot", PACK_U32),
+    PACK_FIELD(struct beats_record, generation, "gen", PACK_U32),
+    PACK_FIELD(struct beats_record, port, "port", PACK_U16),
+    PACK_FIELD(struct beats_record, sequence, "seq", PACK_U64),
+    PACK_FIELD(struct beats_record, key, "key", PACK_BYTES),
+    PACK_FIELD(struct beats_record, name, "name", PACK_BYTES),
+    PACK_FIELD(struct beats_record, members, "members", PACK_BYTES),
+    PACK_FIELD(struct beats_record, ttl_ms, "ttl", PACK_U32),
+    PACK_FIELD(struct beats_record, list_hash, "list", PACK_U64),
+};
+
+void beats_header_write(struct byte_buffer *out)
+{
+        uint8_t header[BEATS_HEADER_SIZE] = MAGIC;
+
+        store_be32(header + MAGIC_SIZE, BEATS_FILE_VERSION);
+        byte_buffer_append(out, header, sizeof(header));
+}
+
+uint32_t beats_header_version(const struct byte_buffer *file)
+{
+        if (file->len < BEATS_HEADER_SIZE || memcmp(file->bytes, MAGIC, MAGIC_SIZE) != 0)
+                return 0;
+        return load_be32(file->bytes + MAGIC_SIZE);
+}
+
+static uint64_t checksum(const uint8_t *bytes, size_t length)
+{
+        static const uint8_t no_key[LICTOR_SIPHASH_KEY_SIZE];
+
+        return lictor_siphash64(no_key, bytes, length);
+}
+
+void beats_record_write(struct byte_buffer *out, const struct beats_record *record)
+{
+        const size_t start = out->len;
+
+        pack_put_struct(out, fields, ARRAY_LEN(fields), record);
+        pack_put_uint(out, checksum(out->bytes + start, out->len - start));
+}
+
+static bool fits(const struct beats_record *record)
+{
+        const struct pack_slice members = record->members;
+
+        if (record->slot == 0 || record->slot >= BEAT_SLOT_LIMIT ||
+            members.length % BEATS_MEMBER_SIZE != 0 ||
+            members.length / BEATS_MEMBER_SIZE > LICTOR_BEAT_HOST_CHECKS)
+                return false;
+        for (size_t at = 0; at < members.length; at += BEATS_MEMBER_SIZE)
+                if (load_be32(members.bytes + at) >= BEAT_SLOT_LIMIT)
+                        return false;
+        return record->generation == 0 ||
+               (record->key.length == LICTOR_BEAT_KEY_SIZE && record->name.length > 0);
+}
+
+int beats_record_read(struct msgpack_reader *reader, struct beats_record *out)
+{
+        const uint8_t *start = reader->at;
+        uint64_t computed, saved;
+
+        *out = (struct beats_record){0};
+        if (pack_get_struct(reader, fields, ARRAY_LEN(fields), out) < 0 || !fits(out))
+                return -EBADMSG;
+        computed = checksum(start, (size_t)(reader->at - start));
+        return pack_get_uint(reader, UINT64_MAX, &saved) == 0 && saved == computed ? 0 : -EBADMSG;
+}

@@ -1,0 +1,184 @@
+#include "control/base/bytes/ascii.h"
+#include "control/local/services/definition/definition.h"
+
+#include <arpa/inet.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "control/base/text/duration.h"
+#include "control/state/records/record_json.h"
+
+const char *definition_service_id(const json_t *definition)
+{
+        const char *id = json_schema_string(definition, "ID");
+
+        return id[0] != '\0' ? id : json_schema_string(definition, "Name");
+}
+
+const char *definition_check_id(const json_t *definition)
+{
+        const char *id = json_schema_string(definition, "CheckID");
+
+        return id[0] != '\0' ? id : definition_service_id(definition);
+}
+
+int64_t definition_ttl_ns(const json_t *definition)
+{
+        return json_schema_int(definition, "TTL");
+}
+
+// Adds the tagged addresses of the service's own address, unless they are given.
+static size_t add_own_address(struct service_address *items, size_t count, const char *address,
+                              int32_t port, const json_t *given)
+{
+        static const char *const keys[2][2] = {{"lan_ipv4", "wan_ipv4"}, {"lan_ipv6", "wan_ipv6"}};
+        uint8_t bytes[16];
+        int v6 = inet_pton(AF_INET6, address, bytes) == 1;
+
+        if (!v6 && inet_pton(AF_INET, address, bytes) != 1)
+                return count;
+        for (size_t i = 0; i < 2; i++) {
+                if (json_object_get(given, keys[v6][i]) == NULL)
+                        items[count++] = (struct service_address){keys[v6][i], address, port};
+        }
+        return count;
+}
+
+static struct service_address_map tagged_addresses(const json_t *definition, struct arena *arena)
+{
+        const json_t *given = json_object_get(definition, "TaggedAddresses");
+        struct service_address_map map = record_addresses(given, arena);
+        struct service_address *items = arena_get(arena, (map.count + 2) * sizeof(*items));
+        size_t count = map.count;
+
+        if (count > 0)
+                memcpy(items, map.items, count * sizeof(*items));
+        count = add_own_address(items, count, json_schema_string(definition, "Address"),
+                                record_int(definition, "Port"), given);
+        qsort(items, count, sizeof(*items), text_order);
+        return (struct service_address_map){items, (uint32_t)count};
+}
+
+struct service_record *definition_service_record(const json_t *definition, const char *node)
+{
+        const json_t *weights = json_object_get(definition, "Weights");
+        struct catalog_service service = CATALOG_SERVICE_INIT;
+        struct service_record *record = NULL;
+        struct arena arena = ARENA_INIT;
+
+        service.node = node;
+        service.kind = json_schema_string(definition, "Kind");
+        service.id = definition_service_id(definition);
+        service.name = json_schema_string(definition, "Name");
+        service.address = json_schema_string(definition, "Address");
+        service.socket_path = json_schema_string(definition, "SocketPath");
+        service.locality = record_locality(json_object_get(definition, "Locality"));
+        service.proxy_json = record_json(json_object_get(definition, "Proxy"), &arena);
+        service.connect_json = record_json(json_object_get(definition, "Connect"), &arena);
+        service.tags = record_list(json_object_get(definition, "Tags"), &arena);
+        service.tagged_addresses = tagged_addresses(definition, &arena);
+        service.meta = record_map(json_object_get(definition, "Meta"), &arena);
+        service.port = record_int(definition, "Port");
+        service.weight_passing = weights != NULL ? record_int(weights, "Passing") : 1;
+        service.weight_warning = weights != NULL ? record_int(weights, "Warning") : 1;
+        service.enable_tag_override = json_schema_bool(definition, "EnableTagOverride");
+        if (service.proxy_json != NULL && service.connect_json != NULL)
+                record = service_record_create(&service, 0, 0);
+        arena_fini(&arena);
+        return record;
+}
+
+static const char *first_of(const char *first, const char *second, const char *third)
+{
+        if (first[0] != '\0')
+                return first;
+        return second[0] != '\0' ? second : third;
+}
+
+// As in Consul, a time that is not set is "" for a check within a service, and otherwise "0s".
+static const char *shown_time(const json_t *definition, const char *key,
+                              char out[DURATION_TEXT_MAX])
+{
+        json_int_t ns = json_schema_int(definition, key);
+
+        return ns == 0 && json_schema_bool(definition, DEFINITION_OF_SERVICE)
+                   ? ""
+                   : duration_format(ns, out);
+}
+
+struct check_record *definition_check_record(const json_t *definition,
+                                             const struct definition_check_context *context)
+{
+        struct catalog_check check = CATALOG_CHECK_INIT;
+        char interval[DURATION_TEXT_MAX], timeout[DURATION_TEXT_MAX];
+
+        check.node = context->node;
+        check.id = definition_check_id(definition);
+        check.name = json_schema_string(definition, "Name");
+        check.status =
+            first_of(context->status, json_schema_string(definition, "Status"), "critical");
+        check.notes = json_schema_string(definition, "Notes");
+        check.output = context->output;
+        if (context->service != NULL) {
+                check.service_id = context->service->id;
+                check.service_name = context->service->name;
+                check.service_tags = context->service->tags;
+        }
+        check.type = context->untyped ? "" : definition_check_type(definition);
+        if (definition_upkeep(definition) != DEFINITION_NONE) {
+                check.interval = shown_time(definition, "Interval", interval);
+                check.timeout = shown_time(definition, "Timeout", timeout);
+        }
+        return check_record_create(&check, 0, 0);
+}
+
+// An empty "Check" is none.
+static const json_t *single_check(const json_t *definition)
+{
+        const json_t *check = json_object_get(definition, "Check");
+
+        return json_object_size(check) > 0 ? check : NULL;
+}
+
+size_t definition_check_count(const json_t *definition)
+{
+        return json_array_size(json_object_get(definition, "Checks")) +
+               (single_check(definition) != NULL ? 1 : 0);
+}
+
+json_t *definition_service_check(const json_t *definition, size_t n)
+{
+        const json_t *single = single_check(definition);
+        const json_t *list = json_object_get(definition, "Checks");
+        size_t count = definition_check_count(definition);
+        // Consul numbers the single check first.
+        const json_t *given = single == NULL ? json_array_get(list, n)
+                              : n == 0       ? single
+                                             : json_array_get(list, n - 1);
+        json_t *check = json_copy((json_t *)(uintptr_t)given);
+        const char *id = definition_service_id(definition);
+        int ret = 0;
+
+        if (check == NULL)
+                return NULL;
+        ret |= json_object_set_new(check, "ServiceID", json_string(id));
+        ret |= json_object_set_new(check, DEFINITION_OF_SERVICE, json_true());
+        if (json_schema_string(check, "CheckID")[0] == '\0') {
+                const char *own = json_schema_string(check, "ID");
+                json_t *text = own[0] != '\0' ? json_string(own)
+                               : count > 1    ? json_sprintf("service:%s:%zu", id, n + 1)
+                                              : json_sprintf("service:%s", id);
+
+                ret |= json_object_set_new(check, "CheckID", text);
+        }
+        if (json_schema_string(check, "Name")[0] == '\0')
+                ret |= json_object_set_new(
+                    check, "Name",
+                    json_sprintf("Service '%s' check", json_schema_string(definition, "Name")));
+        if (ret != 0) {
+                json_decref(check);
+                return NULL;
+        }
+        return check;
+}

@@ -1,0 +1,44 @@
+#ifndef LICTOR_DEFINITION_SIDECAR_H
+#define LICTOR_DEFINITION_SIDECAR_H
+
+/** Sidecars: the proxies that a service's Connect.SidecarService asks to have registered with it.
+ */
+
+#include "control/local/services/definition/definition.h"
+
+#define SIDECAR_SUFFIX "-sidecar-proxy"
+/* The member of a sidecar's definition by which it is removed with its parent. */
+#define SIDECAR_MARK "LocallyRegisteredAsSidecar"
+
+#define GATEWAY_WARNING "the gateway is registered, but Lictor does not configure Envoy (xDS)"
+
+/** Bring Proxy and Connect to the API's spelling. returns  false if they stay as they were given.
+ */
+bool mesh_respell(json_t *definition, char error[JSON_SCHEMA_ERROR_MAX]);
+
+struct sidecar_context {
+        const struct local_state *local; /* whose services' ports are taken; may be NULL */
+        const json_t *others;            /* a list of further definitions with ports; may be NULL */
+        const struct config *config;
+        enum definition_source source;
+};
+
+/**
+ * Take the sidecar out of a definition, and complete it with the parent's values, a free port and
+ * default checks. sidecar_check() is still to be asked.
+ * @out     a new reference; NULL if no sidecar is asked for.
+ * returns  0, or -EINVAL with @refusal.
+ */
+int sidecar_split(json_t *parent, const struct sidecar_context *context, json_t **out,
+                  struct local_result *refusal);
+
+/** definition_check_service(), with errors that name the sidecar. */
+int sidecar_check(const json_t *sidecar, const struct definition_rules *rules,
+                  struct local_result *refusal);
+
+/** As local_register_service(), for both or neither. @sidecar  may be NULL. */
+void local_register_with_sidecar(struct local_state *local, const json_t *definition,
+                                 const json_t *sidecar, bool replace_checks, local_done_fn done,
+                                 void *arg);
+
+#endif

@@ -1,0 +1,34 @@
+#ifndef LICTOR_PERIODIC_H
+#define LICTOR_PERIODIC_H
+
+/** Regular work on files. It runs in libuv's pool, since a disk may hang. */
+
+#include <stddef.h>
+#include <stdint.h>
+
+struct agent;
+
+/**
+ * Start the chores that the configuration asks for.
+ * returns  0, or a negative errno with @error for the operator.
+ */
+int chores_start(struct agent *agent, char *error, size_t error_size);
+/** Stop them. The loop's next turns free them. */
+void chores_stop(struct agent *agent);
+
+struct chore_kind {
+        uint64_t interval_ms;
+        size_t state_size; /* the state begins zeroed */
+        /* returns  1 when the chore is wanted, 0 when not, or as chores_start(). */
+        int (*init)(void *state, const struct agent *agent, char *error, size_t error_size);
+        void (*work)(void *state);                      /* in the pool */
+        void (*done)(void *state, struct agent *agent); /* after each work, unless stopped */
+        void (*fini)(void *state);                      /* may be NULL */
+};
+
+extern const struct chore_kind chore_auto_reload, chore_last_seen, chore_host_metrics;
+
+/** The state of a chore; NULL when it does not run. */
+const void *chore_state(const struct agent *agent, const struct chore_kind *kind);
+
+#endif

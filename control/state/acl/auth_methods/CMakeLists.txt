@@ -1,0 +1,10 @@
+lictor_core(ct_auth_methods
+  SOURCES
+    auth_type.c
+    aws_method.c
+    aws_request.c
+    jwt.c
+    jwt_claims.c
+    jwt_method.c
+    kubernetes.c
+  DEPENDS PkgConfig::JANSSON PkgConfig::GNUTLS)

@@ -1,0 +1,16 @@
+#ifndef LICTOR_QUERY_USAGE_H
+#define LICTOR_QUERY_USAGE_H
+
+/** Counts over the whole catalog, in the form of Consul's answers. Each takes one pass. */
+
+#include <jansson.h>
+
+struct store;
+
+/** Nodes, services, and instances by kind. returns  the caller's; NULL without memory. */
+json_t *census_usage(const struct store *s);
+
+/** Nodes, and services and checks by name, counted by health. returns  likewise. */
+json_t *census_health(const struct store *s);
+
+#endif

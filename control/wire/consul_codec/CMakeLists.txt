@@ -1,0 +1,15 @@
+lictor_core(ct_consul_codec
+  SOURCES
+    acl_json.c
+    args.c
+    auto_config.c
+    json.c
+    mesh_wire.c
+    records.c
+    relayed.c
+    rows.c
+    rows_instance.c
+    struct_codec.c
+    txn.c
+    value.c
+  DEPENDS PkgConfig::JANSSON)

@@ -1,0 +1,17 @@
+#ifndef LICTOR_WIRE_HTTP_PRECHECK_H
+#define LICTOR_WIRE_HTTP_PRECHECK_H
+
+// Lets the application refuse a request by its head, before its body is spooled to disk.
+
+#include "control/wire/http/http.h"
+
+/**
+ * @screen  called for requests from connections whose route allows more than HTTP_MEMORY_BODY_MAX.
+ *          Now or later it answers, or calls http_screen_pass(). Nothing is read until then.
+ */
+void http_screen_set(struct http_server *server, http_handler screen);
+
+/** Go on to read the body. */
+void http_screen_pass(struct http_request *request);
+
+#endif

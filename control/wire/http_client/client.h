@@ -1,0 +1,82 @@
+#ifndef LICTOR_HTTP_CLIENT_CLIENT_H
+#define LICTOR_HTTP_CLIENT_CLIENT_H
+
+/**
+ * HTTP requests of an agent beside its checks: to its own API, for watches and remote commands, and
+ * to the HTTP handlers of watches. Using its own API over HTTP gives them what every client has:
+ * tokens, forwarding to servers and other datacenters, blocking queries, limits.
+ *
+ * context  the loop's thread.
+ */
+
+#include <jansson.h>
+#include <netinet/in.h>
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <sys/socket.h>
+#include <uv.h>
+
+#define ASK_TARGET_MAX 128
+
+/* The address of the agent's own API. */
+struct ask_target {
+        char url[ASK_TARGET_MAX];       /* "http://127.0.0.1:8500" */
+        char unix_path[ASK_TARGET_MAX]; /* "" for TCP */
+        bool is_abstract;               /* unix_path is a name outside the file system */
+};
+
+/**
+ * The address to reach a listener from its own host: loopback for an unspecified one.
+ * returns  0, or -EAFNOSUPPORT.
+ */
+int ask_target_of(const struct sockaddr_storage *listener, struct ask_target *out);
+
+struct names;
+struct asker;
+struct ask;
+
+struct ask_answer {
+        long status;       /* 0: there was no answer */
+        const char *error; /* the reason, if there was none */
+        const char *body;  /* NUL-terminated; borrowed until return */
+        size_t length;
+        uint64_t total; /* bytes of the body before it was cut */
+        uint64_t index; /* X-Consul-Index; 0: none */
+};
+
+struct ask_spec {
+        const struct ask_target *own; /* the API that `path` belongs to; NULL: it is a URL */
+        const char *path;
+        const char *method;
+        const char *token;     /* "" for none */
+        const json_t *headers; /* lines, or NULL */
+        const char *body;      /* borrowed until the answer; NULL for none */
+        size_t body_len;
+        uint64_t timeout_ms; /* at least 1 */
+        size_t body_max;     /* of the answer, in bytes */
+        bool keep_tail;      /* keep the end of a longer body instead of failing */
+        bool tls_skip_verify;
+        const char *ca_pem; /* to trust instead of the host's authorities, unless empty; borrowed
+                               until the answer */
+        /** Called once, after ask_begin() has returned. The ask is freed afterwards. */
+        void (*done)(void *arg, const struct ask_answer *answer);
+        void *arg;
+};
+
+/** @names borrowed. returns 0 or a negative errno. */
+int asker_create(uv_loop_t *loop, struct names *names, struct asker **out);
+/** Free it when no request is running. NULL is allowed. */
+void asker_destroy(struct asker *take_asker);
+
+/**
+ * Send a request.
+ * @spec    borrowed until return, except as its comments say.
+ * returns  0 or -ENOMEM.
+ */
+int ask_begin(struct asker *asker, const struct ask_spec *spec, struct ask **out);
+
+/** Cancel a request without calling done(). NULL is allowed. */
+void ask_cancel(struct ask *take_ask);
+
+#endif

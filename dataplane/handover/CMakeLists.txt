@@ -1,1 +1,0 @@
-lictor_shell(dp_handover SOURCES devices.c heritage.c)

@@ -1,0 +1,49 @@
+#ifndef LICTOR_PACKET_ANNOUNCE_TIMER_H
+#define LICTOR_PACKET_ANNOUNCE_TIMER_H
+
+/**
+ * When a port announces its addresses (frame_announce): as its link comes up, so that neighbours
+ * who knew another station there find it at once, and while another station claims one of them.
+ * And when a device that went away is opened anew.
+ *
+ * Pure: the caller looks at the link ten times a second, say, and does what it is told.
+ */
+
+#include <stdbool.h>
+#include <stdint.h>
+
+enum presence_link {
+        PRESENCE_DOWN, /* may come up by itself */
+        PRESENCE_UP,
+        PRESENCE_GONE, /* for good, unless the device is opened anew */
+};
+
+enum presence_action { PRESENCE_REST, PRESENCE_ANNOUNCE, PRESENCE_REOPEN };
+
+/* All zero before the first step. */
+struct presence {
+        enum presence_link link;
+        unsigned announcements_left;
+        uint64_t announce_ms;  /* not before */
+        uint64_t reopen_ms;    /* not before: the last try failed */
+        uint64_t contested_ms; /* until when addresses are defended */
+        uint64_t losses;       /* times the link was up no more */
+};
+
+/**
+ * Take note of the link and say what is to be done about it now.
+ * @is_contested  another station claimed an address since the last step.
+ */
+enum presence_action presence_step(struct presence *p, uint64_t now_ms, enum presence_link link,
+                                   bool is_contested);
+
+/** The device could not be opened: let it rest before the next try. */
+void presence_postpone(struct presence *p, uint64_t now_ms);
+
+/** Whether another station has lately claimed an address. */
+bool presence_is_contested(const struct presence *p, uint64_t now_ms);
+
+/** Announce as if the link had just come up: addresses have changed, or the way to them. */
+void presence_renew(struct presence *p);
+
+#endif

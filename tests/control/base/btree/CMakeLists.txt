@@ -1,0 +1,1 @@
+lictor_test(test_btree SOURCES test_btree.c LIBS lictor-cores)

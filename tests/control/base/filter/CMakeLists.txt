@@ -1,0 +1,1 @@
+lictor_test(test_filter SOURCES test_filter.c LIBS lictor-control)

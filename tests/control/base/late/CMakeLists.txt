@@ -1,1 +1,0 @@
-lictor_test(test_late SOURCES test_late.c LIBS lictor-control)

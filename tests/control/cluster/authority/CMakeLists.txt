@@ -1,1 +1,0 @@
-lictor_test(test_authority SOURCES test_authority.c test_formats.c LIBS lictor-control)

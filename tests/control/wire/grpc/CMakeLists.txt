@@ -1,1 +1,0 @@
-lictor_test(test_protobuf SOURCES test_protobuf.c LIBS ct_grpc_core ct_store ct_bytes)
