@@ -53,13 +53,13 @@ static void set_rights(struct publisher *publisher)
 {
         struct acl_rules rules = {0};
         struct acl_authorizer *authorizer;
-        struct publisher_rights rights = {0};
+        struct publisher_acl rights = {0};
 
         acl_rules_add(&rules, &(struct acl_rule){ACL_SERVICE, ACL_READ, true, "svc-", ""});
         acl_rules_add(&rules, &(struct acl_rule){ACL_NODE, ACL_READ, true, "", ""});
         authorizer = acl_authorizer_compile(&rules);
         rights.identity = acl_identity_create("dns", authorizer, ACL_DEFAULT_DENY);
-        publisher_set_rights(publisher, &rights);
+        publisher_set_acl(publisher, &rights);
         acl_identity_release(rights.identity);
         acl_authorizer_release(authorizer);
         acl_rules_fini(&rules);

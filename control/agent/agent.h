@@ -17,14 +17,14 @@
 #include "control/wire/http_client/client.h"
 
 struct store;
-struct tokens;
-struct own_rights;
+struct acl_resolver;
+struct agent_identity;
 struct fsm;
 struct relay;
-struct remote_serving;
+struct api_relay_server;
 struct consul_service;
-struct follower;
-struct front;
+struct feed_client;
+struct follow;
 struct loads;
 struct consul_servers;
 struct server;
@@ -33,10 +33,10 @@ struct log_proposer;
 struct publisher;
 struct leader;
 struct local_state;
-struct beats;
+struct heartbeats;
 struct api;
 struct grpc_ports;
-struct upstream;
+struct consul_client;
 struct drop_report;
 struct descriptor_report;
 struct loop_meter;
@@ -46,9 +46,9 @@ struct events;
 struct dns_tcp;
 struct dns_slow;
 struct dns_resolver;
-struct dns_freshness;
+struct dns_max_stale;
 struct datacenters;
-struct shared_failover;
+struct failover_cache;
 struct probes;
 struct runtime;
 struct watches;
@@ -89,7 +89,7 @@ struct agent {
         struct config_input input;
         struct config *config; /* the settings in force; replaced by a reload */
         struct log *log;
-        struct names *names;         /* host names to addresses */
+        struct hosts *hosts;         /* host names to addresses */
         struct tls_files *tls_files; /* read before the loop exists, then handed to tls */
         struct tls_context *tls;
         struct request_limiter *limiter; /* NULL unless this server limits requests */
@@ -97,17 +97,17 @@ struct agent {
 
         struct store *store;
         struct fsm *fsm;
-        struct tokens *tokens;                 /* secrets to identities */
-        struct own_rights *own_rights;         /* NULL with ACLs off */
+        struct acl_resolver *acl_resolver;     /* secrets to identities */
+        struct agent_identity *agent_identity; /* NULL with ACLs off */
         struct members *members;               /* gossip */
         struct server *server;                 /* NULL for a client */
-        struct follower *follower;             /* the copy of the catalog; NULL for a server */
-        struct front *front;                   /* with -follow, in place of the three above */
+        struct feed_client *feed_client;       /* the copy of the catalog; NULL for a server */
+        struct follow *follow;                 /* with -follow, in place of the three above */
         struct relay *relay;                   /* calls to servers elsewhere */
-        struct upstream *federation;           /* a server's calls to Consul's datacenters */
+        struct consul_client *federation;      /* a server's calls to Consul's datacenters */
         struct loads *loads;                   /* NULL until one is heard of */
         struct consul_servers *consul_servers; /* a client's side of Consul's; NULL for a server */
-        struct remote_serving *serving;        /* of others' calls; NULL for a client */
+        struct api_relay_server *serving;      /* of others' calls; NULL for a client */
         struct consul_service *consul;         /* Consul's RPC; NULL for a client */
         struct log_proposer *proposer;         /* every change goes through it */
         struct lictor_dataplane *dataplane;
@@ -117,7 +117,7 @@ struct agent {
         struct leader *leader;                    /* timers of sessions and tombstones */
         struct local_store_catalog local_catalog; /* what local compares itself with */
         struct local_state *local;
-        struct beats *beats;
+        struct heartbeats *heartbeats;
         struct events *events;
         struct connect *connect; /* certificates of the service mesh */
         json_t *enrollment;      /* of auto_encrypt or auto_config, at the start */
@@ -126,11 +126,11 @@ struct agent {
         struct dns_tcp *dns_tcp;
         struct dns_slow *dns_slow;
         struct dns_resolver *dns_resolver;
-        struct dns_freshness *dns_freshness;
-        struct shared_failover *shared_failover;
+        struct dns_max_stale *dns_max_stale;
+        struct failover_cache *failover_cache;
         struct datacenters *datacenters; /* others that are in use */
-        struct ask_target own_api;       /* where its HTTP API is; an empty URL without one */
-        struct asker *asker;             /* requests of its own */
+        struct http_target own_api;      /* where its HTTP API is; an empty URL without one */
+        struct http_client *http_client; /* requests of its own */
         struct watches *watches;         /* `watches` of the configuration */
         struct remote_exec *remote_exec;
         struct health_answers *health_answers;
@@ -157,8 +157,8 @@ struct agent {
         bool catching_up; /* it has been asked whether the store has caught up */
         struct drop_report *drop_report;
         struct descriptor_report *descriptor_report;
-        struct reloading *reloading; /* the reload under way, and those that wait for it */
-        struct chore *chores;        /* a list */
+        struct reloading *reloading;        /* the reload under way, and those that wait for it */
+        struct periodic_job *periodic_jobs; /* a list */
         struct loop_meter *loop_meter;
         struct telemetry *telemetry;
         struct upgrade *upgrade;

@@ -35,7 +35,7 @@ static void tell_parents(void *arg, const char *datacenter, relay_server_fn tell
         const struct agent *agent = arg;
 
         if (agent->server == NULL)
-                remote_tell_servers(arg, datacenter, tell, tell_arg);
+                rpc_client_tell_servers(arg, datacenter, tell, tell_arg);
         else if (*agent_leader_address(agent) != '\0')
                 tell(tell_arg, agent_leader_address(agent));
 }
@@ -81,11 +81,11 @@ bool agent_loads_is_server_token(const struct agent *agent, const char *token)
 static const char *token_for_parent(void *arg, char room[LOADS_TOKEN_SIZE])
 {
         const struct agent *agent = arg;
-        const char *reporter = rights_relay_secret(agent, OWN_TOKEN_AGENT);
+        const char *reporter = acl_relay_secret(agent, OWN_TOKEN_AGENT);
         // Loads weigh DNS answers, and the usual agent token cannot read other nodes.
-        const char *reader = rights_relay_secret(agent, OWN_TOKEN_DNS);
+        const char *reader = acl_relay_secret(agent, OWN_TOKEN_DNS);
 
-        if (agent->server != NULL && rights_enforced(agent))
+        if (agent->server != NULL && acl_enforced(agent))
                 return server_token(agent, room);
         if (strcmp(reporter, reader) == 0)
                 return reporter;

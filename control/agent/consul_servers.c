@@ -19,8 +19,8 @@
 struct consul_servers {
         struct agent *agent;
         uv_timer_t coordinate_timer;
-        struct upstream *upstream;
-        struct replica *replica;
+        struct consul_client *upstream;
+        struct rpc_source *rpc_source;
         struct log_proposer proposer;
         struct local_catalog catalog;
         bool in_use;
@@ -71,7 +71,7 @@ size_t consul_servers_look(struct consul_servers *servers)
                 log_info(agent->log, "client", "the servers are %s",
                          servers->in_use ? "Consul's: they are asked by its RPC" : "Lictor's");
         if (servers->in_use)
-                replica_wake(servers->replica);
+                rpc_source_wake(servers->rpc_source);
         return alive;
 }
 
@@ -85,7 +85,7 @@ bool consul_servers_have_acls(const struct consul_servers *servers)
         return servers != NULL && servers->have_acls;
 }
 
-struct upstream *consul_servers_upstream(struct consul_servers *servers)
+struct consul_client *consul_servers_client(struct consul_servers *servers)
 {
         return servers->upstream;
 }
@@ -97,10 +97,10 @@ static int propose(struct log_proposer *self, const struct command *command, pro
 {
         struct consul_servers *servers =
             (struct consul_servers *)((char *)self - offsetof(struct consul_servers, proposer));
-        struct log_proposer *to = servers->in_use ? upstream_proposer(servers->upstream)
+        struct log_proposer *to = servers->in_use ? consul_client_proposer(servers->upstream)
                                                   : relay_proposer(servers->agent->relay);
 
-        if (!servers->in_use && rights_need_tokens(servers->agent))
+        if (!servers->in_use && acl_need_tokens(servers->agent))
                 return relay_propose_with_token(servers->agent->relay, command, done, arg);
         return propose_prepared(to, command, done, arg);
 }
@@ -126,7 +126,7 @@ static void on_coordinate(uv_timer_t *timer)
         if (!servers->in_use || disabled || serf == NULL)
                 return;
         update.at = *serf_coordinate(serf);
-        command.token = rights_own_secret(agent, OWN_TOKEN_AGENT);
+        command.token = acl_own_secret(agent, OWN_TOKEN_AGENT);
         // A failure does not matter, as the next update follows soon.
         propose_command(&servers->proposer, &command, NULL, NULL);
 }
@@ -140,7 +140,7 @@ struct reading {
         const char *datacenter;
 };
 
-static void tell_node(const struct reading *reading, const struct upstream_node *from)
+static void tell_node(const struct reading *reading, const struct consul_node *from)
 {
         const struct catalog_service **services =
             calloc(from->service_count + 1, sizeof(const struct catalog_service *));
@@ -167,14 +167,14 @@ static void tell_node(const struct reading *reading, const struct upstream_node 
 
 static void on_node(void *arg, const char *error, struct pack_slice body)
 {
-        static const struct upstream_node nobody = {.node = {.name = NULL}};
+        static const struct consul_node nobody = {.node = {.name = NULL}};
         struct reading *reading = arg;
         struct arena arena = ARENA_INIT;
-        struct upstream_dump dump;
+        struct consul_dump dump;
 
         if (error != NULL)
                 reading->done(reading->arg, -EAGAIN, NULL);
-        else if (upstream_dump_get(body, reading->datacenter, &arena, &dump) < 0)
+        else if (consul_dump_get(body, reading->datacenter, &arena, &dump) < 0)
                 reading->done(reading->arg, -EBADMSG, NULL);
         else
                 tell_node(reading, dump.node_count > 0 ? &dump.nodes[0] : &nobody);
@@ -193,25 +193,25 @@ static void read_node_as(struct local_catalog *self, const char *token, const ch
         struct consul_servers *servers = servers_of(self);
         struct local_catalog *own = &servers->agent->local_catalog.catalog;
         struct consul_query query = CONSUL_QUERY_INIT;
-        struct upstream_question question = {.method = "Internal.NodeInfo",
-                                             .repeatable = true,
-                                             .timeout_ms = UPSTREAM_ANSWER_MS,
-                                             .done = on_node};
+        struct consul_client_question question = {.method = "Internal.NodeInfo",
+                                                  .repeatable = true,
+                                                  .timeout_ms = CONSUL_CLIENT_ANSWER_MS,
+                                                  .done = on_node};
         struct reading *reading;
 
         // With ACLs the copy has only what the DNS token may read.
-        if (!servers->in_use && !rights_need_tokens(servers->agent)) {
+        if (!servers->in_use && !acl_need_tokens(servers->agent)) {
                 own->read_node(own, node, done, arg);
                 return;
         }
         reading = malloc(sizeof(*reading));
         if (reading != NULL) {
-                *reading = (struct reading){done, arg, upstream_datacenter(servers->upstream)};
+                *reading = (struct reading){done, arg, consul_client_datacenter(servers->upstream)};
                 question.arg = reading;
                 query.datacenter = reading->datacenter;
                 query.node = node;
                 query.token = token;
-                if (remote_read(servers->agent, &query, &question) != NULL)
+                if (rpc_client_read(servers->agent, &query, &question) != NULL)
                         return;
         }
         free(reading);
@@ -221,7 +221,7 @@ static void read_node_as(struct local_catalog *self, const char *token, const ch
 static void read_node(struct local_catalog *self, const char *node, local_catalog_fn done,
                       void *arg)
 {
-        read_node_as(self, rights_own_secret(servers_of(self)->agent, OWN_TOKEN_AGENT), node, done,
+        read_node_as(self, acl_own_secret(servers_of(self)->agent, OWN_TOKEN_AGENT), node, done,
                      arg);
 }
 
@@ -244,34 +244,34 @@ static const char *dns_token(void *arg)
 {
         const struct agent *agent = arg;
 
-        return rights_own_secret(agent, OWN_TOKEN_DNS);
+        return acl_own_secret(agent, OWN_TOKEN_DNS);
 }
 
 void consul_servers_wait(struct consul_servers *servers, local_catalog_ready_fn done, void *arg)
 {
-        replica_wait(servers->replica, done, arg);
+        rpc_source_wait(servers->rpc_source, done, arg);
 }
 
-void consul_servers_state(const struct consul_servers *servers, struct follower_state *out)
+void consul_servers_state(const struct consul_servers *servers, struct feed_client_state *out)
 {
-        replica_state(servers->replica, out);
+        rpc_source_state(servers->rpc_source, out);
 }
 
 // --- Life.
 
 struct consul_servers *consul_servers_create(struct agent *agent, const struct relay_options *calls,
-                                             const struct follower_options *following)
+                                             const struct feed_client_options *following)
 {
         struct consul_servers *servers = calloc(1, sizeof(*servers));
-        struct replica_options options = {.loop = following->loop,
-                                          .log = following->log,
-                                          .store = following->store,
-                                          .tls = calls->tls,
-                                          .token = dns_token,
-                                          .token_arg = agent,
-                                          .arg = following->arg,
-                                          .synced = following->synced,
-                                          .lost = following->lost};
+        struct rpc_source_options options = {.loop = following->loop,
+                                             .log = following->log,
+                                             .store = following->store,
+                                             .tls = calls->tls,
+                                             .token = dns_token,
+                                             .token_arg = agent,
+                                             .arg = following->arg,
+                                             .synced = following->synced,
+                                             .lost = following->lost};
 
         if (servers == NULL)
                 return NULL;
@@ -279,18 +279,18 @@ struct consul_servers *consul_servers_create(struct agent *agent, const struct r
         servers->proposer.take = propose;
         servers->catalog = (struct local_catalog){
             .read_node = read_node, .listen = listen_store, .read_node_as = read_node_as};
-        servers->upstream = upstream_create(calls, agent->config->datacenter);
+        servers->upstream = consul_client_create(calls, agent->config->datacenter);
         options.upstream = servers->upstream;
         if (servers->upstream != NULL)
-                servers->replica = replica_create(&options);
-        if (servers->replica != NULL) {
+                servers->rpc_source = rpc_source_create(&options);
+        if (servers->rpc_source != NULL) {
                 uv_timer_init(following->loop, &servers->coordinate_timer);
                 servers->coordinate_timer.data = servers;
                 uv_timer_start(&servers->coordinate_timer, on_coordinate, COORDINATE_MS, 0);
                 consul_servers_look(servers);
                 return servers;
         }
-        upstream_close(servers->upstream);
+        consul_client_close(servers->upstream);
         free(servers);
         return NULL;
 }
@@ -304,7 +304,7 @@ void consul_servers_destroy(struct consul_servers *take_servers)
 {
         if (take_servers == NULL)
                 return;
-        replica_destroy(take_servers->replica);
-        upstream_close(take_servers->upstream);
+        rpc_source_destroy(take_servers->rpc_source);
+        consul_client_close(take_servers->upstream);
         uv_close((uv_handle_t *)&take_servers->coordinate_timer, on_closed);
 }

@@ -13,8 +13,8 @@
 #include "control/wire/relay/relay.h"
 
 struct consul_servers;
-struct follower_options;
-struct follower_state;
+struct feed_client_options;
+struct feed_client_state;
 struct member_info;
 
 /**
@@ -24,7 +24,7 @@ struct member_info;
  * returns     NULL without memory.
  */
 struct consul_servers *consul_servers_create(struct agent *agent, const struct relay_options *calls,
-                                             const struct follower_options *following);
+                                             const struct feed_client_options *following);
 
 /** End all calls. The memory is freed in the loop's next turns. NULL is allowed. */
 void consul_servers_destroy(struct consul_servers *take_servers);
@@ -44,7 +44,7 @@ bool consul_servers_in_use(const struct consul_servers *servers);
 bool consul_servers_have_acls(const struct consul_servers *servers);
 
 /** The calls to Consul's servers. */
-struct upstream *consul_servers_upstream(struct consul_servers *servers);
+struct consul_client *consul_servers_client(struct consul_servers *servers);
 
 /** A proposer that sends commands to whichever servers there are. */
 struct log_proposer *consul_servers_proposer(struct consul_servers *servers);
@@ -52,8 +52,8 @@ struct log_proposer *consul_servers_proposer(struct consul_servers *servers);
 /** The catalog that this agent's services are compared with, whichever servers there are. */
 struct local_catalog *consul_servers_catalog(struct consul_servers *servers);
 
-/** As follower_wait and follower_state, for the copy of Consul's catalog. */
+/** As feed_client_wait and feed_client_state, for the copy of Consul's catalog. */
 void consul_servers_wait(struct consul_servers *servers, local_catalog_ready_fn done, void *arg);
-void consul_servers_state(const struct consul_servers *servers, struct follower_state *out);
+void consul_servers_state(const struct consul_servers *servers, struct feed_client_state *out);
 
 #endif

@@ -82,14 +82,15 @@ static size_t tell_those(const struct agent *agent, const char *datacenter, bool
         return told;
 }
 
-void remote_tell_servers(void *arg, const char *datacenter, relay_server_fn tell, void *tell_arg)
+void rpc_client_tell_servers(void *arg, const char *datacenter, relay_server_fn tell,
+                             void *tell_arg)
 {
         if (tell_those(arg, datacenter, false, is_there, tell, tell_arg) == 0)
                 tell_those(arg, datacenter, false, failed_lately, tell, tell_arg);
 }
 
-void remote_tell_consul_servers(void *arg, const char *datacenter, relay_server_fn tell,
-                                void *tell_arg)
+void rpc_client_tell_consul_servers(void *arg, const char *datacenter, relay_server_fn tell,
+                                    void *tell_arg)
 {
         if (tell_those(arg, datacenter, true, is_there, tell, tell_arg) == 0)
                 tell_those(arg, datacenter, true, failed_lately, tell, tell_arg);
@@ -99,7 +100,7 @@ static void tell_servers_or_leader(void *arg, const char *datacenter, relay_serv
                                    void *tell_arg)
 {
         if (strcmp(datacenter, RELAY_LEADER) != 0)
-                remote_tell_servers(arg, datacenter, tell, tell_arg);
+                rpc_client_tell_servers(arg, datacenter, tell, tell_arg);
         else if (*agent_leader_address(arg) != '\0')
                 tell(tell_arg, agent_leader_address(arg));
 }
@@ -121,10 +122,10 @@ bool agent_knows_datacenter(const struct agent *agent, const char *datacenter)
 {
         bool known = false;
 
-        remote_tell_servers((void *)(uintptr_t)agent, datacenter, note_server, &known);
+        rpc_client_tell_servers((void *)(uintptr_t)agent, datacenter, note_server, &known);
         if (!known)
-                remote_tell_consul_servers((void *)(uintptr_t)agent, datacenter, note_server,
-                                           &known);
+                rpc_client_tell_consul_servers((void *)(uintptr_t)agent, datacenter, note_server,
+                                               &known);
         return known;
 }
 
@@ -144,7 +145,7 @@ bool agent_asks_consul(const struct agent *agent, const char *datacenter)
                 return consul_servers_in_use(agent->consul_servers);
         if (agent->federation == NULL || is_own_datacenter(agent, datacenter))
                 return false;
-        remote_tell_consul_servers((void *)(uintptr_t)agent, datacenter, note_server, &theirs);
+        rpc_client_tell_consul_servers((void *)(uintptr_t)agent, datacenter, note_server, &theirs);
         if (theirs)
                 tell_those(agent, datacenter, false, is_there, note_server, &ours);
         return theirs && !ours;
@@ -156,52 +157,54 @@ static struct relay *divert(void *arg, const struct relay_question *question)
 
         if (question->kind != RELAY_CALL || !agent_asks_consul(agent, question->datacenter))
                 return NULL;
-        return upstream_relay(agent->config->server
-                                  ? agent->federation
-                                  : consul_servers_upstream(agent->consul_servers));
+        return consul_client_relay(agent->config->server
+                                       ? agent->federation
+                                       : consul_servers_client(agent->consul_servers));
 }
 
-struct upstream_call *remote_call(const struct agent *agent, const char *datacenter,
-                                  const struct upstream_question *question)
+struct consul_client_call *rpc_client_call(const struct agent *agent, const char *datacenter,
+                                           const struct consul_client_question *question)
 {
         struct byte_buffer copy = BYTE_BUFFER_INIT;
-        struct upstream_question asked = *question;
-        struct upstream_call *call;
+        struct consul_client_question asked = *question;
+        struct consul_client_call *call;
 
         if (!is_own_datacenter(agent, datacenter) && strcmp(datacenter, RELAY_LEADER) != 0)
-                asked.args = tokens_remote_args(agent->tokens, asked.args, &copy);
-        call = upstream_start_by(agent->relay, agent->config->server ? datacenter : "", &asked);
+                asked.args = acl_remote_args(agent->acl_resolver, asked.args, &copy);
+        call =
+            consul_client_start_by(agent->relay, agent->config->server ? datacenter : "", &asked);
         byte_buffer_fini(&copy);
         return call;
 }
 
-struct upstream_call *remote_read(const struct agent *agent, const struct consul_query *query,
-                                  const struct upstream_question *question)
+struct consul_client_call *rpc_client_read(const struct agent *agent,
+                                           const struct consul_query *query,
+                                           const struct consul_client_question *question)
 {
         struct byte_buffer args = BYTE_BUFFER_INIT;
-        struct upstream_question asked = *question;
-        struct upstream_call *call;
+        struct consul_client_question asked = *question;
+        struct consul_client_call *call;
 
         consul_query_put(&args, query);
         asked.args = (struct pack_slice){args.bytes, (uint32_t)args.len};
-        call = remote_call(agent, query->datacenter, &asked);
+        call = rpc_client_call(agent, query->datacenter, &asked);
         byte_buffer_fini(&args);
         return call;
 }
 
-struct upstream_call *remote_call_json(const struct agent *agent, const char *datacenter,
-                                       const char *secret, json_t *take_args,
-                                       const struct upstream_question *question)
+struct consul_client_call *rpc_client_call_json(const struct agent *agent, const char *datacenter,
+                                                const char *secret, json_t *take_args,
+                                                const struct consul_client_question *question)
 {
         struct byte_buffer args = BYTE_BUFFER_INIT;
-        struct upstream_question asked = *question;
-        struct upstream_call *call = NULL;
+        struct consul_client_question asked = *question;
+        struct consul_client_call *call = NULL;
 
         if (json_object_set_new(take_args, "Datacenter", json_string_nocheck(datacenter)) == 0 &&
             json_object_set_new(take_args, "Token", json_string_nocheck(secret)) == 0) {
                 wire_put_json(&args, take_args);
                 asked.args = (struct pack_slice){args.bytes, (uint32_t)args.len};
-                call = remote_call(agent, datacenter, &asked);
+                call = rpc_client_call(agent, datacenter, &asked);
         }
         byte_buffer_fini(&args);
         json_decref(take_args);
@@ -213,11 +216,11 @@ const char *agent_leader_address(const struct agent *agent)
         return agent->server != NULL ? server_leader_address(agent->server) : "";
 }
 
-void remote_on_copied(struct agent *agent)
+void rpc_client_on_copied(struct agent *agent)
 {
         publisher_set_ready(agent->publisher);
         uv_timer_stop(&agent->catch_up_timer);
-        dns_freshness_check(agent->dns_freshness);
+        dns_max_stale_check(agent->dns_max_stale);
 }
 
 // Services that could not be registered without a server are registered now.
@@ -228,25 +231,25 @@ static void on_synced(void *arg)
         if (agent->local != NULL)
                 local_sync(agent->local);
         if (consul_servers_in_use(agent->consul_servers))
-                remote_on_copied(agent);
+                rpc_client_on_copied(agent);
         else
-                dns_freshness_check(agent->dns_freshness);
+                dns_max_stale_check(agent->dns_max_stale);
 }
 
 static const char *feed_token(void *agent)
 {
-        return rights_relay_secret(agent, OWN_TOKEN_DNS);
+        return acl_relay_secret(agent, OWN_TOKEN_DNS);
 }
 
 static int follow_servers(struct agent *agent, struct relay_options calls,
-                          struct follower_options options)
+                          struct feed_client_options options)
 {
         options.relay = agent->relay;
         options.token = feed_token;
-        agent->follower = follower_create(&options);
-        if (agent->follower == NULL)
+        agent->feed_client = feed_client_create(&options);
+        if (agent->feed_client == NULL)
                 return -ENOMEM;
-        calls.servers = remote_tell_consul_servers;
+        calls.servers = rpc_client_tell_consul_servers;
         agent->consul_servers = consul_servers_create(agent, &calls, &options);
         if (agent->consul_servers == NULL)
                 return -ENOMEM;
@@ -256,77 +259,77 @@ static int follow_servers(struct agent *agent, struct relay_options calls,
 
 static int federate(struct agent *agent, struct relay_options calls)
 {
-        calls.servers = remote_tell_consul_servers;
-        agent->federation = upstream_create(&calls, agent->config->datacenter);
+        calls.servers = rpc_client_tell_consul_servers;
+        agent->federation = consul_client_create(&calls, agent->config->datacenter);
         return agent->federation != NULL ? 0 : -ENOMEM;
 }
 
-void remote_stop(struct agent *agent)
+void rpc_client_stop(struct agent *agent)
 {
-        front_destroy(agent->front);
+        follow_destroy(agent->follow);
         loads_destroy(agent->loads);
         agent->loads = NULL;
         consul_servers_destroy(agent->consul_servers);
         agent->consul_servers = NULL;
-        upstream_close(agent->federation);
+        consul_client_close(agent->federation);
         agent->federation = NULL;
-        follower_destroy(agent->follower);
+        feed_client_destroy(agent->feed_client);
         if (agent->relay != NULL)
                 relay_close(agent->relay, NULL, NULL);
 }
 
-void remote_wait(void *arg, local_catalog_ready_fn done, void *done_arg)
+void rpc_client_wait(void *arg, local_catalog_ready_fn done, void *done_arg)
 {
         const struct agent *agent = arg;
 
         if (agent->server != NULL)
                 server_read(agent->server, SERVER_READ_DEFAULT, done, done_arg);
-        else if (agent->front != NULL)
-                front_wait(agent->front, done, done_arg);
+        else if (agent->follow != NULL)
+                follow_wait(agent->follow, done, done_arg);
         else if (consul_servers_in_use(agent->consul_servers))
                 consul_servers_wait(agent->consul_servers, done, done_arg);
         else
-                follower_wait(agent->follower, done, done_arg);
+                feed_client_wait(agent->feed_client, done, done_arg);
 }
 
-void remote_copy_state(const struct agent *agent, struct follower_state *out)
+void rpc_client_copy_state(const struct agent *agent, struct feed_client_state *out)
 {
-        if (agent->front != NULL)
-                front_copy_state(agent->front, out);
+        if (agent->follow != NULL)
+                follow_copy_state(agent->follow, out);
         else if (consul_servers_in_use(agent->consul_servers))
                 consul_servers_state(agent->consul_servers, out);
         else
-                follower_state(agent->follower, out);
+                feed_client_state(agent->feed_client, out);
 }
 
-void remote_call_stats(const struct agent *agent, struct relay_stats *out)
+void rpc_client_call_stats(const struct agent *agent, struct relay_stats *out)
 {
         relay_stats(consul_servers_in_use(agent->consul_servers)
-                        ? upstream_relay(consul_servers_upstream(agent->consul_servers))
+                        ? consul_client_relay(consul_servers_client(agent->consul_servers))
                         : agent->relay,
                     out);
 }
 
-size_t remote_members_changed(struct agent *agent)
+size_t rpc_client_members_changed(struct agent *agent)
 {
-        const bool needed_tokens = rights_need_tokens(agent);
+        const bool needed_tokens = acl_need_tokens(agent);
         size_t alive;
 
         if (agent->consul_servers == NULL)
                 return 0;
-        follower_wake(agent->follower);
+        feed_client_wake(agent->feed_client);
         alive = consul_servers_look(agent->consul_servers);
-        own_rights_refresh(agent->own_rights);
-        if (rights_need_tokens(agent) != needed_tokens)
-                own_rights_follow_servers(agent);
+        agent_identity_refresh(agent->agent_identity);
+        if (acl_need_tokens(agent) != needed_tokens)
+                agent_identity_follow_servers(agent);
         return alive;
 }
 
-void remote_set_limit(struct agent *agent)
+void rpc_client_set_limit(struct agent *agent)
 {
         const struct config_cluster *cluster = &agent->config->cluster;
         struct relay *const relays[] = {
-            agent->relay, upstream_relay(consul_servers_upstream(agent->consul_servers))};
+            agent->relay, consul_client_relay(consul_servers_client(agent->consul_servers))};
 
         for (size_t i = 0; i < ARRAY_LEN(relays); i++) {
                 relay_set_limit(relays[i], cluster->rpc_rate, cluster->rpc_max_burst);
@@ -334,7 +337,7 @@ void remote_set_limit(struct agent *agent)
         }
 }
 
-int remote_start(struct agent *agent)
+int rpc_client_start(struct agent *agent)
 {
         const struct config *config = agent->config;
         const struct relay_options options = {
@@ -350,11 +353,11 @@ int remote_start(struct agent *agent)
             .divert = divert,
         };
 
-        const struct follower_options following = {.loop = &agent->loop,
-                                                   .log = agent->log,
-                                                   .store = agent->store,
-                                                   .arg = agent,
-                                                   .synced = on_synced};
+        const struct feed_client_options following = {.loop = &agent->loop,
+                                                      .log = agent->log,
+                                                      .store = agent->store,
+                                                      .arg = agent,
+                                                      .synced = on_synced};
 
         agent->relay = relay_create(&options);
         if (agent->relay == NULL)
@@ -363,9 +366,9 @@ int remote_start(struct agent *agent)
                 return federate(agent, options);
         if (config->follow.url == NULL)
                 return follow_servers(agent, options, following);
-        agent->front = front_create(agent);
-        if (agent->front == NULL)
+        agent->follow = follow_create(agent);
+        if (agent->follow == NULL)
                 return -ENOMEM;
-        agent->proposer = front_proposer(agent->front);
+        agent->proposer = follow_proposer(agent->follow);
         return 0;
 }

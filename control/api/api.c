@@ -33,7 +33,8 @@ struct settings {
 static int set_headers(struct api *api, const struct config *config, struct settings *settings)
 {
         size_t count = json_object_size(config->http_response_headers), n = 0;
-        bool denies = rights_enforced(api->agent) && !tokens_default_allows(api->agent->tokens);
+        bool denies =
+            acl_enforced(api->agent) && !acl_resolver_default_allows(api->agent->acl_resolver);
         const char *name;
         json_t *value;
 
@@ -171,13 +172,13 @@ static void allow_hosts(struct api *api)
         for (size_t i = 0; i < json_array_size(names); i++) {
                 const char *name = json_string_value(json_array_get(names, i));
 
-                http_browser_allow_host(api->http, name != NULL ? name : "");
+                http_csrf_allow_host(api->http, name != NULL ? name : "");
         }
 }
 
 static void free_api(struct api *api)
 {
-        insight_destroy(api->insight);
+        api_lictor_destroy(api->lictor);
         api_cache_destroy(api->cache);
         api_request_times_destroy(api->times);
         free(api->headers);
@@ -248,9 +249,9 @@ int api_create(struct api **out, struct agent *agent, char *error, size_t error_
         api->handshake_complaints.interval_ms = COMPLAINT_INTERVAL_MS;
         ret = configure(api, &settings, error, error_size);
         api->times = api_request_times_create();
-        api->insight = insight_create(agent);
+        api->lictor = api_lictor_create(agent);
         if (ret == 0)
-                ret = api->times != NULL && api->insight != NULL ? api_cache_create(api) : -ENOMEM;
+                ret = api->times != NULL && api->lictor != NULL ? api_cache_create(api) : -ENOMEM;
         if (ret == 0)
                 ret =
                     http_server_create(&api->http, &agent->loop, &settings.http, error, error_size);
@@ -262,7 +263,7 @@ int api_create(struct api **out, struct agent *agent, char *error, size_t error_
                 return ret;
         }
         allow_hosts(api);
-        http_screen_set(api->http, api_restore_screen);
+        http_precheck_set(api->http, api_restore_precheck);
         http_server_set_limit_link(api->http, limit_link);
         api_read_start(api);
         *out = api;
@@ -311,9 +312,10 @@ unsigned api_http_stats(const struct api *api, struct http_stats *out)
         return http_server_connections(api->http);
 }
 
-int api_inject(struct api *api, const struct http_injection *injection, struct http_request **out)
+int api_internal_request(struct api *api, const struct http_injection *injection,
+                         struct http_request **out)
 {
-        return http_server_inject(api->http, injection, out);
+        return http_server_internal_request(api->http, injection, out);
 }
 
 bool api_drain(struct api *api)

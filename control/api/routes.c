@@ -21,7 +21,7 @@
 //   AGENT       HERE, and the name at the path's end may be escaped twice
 //   HERE_IN_DC  HERE, unless ?dc is another datacenter
 //   ANY_DC      any server: all give the same answer, or the body names the datacenter
-// And if the servers there are Consul's? One of the calls in upstream_table.c, or 501. Otherwise:
+// And if the servers there are Consul's? One of the calls in table.c, or 501. Otherwise:
 //   COMMANDS    the handler, whose commands become calls
 // Does it read the cluster's state?
 //   FRESH       yes, when that is as fresh as ?consistent, ?stale or ?max_stale ask
@@ -192,18 +192,18 @@ const struct api_route api_routes[] = {
     {HTTP_GET, "/v1/internal/ui/service-topology/", api_service_topology, SERVICE_READ, FRESH},
     {HTTP_GET, "/v1/internal/ui/metrics-proxy/", api_metrics_proxy, SERVICE_READ, FRESH},
 
-    {HTTP_GET, "/v1/lictor/services", api_insight_services, SERVICE_READ, COMMANDS | NS},
-    {HTTP_GET, "/v1/lictor/service/", api_insight_service, SERVICE_READ, COMMANDS | NS},
-    {HTTP_GET, "/v1/lictor/nodes", api_insight_nodes, NODE_READ, COMMANDS | NS},
-    {HTTP_GET, "/v1/lictor/node/", api_insight_node, NODE_READ, COMMANDS | NS},
-    {HTTP_GET, "/v1/lictor/dns", api_insight_dns, ANY_TOKEN, HERE},
-    {HTTP_GET, "/v1/lictor/workers", api_insight_workers, AGENT_READ, HERE},
-    {HTTP_GET, "/v1/lictor/why/", api_insight_why, BY_HANDLER, HERE_IN_DC | NS},
-    {HTTP_GET, "/v1/lictor/doctor", api_insight_doctor, OPERATOR_READ, HERE},
-    {HTTP_GET, "/v1/lictor/capture", api_traffic_capture, TRAFFIC_READ, HERE},
-    {HTTP_GET, "/v1/lictor/top", api_traffic_top, TRAFFIC_READ, HERE},
+    {HTTP_GET, "/v1/lictor/services", api_lictor_services, SERVICE_READ, COMMANDS | NS},
+    {HTTP_GET, "/v1/lictor/service/", api_lictor_service, SERVICE_READ, COMMANDS | NS},
+    {HTTP_GET, "/v1/lictor/nodes", api_lictor_nodes, NODE_READ, COMMANDS | NS},
+    {HTTP_GET, "/v1/lictor/node/", api_lictor_node, NODE_READ, COMMANDS | NS},
+    {HTTP_GET, "/v1/lictor/dns", api_lictor_dns, ANY_TOKEN, HERE},
+    {HTTP_GET, "/v1/lictor/workers", api_lictor_workers, AGENT_READ, HERE},
+    {HTTP_GET, "/v1/lictor/why/", api_lictor_why, BY_HANDLER, HERE_IN_DC | NS},
+    {HTTP_GET, "/v1/lictor/doctor", api_lictor_doctor, OPERATOR_READ, HERE},
+    {HTTP_GET, "/v1/lictor/capture", api_capture, TRAFFIC_READ, HERE},
+    {HTTP_GET, "/v1/lictor/top", api_capture_top, TRAFFIC_READ, HERE},
 
-    // These become calls, whose rights the table in state/tokens/request.c has.
+    // These become calls, whose rights the table in state/acl/methods/request.c has.
     {HTTP_PUT, "/v1/acl/bootstrap", api_acl_bootstrap, ANYONE, HERE},
     {HTTP_POST, "/v1/acl/login", api_acl_login, ANYONE, HERE | NS},
     {HTTP_POST, "/v1/acl/logout", api_acl_logout, ANYONE, HERE},
@@ -233,7 +233,7 @@ const struct api_route api_routes[] = {
     {HTTP_GET, "/v1/acl/templated-policy/name/", api_acl_templates, ACLS_READ, AGENT},
     {HTTP_POST, "/v1/acl/templated-policy/preview/", api_acl_templates, ACLS_READ, AGENT},
 
-    {HTTP_GET, REMOTE_QUERY_PATH, api_query_execute_remote, QUERY_READ, FRESH},
+    {HTTP_GET, QUERY_FAILOVER_PATH, api_query_execute_remote, QUERY_READ, FRESH},
     {HTTP_PUT, API_KEYRING_REMOTE_PATH, api_keyring_remote, KEYRING_READ},
 
     {HTTP_PUT, "/v1/txn", api_txn, BY_HANDLER, FRESH | COMMANDS, BODY_TXN, api_txn_only_reads},

@@ -86,27 +86,28 @@ static const char *text_of(const struct sockaddr_entry *entry, char out[static I
 
 // List the flags to choose from.
 static void explain(const struct search *search, const char *problem,
-                    char error[static OWN_ADDRESS_ERROR_MAX])
+                    char error[static ADVERTISE_ADDRESS_ERROR_MAX])
 {
         const char *separator = ": ";
         size_t len =
-            (size_t)snprintf(error, OWN_ADDRESS_ERROR_MAX,
+            (size_t)snprintf(error, ADVERTISE_ADDRESS_ERROR_MAX,
                              "%s. Please configure one with 'bind' and/or 'advertise'", problem);
 
         for (size_t i = next(search, 0, REACH_PRIVATE, REACH_PUBLIC);
-             i < search->count && len < OWN_ADDRESS_ERROR_MAX - 100;
+             i < search->count && len < ADVERTISE_ADDRESS_ERROR_MAX - 100;
              i = next(search, i + 1, REACH_PRIVATE, REACH_PUBLIC)) {
                 char text[INET6_ADDRSTRLEN];
 
-                len += (size_t)snprintf(error + len, OWN_ADDRESS_ERROR_MAX - len, "%s-bind=%s (%s)",
-                                        separator, text_of(&search->entries[i], text),
-                                        search->entries[i].name);
+                len += (size_t)snprintf(
+                    error + len, ADVERTISE_ADDRESS_ERROR_MAX - len, "%s-bind=%s (%s)", separator,
+                    text_of(&search->entries[i], text), search->entries[i].name);
                 separator = ", ";
         }
 }
 
-int own_address_find(const struct sockaddr_entry entries[], size_t count, bool v6,
-                     char out[static INET6_ADDRSTRLEN], char error[static OWN_ADDRESS_ERROR_MAX])
+int advertise_address_find(const struct sockaddr_entry entries[], size_t count, bool v6,
+                           char out[static INET6_ADDRSTRLEN],
+                           char error[static ADVERTISE_ADDRESS_ERROR_MAX])
 {
         const struct search search = {entries, count, v6 ? 16 : 4, !v6 && is_alone(entries, count)};
         enum reach reach = v6 ? REACH_PUBLIC : REACH_PRIVATE;

@@ -7,7 +7,7 @@
 
 #include "control/config/sockaddr/sockaddr.h"
 
-#define OWN_ADDRESS_ERROR_MAX 1024u
+#define ADVERTISE_ADDRESS_ERROR_MAX 1024u
 
 /**
  * Find it as Consul does: the only private IPv4 address, or the only public IPv6 address. Without a
@@ -16,7 +16,8 @@
  * @error   which flag to set to what, when there is none or a choice.
  * returns  0 or -ENOENT.
  */
-int own_address_find(const struct sockaddr_entry entries[], size_t count, bool v6,
-                     char out[static INET6_ADDRSTRLEN], char error[static OWN_ADDRESS_ERROR_MAX]);
+int advertise_address_find(const struct sockaddr_entry entries[], size_t count, bool v6,
+                           char out[static INET6_ADDRSTRLEN],
+                           char error[static ADVERTISE_ADDRESS_ERROR_MAX]);
 
 #endif

@@ -257,7 +257,7 @@ struct config_input {
         const struct sockaddr_entry *interfaces;
         size_t interface_count;
         /* What to advertise when the settings leave that open; NULL: found in the interfaces. */
-        const char *own_address;
+        const char *advertise_address;
         /* Another configuration's merged settings, in place of all sources; may be NULL. */
         const json_t *merged;
 };

@@ -15,8 +15,8 @@ struct waiter {
 
 /* The name of a query as it was asked for, with what a template takes from it. */
 struct name {
-        struct shared_failover *shared;
-        struct name *next, **link; // link is NULL beyond SHARED_FAILOVER_NAMES_MAX
+        struct failover_cache *shared;
+        struct name *next, **link; // link is NULL beyond FAILOVER_CACHE_NAMES_MAX
         struct waiter *first, *last;
         void *call; // NULL once it has ended
         bool telling;
@@ -25,7 +25,7 @@ struct name {
         char text[];
 };
 
-struct shared_failover {
+struct failover_cache {
         uv_loop_t *loop;
         uv_timer_t timer; // answers questions for kept answers in a later turn
         struct dns_failover inner;
@@ -83,7 +83,7 @@ static bool is_good(const struct name *name)
 static void on_answer(void *arg, const json_t *answer)
 {
         struct name *name = arg;
-        struct shared_failover *shared = name->shared;
+        struct failover_cache *shared = name->shared;
 
         name->call = NULL;
         name->answer = json_incref((json_t *)(uintptr_t)answer);
@@ -95,7 +95,7 @@ static void on_answer(void *arg, const json_t *answer)
 
 static void on_timer(uv_timer_t *timer)
 {
-        struct shared_failover *shared = timer->data;
+        struct failover_cache *shared = timer->data;
         struct name *name = shared->names;
 
         while (name != NULL) {
@@ -110,7 +110,7 @@ static void on_timer(uv_timer_t *timer)
 }
 
 // Release names with an expired answer and no waiting question.
-static void drop_old(struct shared_failover *shared)
+static void drop_old(struct failover_cache *shared)
 {
         for (struct name *name = shared->names, *next; name != NULL; name = next) {
                 next = name->next;
@@ -119,7 +119,7 @@ static void drop_old(struct shared_failover *shared)
         }
 }
 
-static struct name *find(struct shared_failover *shared, const char *text)
+static struct name *find(struct failover_cache *shared, const char *text)
 {
         for (struct name *name = shared->names; name != NULL; name = name->next) {
                 if (strcmp(name->text, text) == 0 &&
@@ -130,7 +130,7 @@ static struct name *find(struct shared_failover *shared, const char *text)
 }
 
 // returns  NULL when the inner one has no call, or out of memory.
-static struct name *begin(struct shared_failover *shared, const char *text)
+static struct name *begin(struct failover_cache *shared, const char *text)
 {
         size_t size = strlen(text) + 1;
         struct name *name = calloc(1, sizeof(*name) + size);
@@ -145,7 +145,7 @@ static struct name *begin(struct shared_failover *shared, const char *text)
                 return NULL;
         }
         drop_old(shared);
-        if (shared->count == SHARED_FAILOVER_NAMES_MAX)
+        if (shared->count == FAILOVER_CACHE_NAMES_MAX)
                 return name;
         name->next = shared->names;
         name->link = &shared->names;
@@ -159,7 +159,7 @@ static struct name *begin(struct shared_failover *shared, const char *text)
 
 static void *ask(void *arg, const char *text, void (*done)(void *, const json_t *), void *done_arg)
 {
-        struct shared_failover *shared = arg;
+        struct failover_cache *shared = arg;
         struct waiter *waiter = malloc(sizeof(*waiter));
         struct name *name = NULL;
 
@@ -197,10 +197,10 @@ static void cancel(void *take_call)
         }
 }
 
-int shared_failover_create(uv_loop_t *loop, const struct dns_failover *inner,
-                           struct shared_failover **out)
+int failover_cache_create(uv_loop_t *loop, const struct dns_failover *inner,
+                          struct failover_cache **out)
 {
-        struct shared_failover *shared = calloc(1, sizeof(*shared));
+        struct failover_cache *shared = calloc(1, sizeof(*shared));
 
         if (shared == NULL)
                 return -ENOMEM;
@@ -212,15 +212,15 @@ int shared_failover_create(uv_loop_t *loop, const struct dns_failover *inner,
         return 0;
 }
 
-void shared_failover_set_age(struct shared_failover *shared, uint64_t age_ms)
+void failover_cache_set_age(struct failover_cache *shared, uint64_t age_ms)
 {
-        shared->age_ms = age_ms < SHARED_FAILOVER_AGE_MAX_MS ? age_ms : SHARED_FAILOVER_AGE_MAX_MS;
+        shared->age_ms = age_ms < FAILOVER_CACHE_AGE_MAX_MS ? age_ms : FAILOVER_CACHE_AGE_MAX_MS;
         for (struct name *name = shared->names; name != NULL; name = name->next)
                 name->good_until_ms = 0;
         drop_old(shared);
 }
 
-struct dns_failover shared_failover_front(struct shared_failover *shared)
+struct dns_failover failover_cache_source(struct failover_cache *shared)
 {
         return (struct dns_failover){shared, ask, cancel};
 }
@@ -230,7 +230,7 @@ static void on_closed(uv_handle_t *handle)
         free(handle->data);
 }
 
-void shared_failover_destroy(struct shared_failover *take_shared)
+void failover_cache_destroy(struct failover_cache *take_shared)
 {
         if (take_shared == NULL)
                 return;

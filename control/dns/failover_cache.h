@@ -13,26 +13,26 @@
 #include "control/dns/resolver.h"
 
 /* Names with waiting questions or a kept answer; questions for others are not shared. */
-#define SHARED_FAILOVER_NAMES_MAX 256u
+#define FAILOVER_CACHE_NAMES_MAX 256u
 /* The upper limit of cache_max_age here. */
-#define SHARED_FAILOVER_AGE_MAX_MS 10000u
+#define FAILOVER_CACHE_AGE_MAX_MS 10000u
 
-struct shared_failover;
+struct failover_cache;
 
 /**
  * @inner   executes the queries; copied.
  * returns  0 or -ENOMEM.
  */
-int shared_failover_create(uv_loop_t *loop, const struct dns_failover *inner,
-                           struct shared_failover **out);
+int failover_cache_create(uv_loop_t *loop, const struct dns_failover *inner,
+                          struct failover_cache **out);
 
 /** Set how long an answer is kept; 0: not at all. */
-void shared_failover_set_age(struct shared_failover *shared, uint64_t age_ms);
+void failover_cache_set_age(struct failover_cache *shared, uint64_t age_ms);
 
 /** The interface to use in place of the inner one. */
-struct dns_failover shared_failover_front(struct shared_failover *shared);
+struct dns_failover failover_cache_source(struct failover_cache *shared);
 
 /** End it after all calls; the loop's next turn frees it. NULL is allowed and does nothing. */
-void shared_failover_destroy(struct shared_failover *take_shared);
+void failover_cache_destroy(struct failover_cache *take_shared);
 
 #endif

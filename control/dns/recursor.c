@@ -48,7 +48,7 @@ struct attempt {
 struct recursor_call {
         struct recursor *recursor;
         struct attempt *attempt;
-        struct name_lookup *lookup; // instead, for a server whose address is not known yet
+        struct host_lookup *lookup; // instead, for a server whose address is not known yet
         recursor_done_fn done;
         void *arg;
         size_t first; // index of the server asked first
@@ -309,7 +309,7 @@ static int start_attempt(struct recursor_call *call, const struct sockaddr *serv
         return 0;
 }
 
-static void on_found(void *arg, const struct name_answer *answer)
+static void on_found(void *arg, const struct host_answer *answer)
 {
         struct recursor_call *call = arg;
         const union name_address *address = recursor_pick_address(answer);
@@ -325,7 +325,7 @@ static bool ask_server(struct recursor_call *call, struct recursor_server *serve
 
         if (address != NULL)
                 return start_attempt(call, address) == 0;
-        call->lookup = names_find(server->all->names, server->host, server->port,
+        call->lookup = hosts_find(server->all->hosts, server->host, server->port,
                                   call->recursor->timeout_ms, on_found, call);
         return call->lookup != NULL;
 }
@@ -387,7 +387,7 @@ void recursor_cancel(struct recursor_call *take_call)
 {
         if (take_call == NULL)
                 return;
-        names_cancel(take_call->lookup);
+        hosts_cancel(take_call->lookup);
         close_attempt(take_call->attempt);
         take_call->recursor->call_count--;
         free(take_call);

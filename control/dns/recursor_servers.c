@@ -7,7 +7,7 @@
 #define REFRESH_MS 1000u // within its time to live a name is answered from the cache
 #define WARNING_MS 60000u
 
-const union name_address *recursor_pick_address(const struct name_answer *answer)
+const union name_address *recursor_pick_address(const struct host_answer *answer)
 {
         if (answer->error < 0 || answer->count == 0)
                 return NULL;
@@ -17,12 +17,12 @@ const union name_address *recursor_pick_address(const struct name_answer *answer
         return &answer->addresses[0];
 }
 
-static void on_found(void *arg, const struct name_answer *answer)
+static void on_found(void *arg, const struct host_answer *answer)
 {
         struct recursor_server *server = arg;
         const union name_address *address = recursor_pick_address(answer);
         uint64_t now_ms = uv_now(server->all->loop), suppressed;
-        char text[NAMES_FAILURE_MAX];
+        char text[HOSTS_FAILURE_MAX];
 
         server->lookup = NULL;
         server->refresh_ms = now_ms + REFRESH_MS;
@@ -32,7 +32,7 @@ static void on_found(void *arg, const struct name_answer *answer)
         } else if (server->all->log != NULL &&
                    log_limit_allow(&server->warnings, now_ms, &suppressed)) {
                 log_warn(server->all->log, "agent.dns", "cannot resolve a recursor: %s",
-                         names_failure(server->host, answer->error, text));
+                         hosts_failure(server->host, answer->error, text));
         }
 }
 
@@ -41,7 +41,7 @@ static void refresh(struct recursor_server *server)
         if (server->host[0] != '\0' && server->lookup == NULL &&
             uv_now(server->all->loop) >= server->refresh_ms)
                 server->lookup =
-                    names_find(server->all->names, server->host, server->port, 0, on_found, server);
+                    hosts_find(server->all->hosts, server->host, server->port, 0, on_found, server);
 }
 
 const struct sockaddr *recursor_server_address(struct recursor_server *server)
@@ -53,7 +53,7 @@ const struct sockaddr *recursor_server_address(struct recursor_server *server)
 static void clear(struct recursor_servers *all)
 {
         for (size_t i = 0; i < all->count; i++)
-                names_cancel(all->items[i].lookup);
+                hosts_cancel(all->items[i].lookup);
         free(all->items);
         all->items = NULL;
         all->count = 0;
@@ -76,7 +76,7 @@ int recursor_servers_set(struct recursor_servers *all, const struct recursor_con
 {
         struct recursor_server *items = calloc(config->server_count + 1, sizeof(*items));
 
-        if (items == NULL || (all->names == NULL && names_create(all->loop, &all->names) < 0)) {
+        if (items == NULL || (all->hosts == NULL && hosts_create(all->loop, &all->hosts) < 0)) {
                 free(items);
                 return -ENOMEM;
         }
@@ -103,6 +103,6 @@ int recursor_servers_set(struct recursor_servers *all, const struct recursor_con
 void recursor_servers_fini(struct recursor_servers *all)
 {
         clear(all);
-        names_destroy(all->names);
-        all->names = NULL;
+        hosts_destroy(all->hosts);
+        all->hosts = NULL;
 }

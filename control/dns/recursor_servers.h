@@ -16,7 +16,7 @@ struct recursor_server {
         bool has_address;
         char host[256]; /* "": given by its address */
         uint16_t port;
-        struct name_lookup *lookup;
+        struct host_lookup *lookup;
         uint64_t refresh_ms;
         struct log_limit warnings;
 };
@@ -25,7 +25,7 @@ struct recursor_server {
 struct recursor_servers {
         uv_loop_t *loop;
         const struct log *log;
-        struct names *names; /* not the agent's, whose places the names of checks may fill */
+        struct hosts *hosts; /* not the agent's, whose places the names of checks may fill */
         struct recursor_server *items;
         size_t count;
 };
@@ -39,6 +39,6 @@ void recursor_servers_fini(struct recursor_servers *all);
 const struct sockaddr *recursor_server_address(struct recursor_server *server);
 
 /** The address of an answer to use: the first of IPv4, or else the first; NULL without any. */
-const union name_address *recursor_pick_address(const struct name_answer *answer);
+const union name_address *recursor_pick_address(const struct host_answer *answer);
 
 #endif

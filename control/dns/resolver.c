@@ -85,7 +85,7 @@ static bool is_stale(const struct dns_job *job)
                (job->query.action == DNS_LOOK_UP || is_for_further_zone(job));
 }
 
-// Answer for the mesh, with WAN addresses, or with the asker's own rights. returns  false when the
+// Answer for the mesh, with WAN addresses, or with the client's own rights. returns  false when the
 // table will do, or nothing is found here.
 static bool respond_compiled(struct dns_job *job)
 {
@@ -285,7 +285,8 @@ static void on_delegated(void *arg, const uint8_t *answer, size_t len)
 
 static void delegate(struct dns_job *job)
 {
-        job->delegated = job->resolver->deputy.ask(job->resolver->deputy.arg, job, on_delegated);
+        job->delegated =
+            job->resolver->held_queries.ask(job->resolver->held_queries.arg, job, on_delegated);
         if (job->delegated == NULL)
                 on_delegated(job, NULL, 0);
 }
@@ -398,7 +399,7 @@ void dns_resolver_take(struct dns_job *job)
         resolver->jobs = job;
         if (job->message.verdict != DNS_PUNT)
                 dns_job_chase_hosts(job);
-        else if (resolver->deputy.ask != NULL && needs_servers(job))
+        else if (resolver->held_queries.ask != NULL && needs_servers(job))
                 delegate(job);
         else if (is_stale(job))
                 renew(job);
@@ -448,9 +449,10 @@ static void cancel_server_call(const struct dns_resolver *resolver, struct dns_j
         job->elsewhere = job->failover = job->virtual_ip = job->wait = NULL;
 }
 
-void dns_resolver_delegate(struct dns_resolver *resolver, const struct dns_deputy *deputy)
+void dns_resolver_delegate(struct dns_resolver *resolver,
+                           const struct dns_held_queries *held_queries)
 {
-        resolver->deputy = *deputy;
+        resolver->held_queries = *held_queries;
         for (struct dns_job *job = resolver->jobs, *next; job != NULL; job = next) {
                 next = job->next;
                 if (job->call != NULL)
@@ -475,7 +477,7 @@ void dns_resolver_stop(struct dns_resolver *resolver)
                 recursor_cancel(job->call);
                 cancel_server_call(resolver, job);
                 if (job->delegated != NULL)
-                        resolver->deputy.cancel(job->delegated);
+                        resolver->held_queries.cancel(job->delegated);
                 job->message.verdict = DNS_DROP_NO_ROOM;
                 dns_job_finish(job);
         }

@@ -73,7 +73,7 @@ struct dns_job {
         bool has_source; /* else the question is from no client, and gets no view or subset */
         struct flat_address source;
         bool for_wan; /* answer names of this datacenter with addresses tagged for the WAN */
-        struct acl_identity *identity; /* of an asker whose rights are not the table's; borrowed */
+        struct acl_identity *identity; /* of a client whose rights are not the table's; borrowed */
         void (*done)(struct dns_job *job); /* once; the verdict says whether to send */
 
         struct dns_query query; /* the parsed message */
@@ -84,7 +84,7 @@ struct dns_job {
         void *elsewhere;           /* a call to another datacenter */
         void *failover;            /* likewise */
         void *virtual_ip;          /* a call to the servers */
-        void *delegated;           /* a call to the deputy */
+        void *delegated;           /* a call through held_queries */
         struct dns_job_wait *wait; /* for a renewal */
         enum dns_when_stale when_stale;
         bool unreached; /* the name's datacenter did not answer */
@@ -117,15 +117,18 @@ bool dns_resolver_answer(struct dns_job *job);
 void dns_resolver_take(struct dns_job *job);
 
 /* Another process that answers in place of this one's servers; as struct dns_elsewhere. */
-struct dns_deputy {
+struct dns_held_queries {
         void *arg;
         void *(*ask)(void *arg, struct dns_job *job,
                      void (*done)(void *job, const uint8_t *answer, size_t len));
         void (*cancel)(void *take_call);
 };
 
-/** Give a deputy all questions that need servers, those under way included. @deputy  copied. */
-void dns_resolver_delegate(struct dns_resolver *resolver, const struct dns_deputy *deputy);
+/** Pass to another process all questions that need servers, those under way included. @held_queries
+ * copied.
+ */
+void dns_resolver_delegate(struct dns_resolver *resolver,
+                           const struct dns_held_queries *held_queries);
 
 /** Whether every job has ended. */
 bool dns_resolver_is_idle(const struct dns_resolver *resolver);

@@ -10,7 +10,7 @@ struct dns_resolver {
         struct recursor *recursor;
         struct dns_random random;
         struct dns_job *jobs;
-        struct dns_deputy deputy; // ask is NULL without one
+        struct dns_held_queries held_queries; // ask is NULL without one
 };
 
 static inline const struct dns_zone *zone_of(const struct dns_job *job)

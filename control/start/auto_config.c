@@ -24,14 +24,14 @@ static void on_ended(void *arg, const char *error, json_t *enrollment)
 
 static void try_servers(struct task *task)
 {
-        task_run(task, enroll, json_object(), task_return);
+        task_run(task, auto_config_enroll, json_object(), task_return);
 }
 
 // With auto_encrypt the agent starts all the same and goes on asking, also servers found by gossip.
 static void on_failed(struct task *task)
 {
         log_warn(task->agent->log, "agent.auto_config", "%s", task->error.text);
-        if (enroll_configures(task->agent->config))
+        if (auto_config_configures(task->agent->config))
                 task_back_off(task, try_servers);
         else
                 task_return(task);
@@ -39,9 +39,9 @@ static void on_failed(struct task *task)
 
 static int ask_servers(struct agent *agent, char *error, size_t error_size)
 {
-        int ret = tokens_create(agent, error, error_size);
+        int ret = acl_resolver_create(agent, error, error_size);
 
-        if (ret == 0 && (names_create(&agent->loop, &agent->names) < 0 ||
+        if (ret == 0 && (hosts_create(&agent->loop, &agent->hosts) < 0 ||
                          connect_create(agent, NULL, NULL) < 0))
                 ret = error_set(error, error_size, "out of memory");
         if (ret == 0) {
@@ -51,12 +51,12 @@ static int ask_servers(struct agent *agent, char *error, size_t error_size)
                 uv_run(&agent->loop, UV_RUN_DEFAULT);
         }
         connect_destroy(agent->connect);
-        names_destroy(agent->names);
-        tokens_stop(agent->tokens);
+        hosts_destroy(agent->hosts);
+        acl_resolver_stop(agent->acl_resolver);
         uv_run(&agent->loop, UV_RUN_NOWAIT);
-        tokens_destroy(agent->tokens);
-        agent->names = NULL;
-        agent->tokens = NULL;
+        acl_resolver_destroy(agent->acl_resolver);
+        agent->hosts = NULL;
+        agent->acl_resolver = NULL;
         return ret;
 }
 
@@ -74,26 +74,26 @@ static int take_settings(struct agent *agent, char *error, size_t error_size)
                 return ret;
         config_destroy(agent->config);
         agent->config = config;
-        agent->input.own_address = config->advertise_address;
+        agent->input.advertise_address = config->advertise_address;
         tls_context_close(agent->tls);
         agent->tls = NULL;
         ret = tls_files_read(&config->tls, &agent->tls_files, error, error_size);
         return ret < 0 ? ret : agent_start_tls(agent, error, error_size);
 }
 
-int agent_enroll(struct agent *agent, char *error, size_t error_size)
+int agent_auto_config(struct agent *agent, char *error, size_t error_size)
 {
         int ret = 0;
 
         if (!agent->config->tls.is_automatic)
                 return 0;
-        agent->enrollment = enroll_load(agent->config);
+        agent->enrollment = auto_config_load(agent->config);
         if (agent->enrollment == NULL)
                 ret = ask_servers(agent, error, error_size);
         agent->input.automatic = json_object_get(agent->enrollment, "Settings");
         if (agent->input.automatic != NULL)
                 ret = take_settings(agent, error, error_size);
         if (ret == 0 && agent->enrollment != NULL)
-                enroll_apply(agent, agent->enrollment);
+                auto_config_apply(agent, agent->enrollment);
         return ret;
 }

@@ -30,7 +30,7 @@ static void on_members_changed(void *arg, enum member_pool pool)
         if (pool != MEMBER_LAN)
                 return;
         alive_count = agent->server != NULL ? server_members_changed(agent->server)
-                                            : remote_members_changed(agent);
+                                            : rpc_client_members_changed(agent);
         if (agent->local != NULL)
                 local_set_cluster_size(agent->local, alive_count);
 }
@@ -67,7 +67,7 @@ int agent_start_members(struct agent *agent, char *error, size_t error_size)
 {
         const struct members_options options = {
             .loop = &agent->loop,
-            .names = agent->names,
+            .hosts = agent->hosts,
             .log = agent->log,
             .config = agent->config,
             .node_id = agent->node_id,

@@ -44,7 +44,7 @@ static int check_contents(const char *path, char *error, size_t error_size)
 
         for (size_t i = 0; ret == 0 && i < ARRAY_LEN(names); i++) {
                 snprintf(file, sizeof(file), "%s/%s", path, names[i]);
-                ret = access_check(file, error, error_size);
+                ret = file_access_check(file, error, error_size);
         }
         return ret;
 }
@@ -139,7 +139,7 @@ int data_dir_node_id(const char *path, const char *configured, char out[NODE_ID_
         } else {
                 ret = *path != '\0' ? read_remembered(file, out) : 0;
                 if (ret < 0 && ret != -EINVAL)
-                        return access_explain(file, ret, error, error_size);
+                        return file_access_explain(file, ret, error, error_size);
                 if (ret < 0) {
                         snprintf(error, error_size,
                                  "failed to setup node ID: \"%s\" does not hold a UUID; remove it "

@@ -40,20 +40,20 @@ int agent_start_resolver(struct agent *agent, char *error, size_t error_size)
 
         agent_recursor_settings(agent->config, &settings.recursors);
         settings.recursors.log = agent->log;
-        remote_dns(agent, &settings.elsewhere);
-        remote_query_dns(agent, &failover);
+        dns_via_relay(agent, &settings.elsewhere);
+        query_failover_dns(agent, &failover);
         mesh_dns(agent, &settings.virtual_ips);
-        if (agent->front != NULL)
-                front_dns(agent->front, &settings.elsewhere, &failover);
-        ret = shared_failover_create(&agent->loop, &failover, &agent->shared_failover);
+        if (agent->follow != NULL)
+                follow_dns(agent->follow, &settings.elsewhere, &failover);
+        ret = failover_cache_create(&agent->loop, &failover, &agent->failover_cache);
         if (ret == 0) {
-                shared_failover_set_age(agent->shared_failover, agent->config->dns.cache_age_ms);
-                settings.failover = shared_failover_front(agent->shared_failover);
+                failover_cache_set_age(agent->failover_cache, agent->config->dns.cache_age_ms);
+                settings.failover = failover_cache_source(agent->failover_cache);
         }
-        settings.renewal = (struct dns_renewal){agent, remote_wait};
-        agent->dns_freshness = dns_freshness_start(agent);
+        settings.renewal = (struct dns_renewal){agent, rpc_client_wait};
+        agent->dns_max_stale = dns_max_stale_start(agent);
         agent->datacenters = datacenters_start(agent);
-        if (agent->dns_freshness == NULL || agent->datacenters == NULL)
+        if (agent->dns_max_stale == NULL || agent->datacenters == NULL)
                 ret = -ENOMEM;
         if (ret == 0)
                 ret = plane_set_policy(agent->dataplane, &agent->config->dns.policy);

@@ -4,27 +4,27 @@
 #include "control/start/metrics/metric_list.h"
 #include "control/start/start_internal.h"
 
-int agent_restore_beats(struct agent *agent, char *error, size_t error_size)
+int agent_restore_heartbeats(struct agent *agent, char *error, size_t error_size)
 {
-        const struct beats_options options = {.loop = &agent->loop,
-                                              .log = agent->log,
-                                              .config = agent->config,
-                                              .local = agent->local};
+        const struct heartbeats_options options = {.loop = &agent->loop,
+                                                   .log = agent->log,
+                                                   .config = agent->config,
+                                                   .local = agent->local};
 
-        return beats_create(&agent->beats, &options, error, error_size);
+        return heartbeats_create(&agent->heartbeats, &options, error, error_size);
 }
 
-int agent_start_beats(struct agent *agent, char *error, size_t error_size)
+int agent_start_heartbeats(struct agent *agent, char *error, size_t error_size)
 {
-        return beats_start(agent->beats, agent->runtime, error, error_size);
+        return heartbeats_start(agent->heartbeats, agent->runtime, error, error_size);
 }
 
-void metrics_add_beats(struct metric_list *list, const struct agent *agent)
+void metrics_add_heartbeats(struct metric_list *list, const struct agent *agent)
 {
-        struct beats_figures figures;
+        struct heartbeats_metrics figures;
         const struct beat_counters *counters = &figures.counters;
 
-        if (!beats_figures(agent->beats, &figures))
+        if (!heartbeats_metrics(agent->heartbeats, &figures))
                 return;
         metric_add(list, METRIC_COUNTER, "lictor.beat.accepted", "Heartbeats accepted.",
                    counters->datagrams[BEAT_ACCEPTED]);

@@ -22,7 +22,7 @@ static void limit_server_port(const struct agent *agent)
         demux_set_timeout(server_demux(agent->server), cluster->rpc_handshake_timeout_ms);
         consul_rpc_set_source_max(server_rpc(agent->server), per_source_max);
         consul_service_set_source_max(agent->consul, per_source_max);
-        remote_serve_set_source_max(agent->serving, cluster->relay_max_conns_per_client);
+        api_relay_server_set_source_max(agent->serving, cluster->relay_max_conns_per_client);
 }
 
 int agent_set_limits(struct agent *agent, char *error, size_t error_size)
@@ -35,7 +35,7 @@ int agent_set_limits(struct agent *agent, char *error, size_t error_size)
         if (agent->server != NULL)
                 limit_server_port(agent);
         else if (agent->relay != NULL && agent->consul_servers != NULL)
-                remote_set_limit(agent);
+                rpc_client_set_limit(agent);
         return request_limits_configure(agent, error, error_size);
 }
 

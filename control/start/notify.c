@@ -121,7 +121,7 @@ int notifier_create(struct notifier **out, uv_loop_t *loop)
         // A successor is not heard before it is the main process.
         if (interval_ms > 0)
                 uv_timer_start(&notifier->watchdog, renew_watchdog,
-                               heritage_is_shared() ? interval_ms : 0, interval_ms);
+                               fd_store_is_shared() ? interval_ms : 0, interval_ms);
         *out = notifier;
         return 0;
 }

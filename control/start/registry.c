@@ -70,7 +70,7 @@ int agent_await_registry(struct agent *agent, char *error, size_t error_size)
         // A server leads once it has applied its log.
         while (!agent->stopping && uv_now(&agent->loop) < deadline_ms &&
                !(server_leads(agent->server) && server_is_registered(agent->server) &&
-                 tokens_are_ready(agent->tokens))) {
+                 acl_resolver_is_ready(agent->acl_resolver))) {
                 uv_run(&agent->loop, UV_RUN_ONCE);
                 if (store_applied_index(agent->store) > applied) {
                         applied = store_applied_index(agent->store);
@@ -107,7 +107,7 @@ static void on_catch_up(uv_timer_t *timer)
         if (agent->catching_up)
                 return;
         agent->catching_up = true;
-        remote_wait(agent, on_caught_up, agent);
+        rpc_client_wait(agent, on_caught_up, agent);
 }
 
 // Publishes the rows that the store has got so far, before DNS answers anybody.

@@ -43,7 +43,7 @@ static int build_again(const struct config_input *input, struct config **out, ch
                 config_destroy(*out);
                 ret = -EINVAL;
         } else {
-                ret = start_check(*out, error, error_size);
+                ret = start_validate(*out, error, error_size);
                 if (ret < 0)
                         config_destroy(*out);
         }
@@ -61,20 +61,20 @@ static int apply_again(struct agent *agent, char *error, size_t error_size)
         // A reload brings new bound addresses, but the driver stays, and so may a port.
         ret = config_reflect_check(agent->config, error, error_size);
         if (ret == 0)
-                ret = front_configure(agent, error, error_size);
+                ret = follow_configure(agent, error, error_size);
         if (ret == 0)
                 ret = local_configure(agent->local, agent->config, error, error_size);
         if (ret == 0) {
                 agent_publisher_settings(agent->config, &settings);
                 // Refuses only bad names, which a reload does not change.
                 ret = publisher_configure(agent->publisher, &settings);
-                dns_freshness_check(agent->dns_freshness);
+                dns_max_stale_check(agent->dns_max_stale);
                 datacenters_configure(agent->datacenters);
         }
         // Before DNS has started there is nothing to change: it will start with the new settings.
         if (ret == 0 && agent->dns_resolver != NULL) {
                 agent_recursor_settings(agent->config, &recursors);
-                shared_failover_set_age(agent->shared_failover, agent->config->dns.cache_age_ms);
+                failover_cache_set_age(agent->failover_cache, agent->config->dns.cache_age_ms);
                 ret = dns_resolver_configure(agent->dns_resolver, &recursors);
         }
         if (ret == 0)
@@ -187,10 +187,10 @@ static void take_over(struct reloading *reloading)
         zones_serve(agent->zones, reloading->zones);
         reloading->zones = NULL;
         privileges_limit_dumps(agent->config);
-        tokens_reload(agent->tokens);
-        if (rights_need_tokens(agent) &&
+        acl_resolver_reload(agent->acl_resolver);
+        if (acl_need_tokens(agent) &&
             !json_equal(agent->config->acl.tokens, reloading->fresh->acl.tokens))
-                own_rights_follow_servers(agent);
+                agent_identity_follow_servers(agent);
         agent_judge_certificates(agent);
         config_list_unapplied(agent->config, reloading->fresh, warn_of_fixed_key, agent->log);
         warn_of_fixed_ports(agent, &reloading->fresh->dataplane);

@@ -102,7 +102,7 @@ int agent_start_handles(struct agent *agent, char *error, size_t error_size)
                         return -EIO;
         }
         uv_timer_start(&agent->report_timer, on_report, REPORT_INTERVAL_MS, REPORT_INTERVAL_MS);
-        return chores_start(agent, error, error_size);
+        return periodic_start(agent, error, error_size);
 }
 
 // An agent that is to join others serves when it has joined.
@@ -123,7 +123,7 @@ void agent_stop_handles(struct agent *agent)
         uv_close((uv_handle_t *)&agent->report_timer, NULL);
         uv_close((uv_handle_t *)&agent->end_timer, NULL);
         uv_close((uv_handle_t *)&agent->catch_up_timer, NULL);
-        chores_stop(agent);
+        periodic_stop(agent);
         notifier_destroy(agent->notifier);
         agent->notifier = NULL;
 }

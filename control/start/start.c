@@ -57,7 +57,7 @@ int agent_prepare(struct agent *agent, const struct agent_options *options, char
                                 .data_dir_lock = -1,
                                 .exit_status = 1};
         // A reload must not fail because the host has got another address.
-        agent->input.own_address = config->advertise_address;
+        agent->input.advertise_address = config->advertise_address;
         ret = successor_prepare(config, error, error_size);
         if (ret == 0)
                 ret = data_dir_open(config->data_dir, &agent->data_dir_lock, error, error_size);
@@ -81,7 +81,7 @@ static void on_leadership(void *arg, bool leading)
 
         if (agent->leader != NULL)
                 leader_set(agent->leader, leading);
-        tokens_set_leading(agent->tokens, leading);
+        acl_resolver_set_leading(agent->acl_resolver, leading);
 }
 
 static void on_renew_session(void *arg, const char *id)
@@ -113,7 +113,7 @@ static int start_log(struct agent *agent, char *error, size_t error_size)
         int ret;
 
         snprintf(error, error_size, "out of memory");
-        ret = remote_start(agent);
+        ret = rpc_client_start(agent);
         if (ret < 0 || !agent->config->server)
                 return ret;
         ret = server_create(&agent->server, &options, error, error_size);
@@ -127,12 +127,12 @@ static int start_local(struct agent *agent, char *error, size_t error_size)
         struct local_options options = {
             .loop = &agent->loop,
             .proposer = agent->proposer,
-            .names = agent->names,
+            .hosts = agent->hosts,
             .probes = probes_create(&agent->loop, agent->log, agent->config),
             .log = agent->log,
             .node_id = agent->node_id,
             .catalog = agent->consul_servers != NULL ? consul_servers_catalog(agent->consul_servers)
-                       : agent->front != NULL        ? NULL
+                       : agent->follow != NULL       ? NULL
                                                      : &agent->local_catalog.catalog,
             .on_load = agent_loads_set,
             .load_arg = agent,
@@ -144,8 +144,8 @@ static int start_local(struct agent *agent, char *error, size_t error_size)
         int ret;
 
         agent->probes = options.probes;
-        local_store_catalog_init(&agent->local_catalog, agent->store, remote_wait, agent);
-        own_rights_start(agent, &options, health_answers_update_identity);
+        local_store_catalog_init(&agent->local_catalog, agent->store, rpc_client_wait, agent);
+        agent_identity_start(agent, &options, health_answers_update_identity);
         ret = local_create(&agent->local, &options);
         if (ret < 0) {
                 snprintf(error, error_size, "cannot set up the local state: %s", strerror(-ret));
@@ -188,17 +188,17 @@ static int start_events(struct agent *agent, char *error, size_t error_size)
 
 static int start_tokens(struct agent *agent, char *error, size_t error_size)
 {
-        const int ret = tokens_create(agent, error, error_size);
+        const int ret = acl_resolver_create(agent, error, error_size);
 
         if (ret == 0)
-                tokens_inherit(agent->tokens, successor_state("Tokens"));
+                acl_resolver_inherit(agent->acl_resolver, successor_state("Tokens"));
         return ret;
 }
 
 static int start_names(struct agent *agent, char *error, size_t error_size)
 {
         snprintf(error, error_size, "out of memory");
-        return names_create(&agent->loop, &agent->names);
+        return hosts_create(&agent->loop, &agent->hosts);
 }
 
 static int watch_loop(struct agent *agent, char *error, size_t error_size)
@@ -233,9 +233,9 @@ static int start_api(struct agent *agent, char *error, size_t error_size)
         snprintf(error, error_size, "out of memory");
         ret = connect_create(agent, consul_service_call, consul_service_cancel);
         if (ret == 0) {
-                enroll_maintain(agent);
+                auto_config_maintain(agent);
                 mesh_start(agent);
-                ret = remote_serve(agent);
+                ret = api_relay_server_start(agent);
         }
         return ret == 0 && agent->server != NULL ? consul_service_create(agent, &agent->consul)
                                                  : ret;
@@ -249,7 +249,7 @@ static int start_health_answers(struct agent *agent, char *error, size_t error_s
 static int check_settings(struct agent *agent, char *error, size_t error_size)
 {
         agent_judge_certificates(agent);
-        return start_check(agent->config, error, error_size);
+        return start_validate(agent->config, error, error_size);
 }
 
 // Parts start in the order of their dependencies; agent_stop goes the other way. DNS comes before
@@ -272,14 +272,14 @@ int agent_start(struct agent *agent, void (*settled)(const struct agent *agent),
             start_log,
             start_leader,
             start_local,
-            agent_restore_beats,
+            agent_restore_heartbeats,
             start_events,
             agent_await_registry,
             agent_publish,
             agent_start_resolver,
             successor_catch_up,
             agent_start_dns,
-            agent_start_beats,
+            agent_start_heartbeats,
             start_api,
             agent_set_limits,
             agent_start_own,
@@ -307,7 +307,7 @@ int agent_start(struct agent *agent, void (*settled)(const struct agent *agent),
         agent_set_source(agent);
         ret = agent_start_tls(agent, error, error_size);
         if (ret == 0)
-                ret = agent_enroll(agent, error, error_size);
+                ret = agent_auto_config(agent, error, error_size);
         if (ret == 0 && settled != NULL)
                 settled(agent);
         for (size_t i = 0; ret == 0 && i < ARRAY_LEN(parts); i++)

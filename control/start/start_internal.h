@@ -22,7 +22,8 @@ void agent_stop_own(struct agent *agent);
 /** Run the watches of the configuration now. returns 0, or a negative errno with @error. */
 int agent_watch(struct agent *agent, char *error, size_t error_size);
 /**
- * Begin to handle signals, to do chores, and to report to the operator and the service manager.
+ * Begin to handle signals, to run periodic jobs, and to report to the operator and the service
+ * manager.
  * @error  on failure one line for the operator.
  * returns  0 or a negative errno.
  */
@@ -47,8 +48,8 @@ int agent_await_registry(struct agent *agent, char *error, size_t error_size);
 int agent_publish(struct agent *agent, char *error, size_t error_size);
 
 /** Take over the checks that have heartbeat keys; receive for them once the data plane runs. */
-int agent_restore_beats(struct agent *agent, char *error, size_t error_size);
-int agent_start_beats(struct agent *agent, char *error, size_t error_size);
+int agent_restore_heartbeats(struct agent *agent, char *error, size_t error_size);
+int agent_start_heartbeats(struct agent *agent, char *error, size_t error_size);
 
 /** Start what answers the questions that workers cannot; then the listeners and the workers. */
 int agent_start_resolver(struct agent *agent, char *error, size_t error_size);
@@ -66,7 +67,7 @@ int agent_start_tls(struct agent *agent, char *error, size_t error_size);
 /** Warn of own certificates that peers will refuse. */
 void agent_judge_certificates(const struct agent *agent);
 /** With auto_encrypt or auto_config: get a certificate. agent->config may be replaced. */
-int agent_enroll(struct agent *agent, char *error, size_t error_size);
+int agent_auto_config(struct agent *agent, char *error, size_t error_size);
 
 /** Apply the block `limits` to the parts that run: at the start and after a reload. */
 int agent_set_limits(struct agent *agent, char *error, size_t error_size);

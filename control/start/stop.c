@@ -80,7 +80,7 @@ static bool close_loop(struct agent *agent)
 static void free_parts(struct agent *agent)
 {
         upgrade_free(agent->upgrade);
-        own_rights_free(agent->own_rights);
+        agent_identity_free(agent->agent_identity);
         health_answers_free(agent->health_answers);
         datacenters_free(agent->datacenters);
         agent->datacenters = NULL;
@@ -89,7 +89,7 @@ static void free_parts(struct agent *agent)
                 publisher_destroy(agent->publisher);
         if (agent->dataplane != NULL)
                 lictor_dataplane_destroy(agent->dataplane);
-        tokens_destroy(agent->tokens);
+        acl_resolver_destroy(agent->acl_resolver);
         if (agent->fsm != NULL)
                 fsm_destroy(agent->fsm);
         if (agent->store != NULL)
@@ -104,18 +104,18 @@ static void stop_requests(struct agent *agent)
 {
         agent->stopping = true;
         telemetry_stop(agent);
-        own_rights_stop(agent->own_rights);
+        agent_identity_stop(agent->agent_identity);
         health_answers_freeze(agent->health_answers);
         agent_stop_own(agent);
         grpc_ports_close(agent->grpc_ports);
         consul_service_destroy(agent->consul);
-        remote_serve_stop(agent->serving);
+        api_relay_server_stop(agent->serving);
         if (agent->api != NULL)
                 api_destroy(agent->api);
         agent->api = NULL;
         connect_destroy(agent->connect);
-        dns_freshness_stop(agent->dns_freshness);
-        agent->dns_freshness = NULL;
+        dns_max_stale_stop(agent->dns_max_stale);
+        agent->dns_max_stale = NULL;
 }
 
 static void stop_dns(struct agent *agent)
@@ -138,18 +138,18 @@ static void on_server_closed(void *arg)
 
 static void stop_registry(struct agent *agent)
 {
-        shared_failover_destroy(agent->shared_failover);
-        agent->shared_failover = NULL;
+        failover_cache_destroy(agent->failover_cache);
+        agent->failover_cache = NULL;
         events_destroy(agent->events);
-        beats_destroy(agent->beats);
+        heartbeats_destroy(agent->heartbeats);
         local_destroy(agent->local);
         probes_destroy(agent->probes);
         if (agent->leader != NULL)
                 leader_destroy(agent->leader);
         agent->leader = NULL;
         datacenters_stop(agent->datacenters);
-        tokens_stop(agent->tokens);
-        remote_stop(agent);
+        acl_resolver_stop(agent->acl_resolver);
+        rpc_client_stop(agent);
         if (agent->server != NULL)
                 server_close(agent->server, on_server_closed, agent);
         members_destroy(agent->members);
@@ -159,7 +159,7 @@ void agent_retire(struct agent *agent)
 {
         agent->retired = true;
         uv_timer_stop(&agent->catch_up_timer);
-        chores_stop(agent);
+        periodic_stop(agent);
         stop_requests(agent);
         stop_registry(agent);
 }
@@ -175,14 +175,14 @@ bool agent_stop(struct agent *agent)
         stop_dns(agent);
         if (!agent->retired)
                 stop_registry(agent);
-        names_destroy(agent->names);
+        hosts_destroy(agent->hosts);
         agent_stop_handles(agent);
         loop_meter_destroy(agent->loop_meter);
         agent->loop_meter = NULL;
         is_closed = close_loop(agent);
         if (is_closed)
                 free_parts(agent);
-        if (agent->pid_file_written && !heritage_is_shared())
+        if (agent->pid_file_written && !fd_store_is_shared())
                 unlink(agent->config->pid_file);
         if (agent->data_dir_lock >= 0)
                 close(agent->data_dir_lock);

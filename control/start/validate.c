@@ -49,7 +49,7 @@ static int check_sockets(const struct config *config, char *error, size_t error_
         return 0;
 }
 
-int start_check(const struct config *config, char *error, size_t error_size)
+int start_validate(const struct config *config, char *error, size_t error_size)
 {
         const json_t *watches = setting_get(config->merged, "watches");
         int ret = config_acl_check(config, error, error_size);
@@ -57,7 +57,7 @@ int start_check(const struct config *config, char *error, size_t error_size)
         if (ret == 0)
                 ret = check_sockets(config, error, error_size);
         if (ret == 0)
-                ret = introduction_check(config, error, error_size);
+                ret = auto_config_check(config, error, error_size);
         if (ret == 0)
                 ret = check_encrypt(config->merged, error, error_size);
         if (ret == 0)

@@ -10,6 +10,6 @@ struct config;
  * @error   on failure one line for the operator.
  * returns  0 or -EINVAL.
  */
-int start_check(const struct config *config, char *error, size_t error_size);
+int start_validate(const struct config *config, char *error, size_t error_size);
 
 #endif

@@ -27,11 +27,11 @@ static void on_order(void *arg, const struct event *event)
 
 static bool find_own_api(struct agent *agent)
 {
-        struct ask_target inside = {.url = "http://localhost", .is_abstract = true};
+        struct http_target inside = {.url = "http://localhost", .is_abstract = true};
         const struct config *config = agent->config;
 
         if (config->http_listen.count > 0)
-                return ask_target_of(&config->http_listen.addresses[0], &agent->own_api) == 0;
+                return http_target_of(&config->http_listen.addresses[0], &agent->own_api) == 0;
         // HTTPS may ask for a client certificate that the agent does not have.
         if (config->https_listen.count == 0 ||
             api_listen_inside(agent->api, inside.unix_path, sizeof(inside.unix_path)) < 0)
@@ -42,7 +42,7 @@ static bool find_own_api(struct agent *agent)
 
 static const char *exec_token(void *agent)
 {
-        return rights_own_secret(agent, OWN_TOKEN_AGENT);
+        return acl_own_secret(agent, OWN_TOKEN_AGENT);
 }
 
 int agent_start_own(struct agent *agent, char *error, size_t error_size)
@@ -56,12 +56,12 @@ int agent_start_own(struct agent *agent, char *error, size_t error_size)
                                                 .node_name = agent->config->node_name,
                                                 .token = exec_token,
                                                 .arg = agent};
-        int ret = asker_create(&agent->loop, agent->names, &agent->asker);
+        int ret = http_client_create(&agent->loop, agent->hosts, &agent->http_client);
 
-        watching.asker = agent->asker;
+        watching.http_client = agent->http_client;
         if (ret == 0)
                 ret = watches_create(&watching, &agent->watches);
-        executing.asker = agent->asker;
+        executing.http_client = agent->http_client;
         if (ret == 0)
                 ret = remote_exec_create(&executing, &agent->remote_exec);
         if (ret < 0) {
@@ -85,8 +85,8 @@ void agent_stop_own(struct agent *agent)
                 events_set_orders(agent->events, NULL, NULL, NULL);
         remote_exec_destroy(agent->remote_exec);
         watches_destroy(agent->watches);
-        asker_destroy(agent->asker);
+        http_client_destroy(agent->http_client);
         agent->remote_exec = NULL;
         agent->watches = NULL;
-        agent->asker = NULL;
+        agent->http_client = NULL;
 }

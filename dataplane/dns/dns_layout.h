@@ -28,7 +28,7 @@
 #define DNS_PAYLOAD_SHARED_GLUE 0x04u /* several blocks have one target */
 #define DNS_PAYLOAD_META_GLUE   0x08u /* metadata stands beside some block */
 #define DNS_PAYLOAD_MORE        0x10u /* struct dns_more_lists follows the lists */
-#define DNS_PAYLOAD_PAGED       0x20u /* the lists lie in pages, see dns_roster.h */
+#define DNS_PAYLOAD_PAGED       0x20u /* the lists lie in pages, see dns_paged_entry.h */
 
 /* Records of a list in one page. A list's offset leads to the addresses of its pages. */
 #define DNS_PAGE_RECORDS 32u

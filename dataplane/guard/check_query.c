@@ -23,7 +23,7 @@ static void answer_without_records(struct dns_message *message, unsigned rcode)
 {
         const unsigned flags = load_be16(message->data + 2) & (DNS_FLAG_RD | DNS_FLAG_CD);
 
-        envelope_empty(message);
+        edns_edit_empty(message);
         store_be16(message->data + 2, (uint16_t)(DNS_FLAG_QR | flags | (rcode & 15)));
         store_be32(message->data + message->length - DNS_OPT_LENGTH + DNS_OPT_RCODE,
                    rcode >> 4 << 24);
@@ -62,7 +62,7 @@ __attribute__((noinline)) static bool
 take_cookie(const struct guard *g, struct dns_message *message, struct flat_address client,
             enum dns_transport transport, struct guard_ticket *ticket)
 {
-        const struct envelope found = envelope_read(message);
+        const struct edns_edit found = edns_edit_read(message);
         const uint8_t *data = message->data;
         enum cookie_verdict verdict;
         unsigned option;
@@ -70,7 +70,7 @@ take_cookie(const struct guard *g, struct dns_message *message, struct flat_addr
         if (found.opt == 0 || data[found.opt + DNS_OPT_VERSION] != 0 ||
             (load_be16(data + 2) & (DNS_FLAG_QR | DNS_FLAG_OPCODE)) != 0)
                 return true;
-        option = envelope_find_option(message, found.opt, COOKIE_OPTION);
+        option = edns_edit_find_option(message, found.opt, COOKIE_OPTION);
         if (option == 0)
                 return true;
         verdict =
@@ -85,7 +85,7 @@ take_cookie(const struct guard *g, struct dns_message *message, struct flat_addr
                 ticket->network = proven_network(g->rules, ticket->network);
         }
         // A recursor is not to see it, nor to answer with its own.
-        envelope_remove_option(message, found.opt, option);
+        edns_edit_remove_option(message, found.opt, option);
         reserve_cookie(message, found.opt, transport, &ticket->cookie);
         if (found.question_end > DNS_HEADER_LENGTH)
                 return true;
@@ -185,9 +185,9 @@ static uint16_t usual_cookie_size(const struct dns_message *message)
         // The query has to fit the capacity that is left.
         if (message->length + COOKIE_ROOM > room)
                 return 0;
-        if (envelope_ends_with_option(message, COOKIE_OPTION, COOKIE_SIZE))
+        if (edns_edit_ends_with_option(message, COOKIE_OPTION, COOKIE_SIZE))
                 return COOKIE_SIZE;
-        return envelope_ends_with_option(message, COOKIE_OPTION, COOKIE_CLIENT_SIZE)
+        return edns_edit_ends_with_option(message, COOKIE_OPTION, COOKIE_CLIENT_SIZE)
                    ? COOKIE_CLIENT_SIZE
                    : 0;
 }

@@ -28,11 +28,11 @@ __attribute__((noinline)) static uint64_t hash_name(const struct guard_rules *ru
 __attribute__((noinline)) static void give_cookie(struct dns_message *message,
                                                   const struct guard_cookie *cookie)
 {
-        const unsigned opt = envelope_read(message).opt;
+        const unsigned opt = edns_edit_read(message).opt;
 
         message->sum_change = 0;
         if (opt != 0 && message->length + COOKIE_ROOM <= cookie->limit)
-                envelope_add_option(message, opt, COOKIE_OPTION, cookie->bytes, COOKIE_SIZE);
+                edns_edit_add_option(message, opt, COOKIE_OPTION, cookie->bytes, COOKIE_SIZE);
 }
 
 static bool slips(struct guard *g)
@@ -79,7 +79,7 @@ static bool restrain(struct guard *g, struct dns_message *message,
                 message->verdict = DNS_DROP_RESPONSE_RATE;
                 return false;
         }
-        envelope_empty(message);
+        edns_edit_empty(message);
         message->data[2] |= DNS_FLAG_TC >> 8;
         message->sum_change = 0;
         if (ticket->cookie.limit != 0)
@@ -109,11 +109,11 @@ static uint64_t sum_of_cookie(const struct dns_message *message, const uint8_t c
 // A recursor is not to see a query's cookie, nor to answer with its own.
 __attribute__((noinline)) static void strip_cookie(struct dns_message *query)
 {
-        const unsigned opt = envelope_read(query).opt;
-        const unsigned option = opt != 0 ? envelope_find_option(query, opt, COOKIE_OPTION) : 0;
+        const unsigned opt = edns_edit_read(query).opt;
+        const unsigned option = opt != 0 ? edns_edit_find_option(query, opt, COOKIE_OPTION) : 0;
 
         if (option != 0)
-                envelope_remove_option(query, opt, option);
+                edns_edit_remove_option(query, opt, option);
 }
 
 // returns  the answers that go to proven sources, and are released by that.
@@ -140,7 +140,7 @@ STAGE uint32_t give_cookies(struct dns_message messages[], const struct guard_ti
                 }
                 message->sum_change = checksum_fold(
                     checksum_add_word(sum_of_cookie(message, cookie->bytes), message->sum_change));
-                envelope_add_option(message, opt, COOKIE_OPTION, cookie->bytes, COOKIE_SIZE);
+                edns_edit_add_option(message, opt, COOKIE_OPTION, cookie->bytes, COOKIE_SIZE);
         }
         return proven;
 }

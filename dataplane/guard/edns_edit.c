@@ -10,14 +10,14 @@
 #define AT_ADDITIONALS 10u
 #define RECORD_FIELDS  10u // between a record's owner and its data
 
-struct envelope envelope_read(const struct dns_message *message)
+struct edns_edit edns_edit_read(const struct dns_message *message)
 {
         const uint8_t *data = message->data;
         const unsigned length = message->length, additionals = load_be16(data + AT_ADDITIONALS);
         unsigned records =
             additionals + load_be16(data + AT_ANSWERS) + load_be16(data + AT_AUTHORITIES);
         unsigned at = DNS_HEADER_LENGTH, last = 0;
-        struct envelope found = {0};
+        struct edns_edit found = {0};
 
         if (load_be16(data + AT_QUESTIONS) != 0) {
                 at = dns_name_skip(data, length, at);
@@ -45,7 +45,7 @@ static unsigned option_end(const struct dns_message *message, unsigned option)
         return option + DNS_OPTION_HEADER + load_be16(message->data + option + 2);
 }
 
-unsigned envelope_find_option(const struct dns_message *message, unsigned opt, uint16_t code)
+unsigned edns_edit_find_option(const struct dns_message *message, unsigned opt, uint16_t code)
 {
         for (unsigned at = opt + DNS_OPT_LENGTH; at + DNS_OPTION_HEADER <= message->length;
              at = option_end(message, at))
@@ -54,18 +54,18 @@ unsigned envelope_find_option(const struct dns_message *message, unsigned opt, u
         return 0;
 }
 
-void envelope_remove_option(struct dns_message *message, unsigned opt, unsigned option)
+void edns_edit_remove_option(struct dns_message *message, unsigned opt, unsigned option)
 {
         const unsigned end = option_end(message, option), rest = message->length - end;
 
         if (rest > 0)
                 memmove(message->data + option, message->data + end, rest);
-        envelope_end_options(message, opt, option + rest);
+        edns_edit_end_options(message, opt, option + rest);
 }
 
-void envelope_empty(struct dns_message *message)
+void edns_edit_empty(struct dns_message *message)
 {
-        const struct envelope found = envelope_read(message);
+        const struct edns_edit found = edns_edit_read(message);
         const unsigned end = found.question_end != 0 ? found.question_end : DNS_HEADER_LENGTH;
         uint8_t *data = message->data;
 
@@ -75,6 +75,6 @@ void envelope_empty(struct dns_message *message)
         message->length = (uint16_t)end;
         if (found.opt != 0) {
                 memmove(data + end, data + found.opt, DNS_OPT_LENGTH);
-                envelope_end_options(message, end, end + DNS_OPT_LENGTH);
+                edns_edit_end_options(message, end, end + DNS_OPT_LENGTH);
         }
 }

@@ -7,20 +7,20 @@
 #include "dataplane/dns/parse/dns_plain.h"
 
 /* Offsets in a message. */
-struct envelope {
+struct edns_edit {
         unsigned question_end; /* 0: broken, or more than one question */
         unsigned opt;          /* of a whole OPT record that ends the message; 0: none */
 };
 
 /** @message  at least a header. */
-struct envelope envelope_read(const struct dns_message *message);
+struct edns_edit edns_edit_read(const struct dns_message *message);
 
 /**
  * Whether a query with one question ends like an OPT record of version 0 whose only option has this
  * code and size. No name is walked, so these bytes may also be the data of something else.
  */
-static inline bool envelope_ends_with_option(const struct dns_message *message, uint16_t code,
-                                             uint16_t size)
+static inline bool edns_edit_ends_with_option(const struct dns_message *message, uint16_t code,
+                                              uint16_t size)
 {
         const unsigned length = DNS_OPT_LENGTH + DNS_OPTION_HEADER + size;
         const uint8_t *opt;
@@ -33,13 +33,13 @@ static inline bool envelope_ends_with_option(const struct dns_message *message, 
 }
 
 /** returns  the offset of the first option with this code, or 0. */
-unsigned envelope_find_option(const struct dns_message *message, unsigned opt, uint16_t code);
+unsigned edns_edit_find_option(const struct dns_message *message, unsigned opt, uint16_t code);
 
-/** Take out the option at an offset that envelope_find_option gave. */
-void envelope_remove_option(struct dns_message *message, unsigned opt, unsigned option);
+/** Take out the option at an offset that edns_edit_find_option gave. */
+void edns_edit_remove_option(struct dns_message *message, unsigned opt, unsigned option);
 
 /** Let the options, and the message, end at an offset. */
-static inline void envelope_end_options(struct dns_message *message, unsigned opt, unsigned end)
+static inline void edns_edit_end_options(struct dns_message *message, unsigned opt, unsigned end)
 {
         store_be16(message->data + opt + DNS_OPT_LENGTH - 2,
                    (uint16_t)(end - opt - DNS_OPT_LENGTH));
@@ -47,18 +47,18 @@ static inline void envelope_end_options(struct dns_message *message, unsigned op
 }
 
 /** Add an option, for which the message has room. */
-static inline void envelope_add_option(struct dns_message *message, unsigned opt, uint16_t code,
-                                       const uint8_t *data, uint16_t length)
+static inline void edns_edit_add_option(struct dns_message *message, unsigned opt, uint16_t code,
+                                        const uint8_t *data, uint16_t length)
 {
         uint8_t *to = message->data + message->length;
 
         store_be16(to, code);
         store_be16(to + 2, length);
         memcpy(to + DNS_OPTION_HEADER, data, length);
-        envelope_end_options(message, opt, message->length + DNS_OPTION_HEADER + length);
+        edns_edit_end_options(message, opt, message->length + DNS_OPTION_HEADER + length);
 }
 
 /** Leave only the header, the question and an OPT record without options. */
-void envelope_empty(struct dns_message *message);
+void edns_edit_empty(struct dns_message *message);
 
 #endif

@@ -1,7 +1,8 @@
 #ifndef LICTOR_GUARD_INTERNAL_H
 #define LICTOR_GUARD_INTERNAL_H
 
-/** What admit.c and release.c share. Sets of a burst's messages are bits of a word. */
+/** What check_query.c and check_response_rrl.c share. Sets of a burst's messages are bits of a
+ * word. */
 
 #include "dataplane/guard/edns_edit.h"
 #include "dataplane/guard/guard.h"

@@ -46,7 +46,7 @@ static int bind_one(struct beat_sockets *sockets, struct sockaddr_storage addres
         int inherited, fd;
 
         *field = htons(*port);
-        inherited = heritage_take_socket(SOCK_DGRAM, &address);
+        inherited = fd_store_take_socket(SOCK_DGRAM, &address);
         fd = inherited >= 0
                  ? inherited
                  : socket(address.ss_family, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
@@ -60,7 +60,7 @@ static int bind_one(struct beat_sockets *sockets, struct sockaddr_storage addres
         if ((inherited < 0 && bind(fd, (struct sockaddr *)&address, length) < 0) ||
             getsockname(fd, (struct sockaddr *)&address, &length) < 0)
                 return -errno;
-        heritage_offer_socket(fd);
+        fd_store_offer_socket(fd);
         *port = ntohs(*field);
         return 0;
 }

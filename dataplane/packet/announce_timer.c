@@ -9,47 +9,47 @@
 #define CONTEST_MS         (3u * DEFENCE_INTERVAL_MS)
 #define REOPEN_INTERVAL_MS 1000u
 
-void presence_postpone(struct presence *p, uint64_t now_ms)
+void announce_timer_postpone(struct announce_timer *p, uint64_t now_ms)
 {
         p->reopen_ms = now_ms + REOPEN_INTERVAL_MS;
 }
 
-bool presence_is_contested(const struct presence *p, uint64_t now_ms)
+bool announce_timer_is_contested(const struct announce_timer *p, uint64_t now_ms)
 {
         return now_ms < p->contested_ms;
 }
 
-static void change_link(struct presence *p, uint64_t now_ms, enum presence_link link)
+static void change_link(struct announce_timer *p, uint64_t now_ms, enum announce_link link)
 {
-        if (p->link == PRESENCE_UP)
+        if (p->link == ANNOUNCE_TIMER_UP)
                 p->losses++;
-        if (link == PRESENCE_UP) {
+        if (link == ANNOUNCE_TIMER_UP) {
                 p->announcements_left = ANNOUNCEMENT_COUNT;
                 p->announce_ms = now_ms;
         }
         p->link = link;
 }
 
-enum presence_action presence_step(struct presence *p, uint64_t now_ms, enum presence_link link,
-                                   bool is_contested)
+enum announce_action announce_timer_step(struct announce_timer *p, uint64_t now_ms,
+                                         enum announce_link link, bool is_contested)
 {
         if (link != p->link)
                 change_link(p, now_ms, link);
         if (is_contested)
                 p->contested_ms = now_ms + CONTEST_MS;
-        if (link == PRESENCE_GONE && now_ms >= p->reopen_ms)
-                return PRESENCE_REOPEN;
-        if (link != PRESENCE_UP || now_ms < p->announce_ms ||
-            (p->announcements_left == 0 && !presence_is_contested(p, now_ms)))
-                return PRESENCE_REST;
+        if (link == ANNOUNCE_TIMER_GONE && now_ms >= p->reopen_ms)
+                return ANNOUNCE_TIMER_REOPEN;
+        if (link != ANNOUNCE_TIMER_UP || now_ms < p->announce_ms ||
+            (p->announcements_left == 0 && !announce_timer_is_contested(p, now_ms)))
+                return ANNOUNCE_TIMER_REST;
         if (p->announcements_left > 0)
                 p->announcements_left--;
         p->announce_ms =
             now_ms + (p->announcements_left > 0 ? ANNOUNCEMENT_INTERVAL_MS : DEFENCE_INTERVAL_MS);
-        return PRESENCE_ANNOUNCE;
+        return ANNOUNCE_TIMER_ANNOUNCE;
 }
 
-void presence_renew(struct presence *p)
+void announce_timer_renew(struct announce_timer *p)
 {
         p->announcements_left = ANNOUNCEMENT_COUNT;
         p->announce_ms = 0;

@@ -12,17 +12,17 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-enum presence_link {
-        PRESENCE_DOWN, /* may come up by itself */
-        PRESENCE_UP,
-        PRESENCE_GONE, /* for good, unless the device is opened anew */
+enum announce_link {
+        ANNOUNCE_TIMER_DOWN, /* may come up by itself */
+        ANNOUNCE_TIMER_UP,
+        ANNOUNCE_TIMER_GONE, /* for good, unless the device is opened anew */
 };
 
-enum presence_action { PRESENCE_REST, PRESENCE_ANNOUNCE, PRESENCE_REOPEN };
+enum announce_action { ANNOUNCE_TIMER_REST, ANNOUNCE_TIMER_ANNOUNCE, ANNOUNCE_TIMER_REOPEN };
 
 /* All zero before the first step. */
-struct presence {
-        enum presence_link link;
+struct announce_timer {
+        enum announce_link link;
         unsigned announcements_left;
         uint64_t announce_ms;  /* not before */
         uint64_t reopen_ms;    /* not before: the last try failed */
@@ -34,16 +34,16 @@ struct presence {
  * Take note of the link and say what is to be done about it now.
  * @is_contested  another station claimed an address since the last step.
  */
-enum presence_action presence_step(struct presence *p, uint64_t now_ms, enum presence_link link,
-                                   bool is_contested);
+enum announce_action announce_timer_step(struct announce_timer *p, uint64_t now_ms,
+                                         enum announce_link link, bool is_contested);
 
 /** The device could not be opened: let it rest before the next try. */
-void presence_postpone(struct presence *p, uint64_t now_ms);
+void announce_timer_postpone(struct announce_timer *p, uint64_t now_ms);
 
 /** Whether another station has lately claimed an address. */
-bool presence_is_contested(const struct presence *p, uint64_t now_ms);
+bool announce_timer_is_contested(const struct announce_timer *p, uint64_t now_ms);
 
 /** Announce as if the link had just come up: addresses have changed, or the way to them. */
-void presence_renew(struct presence *p);
+void announce_timer_renew(struct announce_timer *p);
 
 #endif

@@ -294,31 +294,31 @@ void plane_discard(struct lictor_dataplane *dp, struct svc_entry *take_entry)
         svc_table_discard(dp->table, take_entry);
 }
 
-int plane_roster_create(struct lictor_dataplane *dp, const struct lictor_service *service,
-                        struct dns_roster **out)
+int plane_paged_entry_create(struct lictor_dataplane *dp, const struct lictor_service *service,
+                             struct dns_paged_entry **out)
 {
-        return dns_roster_create(dp->table, writers_zone(dp)->zone, service, out);
+        return dns_paged_entry_create(dp->table, writers_zone(dp)->zone, service, out);
 }
 
-void plane_roster_destroy(struct dns_roster *take_roster)
+void plane_paged_entry_destroy(struct dns_paged_entry *take_paged_entry)
 {
-        dns_roster_destroy(take_roster);
+        dns_paged_entry_destroy(take_paged_entry);
 }
 
-int plane_roster_add(struct lictor_dataplane *dp, struct dns_roster *roster,
-                     struct dns_member *member)
+int plane_paged_entry_add(struct lictor_dataplane *dp, struct dns_paged_entry *paged_entry,
+                          struct dns_member *member)
 {
-        return dns_roster_add(roster, writers_zone(dp)->zone, member);
+        return dns_paged_entry_add(paged_entry, writers_zone(dp)->zone, member);
 }
 
-void plane_roster_remove(struct dns_roster *roster, struct dns_member *member)
+void plane_paged_entry_remove(struct dns_paged_entry *paged_entry, struct dns_member *member)
 {
-        dns_roster_remove(roster, member);
+        dns_paged_entry_remove(paged_entry, member);
 }
 
-int plane_roster_publish(struct lictor_dataplane *dp, struct dns_roster *roster)
+int plane_paged_entry_publish(struct lictor_dataplane *dp, struct dns_paged_entry *paged_entry)
 {
-        return dns_roster_publish(roster, writers_zone(dp)->zone);
+        return dns_paged_entry_publish(paged_entry, writers_zone(dp)->zone);
 }
 
 int lictor_reverse_set(struct lictor_dataplane *dp, const struct lictor_address *address,

@@ -34,16 +34,16 @@ struct svc_entry *plane_compile_node(struct lictor_dataplane *dp, const struct l
 void plane_discard(struct lictor_dataplane *dp, struct svc_entry *take_entry);
 
 /**
- * The entry of a large service, changed one instance at a time; as the functions of dns_roster.h,
- * which say what they promise.
+ * The entry of a large service, changed one instance at a time; as the functions of
+ * dns_paged_entry.h, which say what they promise.
  */
-int plane_roster_create(struct lictor_dataplane *dp, const struct lictor_service *service,
-                        struct dns_roster **out);
-void plane_roster_destroy(struct dns_roster *take_roster);
-int plane_roster_add(struct lictor_dataplane *dp, struct dns_roster *roster,
-                     struct dns_member *member);
-void plane_roster_remove(struct dns_roster *roster, struct dns_member *member);
-int plane_roster_publish(struct lictor_dataplane *dp, struct dns_roster *roster);
+int plane_paged_entry_create(struct lictor_dataplane *dp, const struct lictor_service *service,
+                             struct dns_paged_entry **out);
+void plane_paged_entry_destroy(struct dns_paged_entry *take_paged_entry);
+int plane_paged_entry_add(struct lictor_dataplane *dp, struct dns_paged_entry *paged_entry,
+                          struct dns_member *member);
+void plane_paged_entry_remove(struct dns_paged_entry *paged_entry, struct dns_member *member);
+int plane_paged_entry_publish(struct lictor_dataplane *dp, struct dns_paged_entry *paged_entry);
 
 #define PLANE_PEERS_MAX 16u
 

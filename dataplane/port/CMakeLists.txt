@@ -14,7 +14,7 @@ if(LICTOR_LINK_ALL)
   target_sources(dp_port PRIVATE kernel/nftables_linked.c)
 else()
   target_sources(dp_port PRIVATE kernel/nftables_dlopen.c)
-  lictor_late_library(kernel/nftables_dlopen.c NFTABLES LATE_NFTABLES)
+  lictor_dlopen_library(kernel/nftables_dlopen.c NFTABLES DLOPEN_NFTABLES)
 endif()
 
 # Only these files and the embeddable responder see DPDK's headers and flags.

@@ -100,24 +100,24 @@ static bool makes_up_mac(const char *device)
                 (device_has_driver(device, "memif") || device_has_driver(device, "virtio_user")));
 }
 
-static void give_mac(void *owner, const struct heritage_sink *sink)
+static void give_mac(void *owner, const struct fd_store_sink *sink)
 {
         const struct dpdk_port *p = owner;
 
-        heritage_give(sink, p->random_mac.name, p->host.mac, sizeof(p->host.mac), -1);
+        fd_store_give(sink, p->random_mac.name, p->host.mac, sizeof(p->host.mac), -1);
 }
 
 // Neighbours know a port by its MAC, so an upgrade keeps one that was made up.
 static const uint8_t *inherit_mac(struct dpdk_port *p, const char *device, uint8_t mac[6])
 {
         static const struct handover_operations operations = {.describe = give_mac};
-        struct heritage_item item;
+        struct fd_store_item item;
 
         if (!makes_up_mac(device))
                 return NULL;
         snprintf(p->random_mac.name, sizeof(p->random_mac.name), "mac %s", p->status.name);
         handover_enlist(&p->random_mac, &operations, p);
-        return heritage_take(p->random_mac.name, &item) ? memcpy(mac, item.bytes, 6) : NULL;
+        return fd_store_take(p->random_mac.name, &item) ? memcpy(mac, item.bytes, 6) : NULL;
 }
 
 static int open_wire(struct dpdk_port *p, const struct runtime_port_config *config,
@@ -230,12 +230,12 @@ struct port_queue *dpdk_port_queue(const struct dpdk_port *port, unsigned index)
                                    : ethdev_port_queue(port->wire, index);
 }
 
-enum presence_link dpdk_port_link(const struct dpdk_port *port)
+enum announce_link dpdk_port_link(const struct dpdk_port *port)
 {
         if (port->vhost != NULL)
-                return vhost_port_has_peer(port->vhost) ? PRESENCE_UP : PRESENCE_DOWN;
+                return vhost_port_has_peer(port->vhost) ? ANNOUNCE_TIMER_UP : ANNOUNCE_TIMER_DOWN;
         if (port->memif != NULL)
-                return memif_port_has_peer(port->memif) ? PRESENCE_UP : PRESENCE_DOWN;
+                return memif_port_has_peer(port->memif) ? ANNOUNCE_TIMER_UP : ANNOUNCE_TIMER_DOWN;
         return ethdev_port_link(port->wire);
 }
 
@@ -254,5 +254,5 @@ void dpdk_port_change(struct dpdk_port *port, struct network_set *take_set)
         port->must_guard |= memcmp(&own, &take_set->states[0].network, sizeof(own)) != 0;
         port->kernel_presence.reopen_ms = 0;
         port->unannounced = 0;
-        presence_renew(&port->presence);
+        announce_timer_renew(&port->announce_timer);
 }

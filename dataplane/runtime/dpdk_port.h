@@ -31,8 +31,8 @@ struct dpdk_port {
         struct frame_host host; /* what its networks have in common: no addresses */
         struct networks networks;
 
-        struct presence presence; /* this and the rest is the keeper's */
-        struct presence kernel_presence;
+        struct announce_timer announce_timer; /* this and the rest is the keeper's */
+        struct announce_timer kernel_presence;
         bool is_claimed;      /* an address, by another station, since it was last looked at */
         unsigned unannounced; /* networks, which wait until the worker has time */
         bool must_guard;      /* anew, for other addresses or members */
@@ -55,7 +55,7 @@ void dpdk_port_close(struct dpdk_port *take_port);
 /** Borrowed until the port is closed. @index  below its queue_count. */
 struct port_queue *dpdk_port_queue(const struct dpdk_port *port, unsigned index);
 
-enum presence_link dpdk_port_link(const struct dpdk_port *port);
+enum announce_link dpdk_port_link(const struct dpdk_port *port);
 
 /** The contract of ethdev_port_reopen. */
 int dpdk_port_reopen(struct dpdk_port *port, const struct port_error *error);

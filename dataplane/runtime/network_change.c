@@ -53,27 +53,27 @@ void network_change_finish(struct runtime *rt, struct network_change *take_chang
 
         if (take_change == NULL)
                 return;
-        if (rt == NULL || !rt->keeper.is_running) {
+        if (rt == NULL || !rt->port_recovery.is_running) {
                 destroy(take_change);
                 return;
         }
         take_change->must_apply = must_apply;
-        pthread_mutex_lock(&rt->keeper.lock);
-        for (end = &rt->keeper.changes; *end != NULL; end = &(*end)->next)
+        pthread_mutex_lock(&rt->port_recovery.lock);
+        for (end = &rt->port_recovery.changes; *end != NULL; end = &(*end)->next)
                 ;
         *end = take_change;
-        pthread_cond_signal(&rt->keeper.wake);
-        pthread_mutex_unlock(&rt->keeper.lock);
+        pthread_cond_signal(&rt->port_recovery.wake);
+        pthread_mutex_unlock(&rt->port_recovery.lock);
 }
 
 void network_changes_run(struct runtime *rt)
 {
         struct network_change *change, *next;
 
-        pthread_mutex_lock(&rt->keeper.lock);
-        change = rt->keeper.changes;
-        rt->keeper.changes = NULL;
-        pthread_mutex_unlock(&rt->keeper.lock);
+        pthread_mutex_lock(&rt->port_recovery.lock);
+        change = rt->port_recovery.changes;
+        rt->port_recovery.changes = NULL;
+        pthread_mutex_unlock(&rt->port_recovery.lock);
         for (; change != NULL; change = next) {
                 for (unsigned i = 0; i < rt->port_count && change->must_apply; i++) {
                         if (change->sets[i] != NULL)

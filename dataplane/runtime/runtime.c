@@ -119,7 +119,7 @@ void runtime_stop(struct runtime *take_rt)
         if (rt == NULL)
                 return;
         handover_delist(&rt->cookie_secret);
-        is_released = runtime_keeper_stop(rt);
+        is_released = runtime_port_recovery_stop(rt);
         runtime_threads_stop(rt);
         runtime_captures_detach(rt);
         // Descriptors that a driver still holds are closed by the end of the process.
@@ -129,7 +129,7 @@ void runtime_stop(struct runtime *take_rt)
         runtime_xdp_close(rt);
         runtime_dpdk_close(rt);
         // A successor polls on them now.
-        if (!heritage_is_shared())
+        if (!fd_store_is_shared())
                 runtime_restore_cpus(rt);
         close(rt->slow_fd);
         free(rt->guard_rules);
@@ -163,7 +163,7 @@ static int open_everything(struct runtime *rt, const struct runtime_config *conf
         ret = handover_adopt(error);
         if (ret == 0)
                 ret = runtime_threads_start(rt, error);
-        return ret == 0 && rt->port_count > 0 ? runtime_keeper_start(rt, error) : ret;
+        return ret == 0 && rt->port_count > 0 ? runtime_port_recovery_start(rt, error) : ret;
 }
 
 int runtime_start(const struct runtime_config *config, struct lictor_dataplane *dp,

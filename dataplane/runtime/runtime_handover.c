@@ -34,20 +34,20 @@ const char *runtime_iova_mode(const struct runtime *rt)
         return eal_iova_mode();
 }
 
-static void give_cookie_secret(void *owner, const struct heritage_sink *sink)
+static void give_cookie_secret(void *owner, const struct fd_store_sink *sink)
 {
         const struct runtime *rt = owner;
 
-        heritage_give(sink, rt->cookie_secret.name, rt->guard_seed.secret, GUARD_SECRET_SIZE, -1);
+        fd_store_give(sink, rt->cookie_secret.name, rt->guard_seed.secret, GUARD_SECRET_SIZE, -1);
 }
 
 void runtime_inherit_cookie_secret(struct runtime *rt)
 {
         static const struct handover_operations operations = {.describe = give_cookie_secret};
-        struct heritage_item item;
+        struct fd_store_item item;
 
         rt->cookie_secret = (struct handover_device){.name = "cookie secret"};
-        if (heritage_take(rt->cookie_secret.name, &item) && item.length == GUARD_SECRET_SIZE)
+        if (fd_store_take(rt->cookie_secret.name, &item) && item.length == GUARD_SECRET_SIZE)
                 memcpy(rt->guard_seed.secret, item.bytes, GUARD_SECRET_SIZE);
         handover_enlist(&rt->cookie_secret, &operations, rt);
 }
@@ -79,11 +79,12 @@ void runtime_pause_lcores(struct runtime *rt, bool is_paused)
         TSAN_ACQUIRE(SVC_READER_SYNC);
 }
 
-int runtime_yield(struct runtime *rt, const char *name, const struct heritage_sink *sink)
+int runtime_yield(struct runtime *rt, const char *name, const struct fd_store_sink *sink)
 {
-        if (!runtime_keeper_stop(rt))
+        if (!runtime_port_recovery_stop(rt))
                 return -EBUSY;
-        rt->keeper.is_running = rt->keeper.must_stop = rt->keeper.has_ended = false;
+        rt->port_recovery.is_running = rt->port_recovery.must_stop = rt->port_recovery.has_ended =
+            false;
         if (*name == '\0')
                 runtime_pause_lcores(rt, true);
         handover_yield(name, sink);
@@ -97,8 +98,8 @@ void runtime_resume(struct runtime *rt)
         handover_resume();
         runtime_pause_lcores(rt, false);
         // Without a keeper the open ports still serve, and the next successor brings one.
-        if (rt->port_count > 0 && !rt->keeper.is_running)
-                (void)runtime_keeper_start(rt, &(struct port_error){text, sizeof(text)});
+        if (rt->port_count > 0 && !rt->port_recovery.is_running)
+                (void)runtime_port_recovery_start(rt, &(struct port_error){text, sizeof(text)});
 }
 
 static void interrupt(int number)

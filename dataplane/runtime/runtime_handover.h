@@ -23,7 +23,7 @@ void runtime_drop_handlers(struct runtime *rt);
 void runtime_pause_lcores(struct runtime *rt, bool is_paused);
 
 /** Stop the keeper, then handover_yield(). returns  0, or -EBUSY when a driver hangs. */
-int runtime_yield(struct runtime *rt, const char *name, const struct heritage_sink *sink);
+int runtime_yield(struct runtime *rt, const char *name, const struct fd_store_sink *sink);
 /** Undo all yields. */
 void runtime_resume(struct runtime *rt);
 

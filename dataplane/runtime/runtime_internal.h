@@ -39,7 +39,7 @@ struct runtime_worker {
 struct dpdk_port;
 
 /* The thread that looks after ports: it may wait for devices, as the control thread must not. */
-struct runtime_keeper {
+struct runtime_port_recovery {
         pthread_t thread;
         bool is_running;
         pthread_mutex_t lock; /* of what follows and of the ports' status */
@@ -68,7 +68,7 @@ struct runtime {
         struct runtime_xdp xdp;
         unsigned port_count;
         struct dpdk_port *ports[RUNTIME_PORT_MAX];
-        struct runtime_keeper keeper;
+        struct runtime_port_recovery port_recovery;
         struct guard_seed guard_seed;
         struct handover_device cookie_secret;
         struct guard_rules *guard_rules; /* NULL: no guard */
@@ -105,10 +105,10 @@ int runtime_xdp_open(struct runtime *rt, const struct runtime_config *config,
 void runtime_xdp_close(struct runtime *rt);
 
 /** Look after the ports from now on: announce addresses, open anew what went away. */
-int runtime_keeper_start(struct runtime *rt, const struct port_error *error);
+int runtime_port_recovery_start(struct runtime *rt, const struct port_error *error);
 
 /** returns  false when a driver does not return from a port, which then must be left alone. */
-bool runtime_keeper_stop(struct runtime *rt);
+bool runtime_port_recovery_stop(struct runtime *rt);
 
 /** Leave open captures to their owners. context  no worker runs. */
 void runtime_captures_detach(struct runtime *rt);

@@ -35,11 +35,11 @@ static void note_claim(struct runtime *rt, const struct worker_claim *claim)
                 if (&p->host != claim->host)
                         continue;
                 p->is_claimed = true;
-                pthread_mutex_lock(&rt->keeper.lock);
+                pthread_mutex_lock(&rt->port_recovery.lock);
                 snprintf(p->status.claim, sizeof(p->status.claim),
                          "address=%s mac=%02x:%02x:%02x:%02x:%02x:%02x", address, mac[0], mac[1],
                          mac[2], mac[3], mac[4], mac[5]);
-                pthread_mutex_unlock(&rt->keeper.lock);
+                pthread_mutex_unlock(&rt->port_recovery.lock);
         }
 }
 
@@ -62,11 +62,11 @@ static void note_reopening(struct runtime *rt, struct dpdk_port *p, int code, co
         if (code == -EAGAIN)
                 return;
         p->failures = code < 0 ? p->failures + 1 : 0;
-        pthread_mutex_lock(&rt->keeper.lock);
+        pthread_mutex_lock(&rt->port_recovery.lock);
         snprintf(p->status.problem, sizeof(p->status.problem), "%s",
                  p->failures >= FAILURES_UNTIL_TOLD ? text : "");
         *count += code >= 0;
-        pthread_mutex_unlock(&rt->keeper.lock);
+        pthread_mutex_unlock(&rt->port_recovery.lock);
 }
 
 // Switches have to learn by which member the port is reached now.
@@ -76,11 +76,11 @@ static void keep_members(struct runtime *rt, struct dpdk_port *p)
 
         if (active == p->status.active_members)
                 return;
-        presence_renew(&p->presence);
+        announce_timer_renew(&p->announce_timer);
         p->must_guard = true;
-        pthread_mutex_lock(&rt->keeper.lock);
+        pthread_mutex_lock(&rt->port_recovery.lock);
         p->status.active_members = active;
-        pthread_mutex_unlock(&rt->keeper.lock);
+        pthread_mutex_unlock(&rt->port_recovery.lock);
 }
 
 static void keep_wire(struct runtime *rt, struct dpdk_port *p)
@@ -90,32 +90,33 @@ static void keep_wire(struct runtime *rt, struct dpdk_port *p)
         uint64_t now_ms = monotonic_ms();
         int ret;
 
-        switch (presence_step(&p->presence, now_ms, dpdk_port_link(p), p->is_claimed)) {
-        case PRESENCE_ANNOUNCE:
+        switch (announce_timer_step(&p->announce_timer, now_ms, dpdk_port_link(p), p->is_claimed)) {
+        case ANNOUNCE_TIMER_ANNOUNCE:
                 if (p->wire == NULL || ethdev_port_has_neighbours(p->wire))
                         p->unannounced = p->networks.set->count;
                 break;
-        case PRESENCE_REOPEN:
+        case ANNOUNCE_TIMER_REOPEN:
                 ret = dpdk_port_reopen(p, &error);
                 if (ret < 0 && ret != -EAGAIN)
-                        presence_postpone(&p->presence, monotonic_ms());
+                        announce_timer_postpone(&p->announce_timer, monotonic_ms());
                 note_reopening(rt, p, ret, text, &p->status.reopened);
                 break;
-        case PRESENCE_REST:
+        case ANNOUNCE_TIMER_REST:
                 break;
         }
         p->is_claimed = false;
-        pthread_mutex_lock(&rt->keeper.lock);
-        p->status.is_up = p->presence.link == PRESENCE_UP;
-        p->status.is_contested = presence_is_contested(&p->presence, now_ms);
-        p->status.losses = p->presence.losses;
-        pthread_mutex_unlock(&rt->keeper.lock);
+        pthread_mutex_lock(&rt->port_recovery.lock);
+        p->status.is_up = p->announce_timer.link == ANNOUNCE_TIMER_UP;
+        p->status.is_contested = announce_timer_is_contested(&p->announce_timer, now_ms);
+        p->status.losses = p->announce_timer.losses;
+        pthread_mutex_unlock(&rt->port_recovery.lock);
 }
 
 // returns  how many interfaces were made anew, or a negative errno.
 static int complete_kernel(struct dpdk_port *p, const struct port_error *error)
 {
-        const bool is_gone = p->kernel != NULL && ethdev_port_link(p->kernel) == PRESENCE_GONE;
+        const bool is_gone =
+            p->kernel != NULL && ethdev_port_link(p->kernel) == ANNOUNCE_TIMER_GONE;
         int ret = is_gone ? ethdev_port_reopen(p->kernel, error) : 0;
 
         if (is_gone)
@@ -144,7 +145,7 @@ static void keep_networks(struct runtime *rt, struct dpdk_port *p)
                 return;
         p->is_kernel_incomplete = ret < 0;
         if (ret < 0)
-                presence_postpone(&p->kernel_presence, monotonic_ms());
+                announce_timer_postpone(&p->kernel_presence, monotonic_ms());
         note_reopening(rt, p, ret, text, &p->status.kernel_reopened);
 }
 
@@ -183,7 +184,7 @@ static struct timespec after_ms(long ms)
 static void *keep(void *argument)
 {
         struct runtime *rt = argument;
-        struct runtime_keeper *k = &rt->keeper;
+        struct runtime_port_recovery *k = &rt->port_recovery;
 
         pthread_mutex_lock(&k->lock);
         while (!k->must_stop || k->changes != NULL) {
@@ -201,9 +202,9 @@ static void *keep(void *argument)
         return NULL;
 }
 
-int runtime_keeper_start(struct runtime *rt, const struct port_error *error)
+int runtime_port_recovery_start(struct runtime *rt, const struct port_error *error)
 {
-        struct runtime_keeper *k = &rt->keeper;
+        struct runtime_port_recovery *k = &rt->port_recovery;
         pthread_condattr_t monotonic;
         int ret;
 
@@ -220,9 +221,9 @@ int runtime_keeper_start(struct runtime *rt, const struct port_error *error)
         return 0;
 }
 
-bool runtime_keeper_stop(struct runtime *rt)
+bool runtime_port_recovery_stop(struct runtime *rt)
 {
-        struct runtime_keeper *k = &rt->keeper;
+        struct runtime_port_recovery *k = &rt->port_recovery;
         const struct timespec deadline = after_ms(STOP_TIMEOUT_MS);
         bool has_ended;
 
@@ -240,10 +241,10 @@ bool runtime_keeper_stop(struct runtime *rt)
 
 bool runtime_port_status(struct runtime *rt, size_t index, struct runtime_port_status *out)
 {
-        if (index >= rt->port_count || !rt->keeper.is_running)
+        if (index >= rt->port_count || !rt->port_recovery.is_running)
                 return false;
-        pthread_mutex_lock(&rt->keeper.lock);
+        pthread_mutex_lock(&rt->port_recovery.lock);
         *out = rt->ports[index]->status;
-        pthread_mutex_unlock(&rt->keeper.lock);
+        pthread_mutex_unlock(&rt->port_recovery.lock);
         return true;
 }

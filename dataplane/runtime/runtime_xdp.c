@@ -83,7 +83,7 @@ static void choose_sockets(struct runtime_xdp *xdp, const char *reason)
         xdp->choice_count = 1;
 }
 
-static void describe(void *owner, const struct heritage_sink *sink)
+static void describe(void *owner, const struct fd_store_sink *sink)
 {
         const struct runtime *rt = owner;
 
@@ -118,7 +118,7 @@ static void release(void *owner)
 }
 
 // The successor has another driver.
-static void yield(void *owner, const struct heritage_sink *sink)
+static void yield(void *owner, const struct fd_store_sink *sink)
 {
         (void)sink;
         release(owner);

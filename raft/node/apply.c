@@ -74,9 +74,9 @@ int raft_node_propose(struct raft_node *node, const void *bytes, size_t length, 
                 return -EDQUOT;
         if (is_backed_up(node))
                 return -EBUSY;
-        ret = room_take(node, length, 1);
+        ret = disk_space_take(node, length, 1);
         if (ret == -ENOSPC)
-                return room_hand_over(node);
+                return disk_space_hand_over(node);
         if (ret == 0)
                 ret = proposal_reserve(&node->proposals);
         if (ret != 0)

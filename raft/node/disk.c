@@ -42,8 +42,8 @@ static void clear(struct disk_job *job)
         job->begins_rejoining = false;
         job->ends_rejoining = false;
         job->make_room = false;
-        job->seek_room = false;
-        job->wants_room = false;
+        job->seek_space = false;
+        job->wants_space = false;
         job->entry_bytes = 0;
         job->result = 0;
 }
@@ -194,12 +194,12 @@ static void write_job(struct storage *storage, struct disk_job *job)
                 ret = storage_trim(storage, job->trim_to);
         if (ret == 0 && job->cluster_id != 0)
                 ret = storage_join(storage, job->cluster_id);
-        if (ret == 0 && (job->make_room || storage_needs_room(storage)))
-                storage_make_room(storage);
-        if (ret == 0 && job->seek_room)
-                storage_seek_room(storage);
-        job->room = storage_room(storage);
-        job->wants_room = !job->make_room && storage_wants_room(storage);
+        if (ret == 0 && (job->make_room || storage_needs_space(storage)))
+                storage_make_space(storage);
+        if (ret == 0 && job->seek_space)
+                storage_seek_space(storage);
+        job->room = storage_space(storage);
+        job->wants_space = !job->make_room && storage_wants_space(storage);
         job->bytes_written = storage_bytes_written(storage);
         job->result = ret;
 }
@@ -224,20 +224,20 @@ static void job_done(struct raft_node *node, struct disk_job *job)
         if (needs_disk(job)) {
                 node->metrics.write_jobs++;
                 node->metrics.disk_bytes_written = job->bytes_written;
-                room_update(node, job->room);
+                disk_space_update(node, job->room);
         }
         if (job->has_hard_state || job->entries.count > 0)
                 latency_add(&node->metrics.sync, job->duration_us);
         for (size_t i = 0; i < job->message_count; i++) {
                 if (job->messages[i].type == RAFT_APPEND_RESPONSE)
-                        job->messages[i].disk_full = room_is_short(node);
+                        job->messages[i].disk_full = disk_space_is_short(node);
                 node_send(node, &job->messages[i]);
         }
         if (job->batch != 0)
                 raft_durable(node->raft, job->batch);
         for (const struct node_chunk *c = job->chunks; c != NULL; c = c->next)
                 snapshots_chunk_written(node, c);
-        if (job->wants_room && node->room == UINT64_MAX && !needs_disk(filling(node)))
+        if (job->wants_space && node->room == UINT64_MAX && !needs_disk(filling(node)))
                 filling(node)->make_room = true;
         clear(job);
         node_wake(node);

@@ -12,7 +12,7 @@
 #define LEADER_KEEP                                                                                \
         (64u << 10) // so that followers, whose files end elsewhere, rarely lack room first
 
-int room_take(struct raft_node *node, uint64_t bytes, size_t count)
+int disk_space_take(struct raft_node *node, uint64_t bytes, size_t count)
 {
         uint64_t wanted = bytes + count * WAL_ENTRY_OVERHEAD, kept = 0;
         uint64_t queued =
@@ -38,7 +38,7 @@ int room_take(struct raft_node *node, uint64_t bytes, size_t count)
 
 // Entries that do not fit are as good as lost: the leader sends them again, at the pace of its
 // election timeout, while heartbeats and votes go on.
-bool room_admit(struct raft_node *node, const struct raft_message *message)
+bool disk_space_admit(struct raft_node *node, const struct raft_message *message)
 {
         const struct raft_entry *last;
         struct raft_status status;
@@ -55,7 +55,7 @@ bool room_admit(struct raft_node *node, const struct raft_message *message)
                 return true;
         for (unsigned i = 0; i < message->entry_count; i++)
                 bytes += message->entries[i].data != NULL ? message->entries[i].data->length : 0;
-        ret = room_take(node, bytes, message->entry_count);
+        ret = disk_space_take(node, bytes, message->entry_count);
         last = &message->entries[message->entry_count - 1];
         // Repeated entries and those of a deposed leader hold nothing up.
         if (ret == -ENOSPC && message->term >= status.hard_state.term &&
@@ -66,7 +66,7 @@ bool room_admit(struct raft_node *node, const struct raft_message *message)
         return ret == 0;
 }
 
-bool room_is_short(const struct raft_node *node)
+bool disk_space_is_short(const struct raft_node *node)
 {
         struct raft_status status;
 
@@ -97,7 +97,7 @@ static bool is_majority_full(const struct raft_node *node)
         return able <= voters / 2;
 }
 
-void room_watch_followers(struct raft_node *node, const struct raft_status *status)
+void disk_space_watch_followers(struct raft_node *node, const struct raft_status *status)
 {
         if (is_majority_full(node) == node->majority_full)
                 return;
@@ -112,7 +112,7 @@ void room_watch_followers(struct raft_node *node, const struct raft_status *stat
         }
 }
 
-int room_hand_over(struct raft_node *node)
+int disk_space_hand_over(struct raft_node *node)
 {
         uint64_t now_ms = node_now_ms();
         raft_server_id to;
@@ -129,20 +129,20 @@ int room_hand_over(struct raft_node *node)
         return -EBUSY;
 }
 
-void room_seek(struct raft_node *node)
+void disk_space_seek(struct raft_node *node)
 {
         uint64_t now_ms = node_now_ms();
 
         // What is reserved for a moment, to see whether there is room, a snapshot might lack.
-        if (node->room == UINT64_MAX || now_ms < node->seek_room_ms || snapshots_writing(node))
+        if (node->room == UINT64_MAX || now_ms < node->seek_space_ms || snapshots_writing(node))
                 return;
-        node->seek_room_ms = now_ms + SEEK_MS;
+        node->seek_space_ms = now_ms + SEEK_MS;
         node->disk_jobs[node->disk_filling].make_room = true;
-        node->disk_jobs[node->disk_filling].seek_room = node->has_refused;
+        node->disk_jobs[node->disk_filling].seek_space = node->has_refused;
         node->has_refused = false;
 }
 
-void room_update(struct raft_node *node, uint64_t room)
+void disk_space_update(struct raft_node *node, uint64_t room)
 {
         if (room == UINT64_MAX && node->room != UINT64_MAX) {
                 node_log(node, RAFT_LOG_INFO, "there is room on the disk again");

@@ -158,7 +158,7 @@ static void pump(struct raft_node *node)
         node->dirty = false;
         if (node->tick_due)
                 raft_tick(node->raft, node_now_ms());
-        room_seek(node);
+        disk_space_seek(node);
         for (unsigned round = 0; round < COLLECT_ROUNDS && worked && !more && !node->failed;
              round++) {
                 if (take_effects(node, &worked) != 0) {

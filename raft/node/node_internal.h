@@ -51,9 +51,9 @@ struct disk_job {
         bool begins_rejoining; /* make the marker file, before all else */
         bool ends_rejoining;   /* remove it, once the entries are durable */
         bool make_room;
-        bool seek_room;  /* with make_room: something did not fit */
-        bool wants_room; /* set by the job: make some when there is nothing else to do */
-        uint64_t room;   /* set by the job: storage_room after it */
+        bool seek_space;  /* with make_room: something did not fit */
+        bool wants_space; /* set by the job: make some when there is nothing else to do */
+        uint64_t room;    /* set by the job: storage_space after it */
         uint64_t entry_bytes;
         struct node_chunk *chunks;
         struct node_chunk **chunks_end;
@@ -146,7 +146,7 @@ struct raft_node {
         uint64_t asked_bytes; /* of entries since the last collection */
         struct shortage shortage;
         bool majority_full; /* this server leads, and full disks keep it from committing */
-        uint64_t seek_room_ms;
+        uint64_t seek_space_ms;
         uint64_t full_transfer_ms; /* when the full disk may again make another server lead */
         bool refusing;             /* writes, for want of room: the log has said so */
         bool has_refused;          /* one since room was last looked for */
@@ -258,26 +258,26 @@ void disk_close(struct raft_node *node);
 /** Hand over leadership when the disk has stalled for an election timeout. */
 void disk_watch(struct raft_node *node);
 
-/* room.c */
+/* disk_space.c */
 
 /**
  * Take room in the log for entries of so many bytes together. On a full disk only what was reserved
  * before is left, and an entry that does not fit would stop the server: so none is taken in.
  * returns 0; -EBUSY not before others have been written; -ENOSPC.
  */
-int room_take(struct raft_node *node, uint64_t bytes, size_t count);
+int disk_space_take(struct raft_node *node, uint64_t bytes, size_t count);
 /** There is no room for a proposal: have another server lead. returns -EBUSY or, alone, -ENOSPC. */
-int room_hand_over(struct raft_node *node);
+int disk_space_hand_over(struct raft_node *node);
 /** Whether there is room for the entries of a message. If not, the message is to be dropped. */
-bool room_admit(struct raft_node *node, const struct raft_message *message);
+bool disk_space_admit(struct raft_node *node, const struct raft_message *message);
 /** Whether this follower has no room for what its leader sends next. */
-bool room_is_short(const struct raft_node *node);
+bool disk_space_is_short(const struct raft_node *node);
 /** Update majority_full; when it becomes true, uncommitted proposals are abandoned. */
-void room_watch_followers(struct raft_node *node, const struct raft_status *status);
+void disk_space_watch_followers(struct raft_node *node, const struct raft_status *status);
 /** Look for room from time to time while there is none. */
-void room_seek(struct raft_node *node);
+void disk_space_seek(struct raft_node *node);
 /** A job has been written: note what room is left. */
-void room_update(struct raft_node *node, uint64_t room);
+void disk_space_update(struct raft_node *node, uint64_t room);
 
 /* apply.c */
 

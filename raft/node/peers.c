@@ -69,7 +69,7 @@ static bool receive(void *arg, const struct raft_message *message)
                 return true;
         if (is_stranger(node, message->from))
                 return false;
-        if (!may_vote(node, message) || !room_admit(node, message))
+        if (!may_vote(node, message) || !disk_space_admit(node, message))
                 return true;
         if (raft_step(node->raft, message, node_now_ms(), &chunk) != 0)
                 return true; // without memory it is as if the message had been lost

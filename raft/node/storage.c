@@ -306,7 +306,7 @@ int storage_reset(struct storage *s, raft_index index, raft_term term)
         return s->wal != NULL ? wal_reset(s->wal, index, term) : 0;
 }
 
-bool storage_wants_room(const struct storage *s)
+bool storage_wants_space(const struct storage *s)
 {
         struct wal_statistics statistics;
 
@@ -316,26 +316,26 @@ bool storage_wants_room(const struct storage *s)
         return statistics.spare_count == 0;
 }
 
-uint64_t storage_room(const struct storage *s)
+uint64_t storage_space(const struct storage *s)
 {
-        return s->wal != NULL ? wal_room(s->wal) : UINT64_MAX;
+        return s->wal != NULL ? wal_space(s->wal) : UINT64_MAX;
 }
 
-bool storage_needs_room(const struct storage *s)
+bool storage_needs_space(const struct storage *s)
 {
         return s->wal != NULL && wal_needs_spare(s->wal);
 }
 
-void storage_make_room(struct storage *s)
+void storage_make_space(struct storage *s)
 {
         if (s->wal != NULL)
                 wal_prepare(s->wal);
 }
 
-void storage_seek_room(struct storage *s)
+void storage_seek_space(struct storage *s)
 {
         if (s->wal != NULL)
-                wal_seek_room(s->wal);
+                wal_seek_space(s->wal);
 }
 
 uint64_t storage_bytes_written(const struct storage *s)

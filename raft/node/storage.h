@@ -53,14 +53,14 @@ int storage_join(struct storage *s, uint64_t cluster_id);
 /** Make or remove, durably, the file that says that the log is still incomplete. */
 int storage_mark_rejoining(struct storage *s, bool is_rejoining);
 /** Whether the log will soon need a new file, and making one ahead; failures show later. */
-bool storage_wants_room(const struct storage *s);
-void storage_make_room(struct storage *s);
-/** As wal_seek_room. */
-void storage_seek_room(struct storage *s);
+bool storage_wants_space(const struct storage *s);
+void storage_make_space(struct storage *s);
+/** As wal_seek_space. */
+void storage_seek_space(struct storage *s);
 /** Whether that cannot wait until there is nothing else to do. */
-bool storage_needs_room(const struct storage *s);
-/** What may still be appended while the disk is full or nearly so; see wal_room. */
-uint64_t storage_room(const struct storage *s);
+bool storage_needs_space(const struct storage *s);
+/** What may still be appended while the disk is full or nearly so; see wal_space. */
+uint64_t storage_space(const struct storage *s);
 /** Bytes given to the disk so far. Not while another log function runs. */
 uint64_t storage_bytes_written(const struct storage *s);
 /** The text of a final error; empty when there was none. */

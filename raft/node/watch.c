@@ -73,7 +73,7 @@ void watch_update(struct raft_node *node)
         node->heard_leader |= status.role == RAFT_LEADER;
         node->snapshot_index = status.snapshot_index;
         watch_configuration(node);
-        room_watch_followers(node, &status);
+        disk_space_watch_followers(node, &status);
         watch_leadership(node, &status);
         watch_leader(node, &status);
         membership_update(node, &status);

@@ -293,7 +293,7 @@ int wal_prepare(struct wal *wal)
         return wal->spare_count > 0 ? 0 : wal_spare_make(wal, wal->segment_bytes, 0);
 }
 
-int wal_seek_room(struct wal *wal)
+int wal_seek_space(struct wal *wal)
 {
         if (wal->error != 0 || wal->spare_count == 0 || !wal->is_scarce)
                 return wal_prepare(wal);
@@ -307,7 +307,7 @@ bool wal_needs_spare(const struct wal *wal)
 }
 
 // Records that do not fit into the segment being written go to the next one, all of them.
-uint64_t wal_room(const struct wal *wal)
+uint64_t wal_space(const struct wal *wal)
 {
         uint64_t room = wal->header.length - wal_position(wal);
 

@@ -124,7 +124,7 @@ int wal_prepare(struct wal *wal);
  * The same, for entries that did not fit into what was reserved: on a disk that has room again,
  * also when there is a segment ahead, as that may be a small one.
  */
-int wal_seek_room(struct wal *wal);
+int wal_seek_space(struct wal *wal);
 
 /** Whether wal_prepare should not wait until there is nothing else to do. */
 bool wal_needs_spare(const struct wal *wal);
@@ -134,7 +134,7 @@ bool wal_needs_spare(const struct wal *wal);
  * their room has been reserved on the disk. returns UINT64_MAX unless that was full, or nearly so,
  * when a segment was last made.
  */
-uint64_t wal_room(const struct wal *wal);
+uint64_t wal_space(const struct wal *wal);
 
 struct wal_statistics {
         uint64_t payload_bytes; /* entry data appended */

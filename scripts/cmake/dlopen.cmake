@@ -1,10 +1,10 @@
 # Libraries that few agents need are loaded by name at their first use, unless LICTOR_LINK_ALL is on.
 # Their names and prototypes come from the files that this build has found.
 
-# lictor_late_library(source prefix macro): source gets the soname of what pkg_check_modules(prefix)
+# lictor_dlopen_library(source prefix macro): source gets the soname of what pkg_check_modules(prefix)
 # found as `macro`, and the package that has it here as `macro`_PACKAGE. PkgConfig::prefix keeps its
 # headers and links nothing any more.
-function(lictor_late_library source prefix macro)
+function(lictor_dlopen_library source prefix macro)
   list(GET ${prefix}_LINK_LIBRARIES 0 file)
   execute_process(COMMAND ${CMAKE_OBJDUMP} -p ${file} OUTPUT_VARIABLE head COMMAND_ERROR_IS_FATAL ANY)
   if(NOT head MATCHES "SONAME +([^ \n]+)")
@@ -15,7 +15,7 @@ function(lictor_late_library source prefix macro)
   set_property(SOURCE ${source} APPEND PROPERTY COMPILE_DEFINITIONS
     ${macro}="${soname}" ${macro}_PACKAGE="${package}")
   set_target_properties(PkgConfig::${prefix} PROPERTIES INTERFACE_LINK_LIBRARIES "")
-  set_property(GLOBAL APPEND PROPERTY lictor_late_libraries "${macro} ${soname} ${package}")
+  set_property(GLOBAL APPEND PROPERTY lictor_dlopen_libraries "${macro} ${soname} ${package}")
 endfunction()
 
 function(lictor_package_of variable file soname)
@@ -35,11 +35,11 @@ function(lictor_package_of variable file soname)
   endif()
 endfunction()
 
-# lictor_late_prototypes(source prefix): writes <source's name>_prototypes.h into the build folder.
-# For each function that source names in LATE() or LATE_VOID() it defines PROTOTYPE_<function>, the
+# lictor_dlopen_prototypes(source prefix): writes <source's name>_prototypes.h into the build folder.
+# For each function that source names in DLOPEN() or DLOPEN_VOID() it defines PROTOTYPE_<function>, the
 # declaration in the system headers that source includes, and ARGUMENTS_<function>, which passes its
 # parameters on. The compiler then holds the definition against that same declaration.
-function(lictor_late_prototypes source prefix)
+function(lictor_dlopen_prototypes source prefix)
   cmake_path(GET source STEM stem)
   set(stem ${CMAKE_CURRENT_BINARY_DIR}/${stem})
   file(STRINGS ${source} includes REGEX "^#include <")
@@ -61,7 +61,7 @@ function(lictor_late_prototypes source prefix)
   string(REGEX REPLACE "[ \t\n]+" " " declarations "${declarations}")
 
   file(READ ${source} text)
-  string(REGEX MATCHALL "\nLATE(_VOID)?\\(lib,[ \n]+[a-z0-9_]+" functions "${text}")
+  string(REGEX MATCHALL "\nDLOPEN(_VOID)?\\(lib,[ \n]+[a-z0-9_]+" functions "${text}")
   list(TRANSFORM functions REPLACE ".*[ \n]" "")
   set(header "")
   foreach(function IN LISTS functions)

@@ -5,9 +5,9 @@ set(packaging ${PROJECT_SOURCE_DIR}/scripts/packaging)
 add_custom_target(lictor-installable)
 
 # No linker knows of these, so packages learn of them here. A line has a macro, a soname and a package.
-get_property(late GLOBAL PROPERTY lictor_late_libraries)
+get_property(late GLOBAL PROPERTY lictor_dlopen_libraries)
 list(TRANSFORM late APPEND "\n")
-file(WRITE ${PROJECT_BINARY_DIR}/late_libraries.txt "" ${late})
+file(WRITE ${PROJECT_BINARY_DIR}/dlopen_libraries.txt "" ${late})
 
 set(CMAKE_INSTALL_DEFAULT_COMPONENT_NAME dataplane)
 set(libraries answer)

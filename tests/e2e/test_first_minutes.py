@@ -41,7 +41,7 @@ class FirstMinutes(TestCase):
 
     def test_a_missing_library_is_named_by_its_package(self):
         folder = self.enterContext(tempfile.TemporaryDirectory())
-        with open(os.path.join(os.path.dirname(BINARY), "late_libraries.txt")) as file:
+        with open(os.path.join(os.path.dirname(BINARY), "dlopen_libraries.txt")) as file:
             late = {macro: names for macro, *names in map(str.split, file)}
         if not late:
             self.skipTest("the build links every library")

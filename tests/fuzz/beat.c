@@ -43,7 +43,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         static const struct beat_spec host = {.generation = 1, .member_count = 10};
         static struct beat_table *table;
         uint8_t tagged[LICTOR_BEAT_HOST_SIZE];
-        struct beats_record record;
+        struct heartbeats_record record;
 
         if (size == 0)
                 return 0;
@@ -63,6 +63,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         }
         // Frees the host: LeakSanitizer does not follow pointers in mapped pages.
         (void)beat_table_put(table, HOST, &check);
-        (void)beats_record_read(&(struct msgpack_reader){data, data + size}, &record);
+        (void)heartbeats_record_read(&(struct msgpack_reader){data, data + size}, &record);
         return 0;
 }

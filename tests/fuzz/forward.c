@@ -18,15 +18,15 @@ static void check_same(const struct byte_buffer *again, const uint8_t *data, siz
 static void try_introduction(const uint8_t *data, size_t size)
 {
         struct byte_buffer again = BYTE_BUFFER_INIT, third = BYTE_BUFFER_INIT;
-        static struct introduction said;
+        static struct hello said;
 
-        if (introduction_decode(data, size, &said) < 0)
+        if (hello_decode(data, size, &said) < 0)
                 return;
         // Addresses come in several spellings, and are written in one.
-        introduction_encode(&said, &again);
-        if (introduction_decode(again.bytes, again.len, &said) < 0)
+        hello_encode(&said, &again);
+        if (hello_decode(again.bytes, again.len, &said) < 0)
                 abort();
-        introduction_encode(&said, &third);
+        hello_encode(&said, &third);
         check_same(&third, again.bytes, again.len);
         byte_buffer_fini(&again);
         byte_buffer_fini(&third);

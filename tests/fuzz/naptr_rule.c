@@ -21,7 +21,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         claims_init(&claims, set);
         rule_apply(&job, text);
         for (size_t i = 0; i < job.records.count && i < CLAIMED_MAX; i++) {
-                const struct ordered_entry *item = &job.records.items[i];
+                const struct btree_entry *item = &job.records.items[i];
 
                 claims_take(&claims, item);
                 claims_publish(&claims);

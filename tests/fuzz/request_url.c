@@ -12,9 +12,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
         static char proxy[] = "http://proxy.test:3128", none[] = "below.test,10.0.0.0/8,fd00::/9";
-        const struct route_proxies proxies = {.http = proxy, .exceptions = none};
+        const struct proxy_settings proxies = {.http = proxy, .exceptions = none};
         char *given = malloc(size + 1), *url, *again;
-        struct route route;
+        struct proxy_route route;
 
         if (given == NULL)
                 return 0;
@@ -25,7 +25,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         // What is encoded stays as it is.
         if (strcmp(url, again) != 0)
                 abort();
-        (void)route_find(&proxies, url, size % 2, &route);
+        (void)proxy_route_find(&proxies, url, size % 2, &route);
         free(given);
         free(url);
         free(again);

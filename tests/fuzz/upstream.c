@@ -49,18 +49,18 @@ static void try_answers(const uint8_t *data, size_t size)
 static void try_dump(const uint8_t *data, size_t size)
 {
         struct arena arena = ARENA_INIT;
-        struct upstream_dump dump;
+        struct consul_dump dump;
 
-        (void)upstream_dump_get((struct pack_slice){data, (uint32_t)size}, "dc1", &arena, &dump);
+        (void)consul_dump_get((struct pack_slice){data, (uint32_t)size}, "dc1", &arena, &dump);
         arena_fini(&arena);
 }
 
-static void try_change(enum upstream_answer answer, const uint8_t *data, size_t size)
+static void try_change(enum consul_command_reply answer, const uint8_t *data, size_t size)
 {
         struct fsm_result result;
 
         fsm_result_init(&result);
-        (void)upstream_change_get(answer, (struct pack_slice){data, (uint32_t)size}, &result);
+        (void)consul_command_get(answer, (struct pack_slice){data, (uint32_t)size}, &result);
         fsm_result_fini(&result);
 }
 
@@ -100,8 +100,8 @@ static void try_parts(const uint8_t *data, size_t size)
         struct mirror_answer answer;
 
         for (enum mirror_kind kind = MIRROR_NAMES; kind <= MIRROR_SERVICE; kind++) {
-                if (upstream_part_get(kind, (struct pack_slice){data, (uint32_t)size}, &arena,
-                                      &answer) == 0)
+                if (consul_part_get(kind, (struct pack_slice){data, (uint32_t)size}, &arena,
+                                    &answer) == 0)
                         write_part(kind, &answer);
                 json_decref(answer.queries);
                 answer = (struct mirror_answer){.index = 1};
@@ -132,8 +132,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
                 try_parts(data + 1, size - 1);
                 break;
         default:
-                try_change((enum upstream_answer)(data[0] % 6 - 3 + UPSTREAM_APPLIED), data + 1,
-                           size - 1);
+                try_change((enum consul_command_reply)(data[0] % 6 - 3 + UPSTREAM_APPLIED),
+                           data + 1, size - 1);
                 break;
         }
         return 0;

@@ -10,22 +10,22 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
         static const struct dns_name origin = {6, "\4test"};
-        static struct master m;
+        static struct zonefile m;
         char error[FIXTURE_ERROR_MAX], *text;
-        enum master_entry entry;
+        enum zonefile_entry entry;
         struct zone_set *set;
         unsigned count = 0;
 
-        master_open(&m, (const char *)data, size, &origin, 0);
-        while ((entry = master_next(&m)) == MASTER_RECORD && count < RECORDS_MAX)
+        zonefile_open(&m, (const char *)data, size, &origin, 0);
+        while ((entry = zonefile_next(&m)) == ZONEFILE_RECORD && count < RECORDS_MAX)
                 count++;
         // A text that includes files or generates too much is not loaded.
-        if (entry != MASTER_END)
+        if (entry != ZONEFILE_END)
                 return 0;
         text = strndup((const char *)data, size);
         set = fixture_load(text, error);
-        master_open(&m, text, strlen(text), &origin, 0);
-        while (set != NULL && master_next(&m) == MASTER_RECORD) {
+        zonefile_open(&m, text, strlen(text), &origin, 0);
+        while (set != NULL && zonefile_next(&m) == ZONEFILE_RECORD) {
                 struct dns_name below = {2, "\1x"};
 
                 fixture_ask(set, (struct lictor_zone){0}, m.owner.wire, m.record.type,

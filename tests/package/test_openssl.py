@@ -22,7 +22,7 @@ class OpenSsl(TestCase):
     @classmethod
     def setUpClass(cls):
         run("cmake", "--build", BUILD, "--target", "lictor")
-        soname = re.search(r"LATE_CURL (\S+)", (BUILD / "late_libraries.txt").read_text())
+        soname = re.search(r"DLOPEN_CURL (\S+)", (BUILD / "dlopen_libraries.txt").read_text())
         library = re.search(r"libcurl\.so\.4 .*=> (.*)", run("/sbin/ldconfig", "-p"))
         if not soname or not library:
             raise unittest.SkipTest("needs libcurl4, and a build that loads libcurl late")

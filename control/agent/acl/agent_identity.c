@@ -14,21 +14,21 @@
 
 // The token of one or more prepared queries.
 struct query_token {
-        struct rights_hold hold;
+        struct acl_hold hold;
         struct query_token *next;
 };
 
-struct own_rights {
+struct agent_identity {
         struct agent *agent;
         dns_identity_fn on_dns_identity;
-        struct checked_log log;
+        struct checked_proposer log;
         char *secrets[OWN_TOKEN_COUNT]; // as last applied
-        struct rights_hold dns, node;   // the DNS token and the agent token
+        struct acl_hold dns, node;      // the DNS token and the agent token
         struct query_token *query_tokens;
         size_t query_token_count;
         bool is_publishing; // the publisher is asking for a query's identity
         bool is_stopped;
-        struct tokens_listener listener;
+        struct acl_resolver_listener listener;
         uv_timer_t timer;
 };
 
@@ -47,7 +47,7 @@ static bool has_query_with(const struct store *store, const char *secret)
         return false;
 }
 
-static void drop_unused_tokens(struct own_rights *own)
+static void drop_unused_tokens(struct agent_identity *own)
 {
         for (struct query_token **link = &own->query_tokens; *link != NULL;) {
                 struct query_token *token = *link;
@@ -58,14 +58,14 @@ static void drop_unused_tokens(struct own_rights *own)
                 }
                 *link = token->next;
                 own->query_token_count--;
-                rights_hold_end(&token->hold);
+                acl_hold_end(&token->hold);
                 free(token);
         }
 }
 
 static void on_query_rights(void *arg, const char *error)
 {
-        const struct own_rights *own = arg;
+        const struct agent_identity *own = arg;
 
         (void)error;
         if (!own->is_publishing)
@@ -82,7 +82,7 @@ static const struct acl_identity *leave_to_servers(void *arg, const char *secret
 
 static const struct acl_identity *identity_of_query(void *arg, const char *secret)
 {
-        struct own_rights *own = arg;
+        struct agent_identity *own = arg;
         struct query_token *token;
 
         if (own->is_stopped)
@@ -96,75 +96,75 @@ static const struct acl_identity *identity_of_query(void *arg, const char *secre
         own->query_tokens = token;
         own->query_token_count++;
         own->is_publishing = true;
-        rights_hold_begin(&token->hold, own->agent, secret, on_query_rights, own);
+        acl_hold_begin(&token->hold, own->agent, secret, on_query_rights, own);
         own->is_publishing = false;
         return token->hold.identity;
 }
 
 // --- The agent's tokens.
 
-const struct acl_identity *own_rights_of_dns(const struct agent *agent)
+const struct acl_identity *agent_identity_of_dns(const struct agent *agent)
 {
         return publisher_identity(agent->publisher);
 }
 
-const struct rights_hold *own_rights_hold(const struct agent *agent, enum own_token which)
+const struct acl_hold *agent_identity_hold(const struct agent *agent, enum own_token which)
 {
-        if (agent->own_rights == NULL)
+        if (agent->agent_identity == NULL)
                 return NULL;
-        return which == OWN_TOKEN_DNS ? &agent->own_rights->dns : &agent->own_rights->node;
+        return which == OWN_TOKEN_DNS ? &agent->agent_identity->dns : &agent->agent_identity->node;
 }
 
-bool own_rights_is_copy_refused(const struct agent *agent)
+bool agent_identity_is_copy_refused(const struct agent *agent)
 {
-        return agent->server == NULL && agent->own_rights != NULL &&
-               agent->own_rights->dns.is_refused;
+        return agent->server == NULL && agent->agent_identity != NULL &&
+               agent->agent_identity->dns.is_refused;
 }
 
 static void on_dns_rights(void *arg, const char *error)
 {
-        struct own_rights *own = arg;
+        struct agent_identity *own = arg;
         const struct agent *agent = own->agent;
-        const struct publisher_rights rights = {
-            .identity = own->dns.identity,
-            .lacks_queries = agent->server == NULL,
-            .of_query = agent->server != NULL ? identity_of_query : leave_to_servers,
-            .arg = own};
+        const struct publisher_acl rights = {.identity = own->dns.identity,
+                                             .lacks_queries = agent->server == NULL,
+                                             .of_query = agent->server != NULL ? identity_of_query
+                                                                               : leave_to_servers,
+                                             .arg = own};
 
         // A flood of invented tokens must not switch DNS off.
-        if (rights_is_busy(error))
+        if (acl_is_busy(error))
                 return;
         if (error != NULL && agent->started)
                 log_warn(agent->log, "agent.dns",
                          "DNS fails until its token resolves: error=\"%s\"", error);
-        publisher_set_rights(agent->publisher, &rights);
+        publisher_set_acl(agent->publisher, &rights);
         own->on_dns_identity(agent);
 }
 
 // The agent token may come into being, or get its rights, after the node was refused.
 static void on_node_rights(void *arg, const char *error)
 {
-        const struct own_rights *own = arg;
+        const struct agent_identity *own = arg;
 
         if (error == NULL && own->agent->local != NULL)
                 local_sync(own->agent->local);
 }
 
 // returns  whether the secret is another than at the last call.
-static bool take_secret(struct own_rights *own, enum own_token which)
+static bool take_secret(struct agent_identity *own, enum own_token which)
 {
-        const char *secret = rights_own_secret(own->agent, which);
+        const char *secret = acl_own_secret(own->agent, which);
 
         if (own->secrets[which] != NULL && acl_secrets_equal(own->secrets[which], secret))
                 return false;
         free(own->secrets[which]);
-        own->secrets[which] = rights_copy_secret(secret);
+        own->secrets[which] = acl_copy_secret(secret);
         return true;
 }
 
 static void apply_secrets(void *arg)
 {
-        struct own_rights *own = arg;
+        struct agent_identity *own = arg;
         struct agent *agent = own->agent;
         bool should_sync = take_secret(own, OWN_TOKEN_DEFAULT);
 
@@ -172,49 +172,48 @@ static void apply_secrets(void *arg)
         if (should_sync && agent->local != NULL)
                 local_sync(agent->local);
         if (take_secret(own, OWN_TOKEN_AGENT)) {
-                rights_hold_end(&own->node);
-                rights_hold_begin(&own->node, agent, own->secrets[OWN_TOKEN_AGENT], on_node_rights,
-                                  own);
+                acl_hold_end(&own->node);
+                acl_hold_begin(&own->node, agent, own->secrets[OWN_TOKEN_AGENT], on_node_rights,
+                               own);
         }
         if (!take_secret(own, OWN_TOKEN_DNS))
                 return;
-        rights_hold_end(&own->dns);
-        rights_hold_begin(&own->dns, agent, own->secrets[OWN_TOKEN_DNS], on_dns_rights, own);
-        if (agent->follower != NULL)
-                follower_restart(agent->follower);
+        acl_hold_end(&own->dns);
+        acl_hold_begin(&own->dns, agent, own->secrets[OWN_TOKEN_DNS], on_dns_rights, own);
+        if (agent->feed_client != NULL)
+                feed_client_restart(agent->feed_client);
 }
 
 static void on_timer(uv_timer_t *timer)
 {
-        struct own_rights *own = timer->data;
+        struct agent_identity *own = timer->data;
 
         if (own->query_token_count > store_count(own->agent->store, STORE_QUERIES))
                 drop_unused_tokens(own);
-        rights_hold_refresh(&own->dns);
-        rights_hold_refresh(&own->node);
+        acl_hold_refresh(&own->dns);
+        acl_hold_refresh(&own->node);
         for (struct query_token *token = own->query_tokens; token != NULL; token = token->next)
-                rights_hold_refresh(&token->hold);
+                acl_hold_refresh(&token->hold);
 }
 
 // --- A client with ACLs off. Its servers filter the copy, and all of that is published.
 
 static void publish_unchecked(const struct agent *agent)
 {
-        const bool is_filtered = rights_need_tokens(agent);
+        const bool is_filtered = acl_need_tokens(agent);
 
-        publisher_set_rights(
-            agent->publisher,
-            &(struct publisher_rights){.lacks_queries = is_filtered,
-                                       .of_query = is_filtered ? leave_to_servers : NULL});
+        publisher_set_acl(agent->publisher, &(struct publisher_acl){
+                                                .lacks_queries = is_filtered,
+                                                .of_query = is_filtered ? leave_to_servers : NULL});
         publisher_renew_token_queries(agent->publisher);
 }
 
-void own_rights_follow_servers(struct agent *agent)
+void agent_identity_follow_servers(struct agent *agent)
 {
-        if (rights_enforced(agent) || agent->local == NULL)
+        if (acl_enforced(agent) || agent->local == NULL)
                 return;
         publish_unchecked(agent);
-        follower_restart(agent->follower);
+        feed_client_restart(agent->feed_client);
         local_sync(agent->local);
 }
 
@@ -226,12 +225,12 @@ static const char *token_for_local(void *agent, enum local_token which)
                                              [LOCAL_TOKEN_DEFAULT] = OWN_TOKEN_DEFAULT,
                                              [LOCAL_TOKEN_CONFIGURED] = OWN_TOKEN_REGISTRATION};
 
-        return rights_own_secret(agent, own[which]);
+        return acl_own_secret(agent, own[which]);
 }
 
 static bool needs_tokens(void *agent)
 {
-        return rights_need_tokens(agent);
+        return acl_need_tokens(agent);
 }
 
 static void warn_of_open_ports(const struct agent *agent)
@@ -244,57 +243,57 @@ static void warn_of_open_ports(const struct agent *agent)
                          "verify_server_hostname for tls.internal_rpc");
 }
 
-void own_rights_start(struct agent *agent, struct local_options *options,
-                      dns_identity_fn on_dns_identity)
+void agent_identity_start(struct agent *agent, struct local_options *options,
+                          dns_identity_fn on_dns_identity)
 {
-        struct own_rights *own;
+        struct agent_identity *own;
 
         options->own_token = token_for_local;
         options->token_arg = agent;
         options->has_acls = needs_tokens;
-        if (!rights_enforced(agent)) {
-                if (rights_need_tokens(agent))
+        if (!acl_enforced(agent)) {
+                if (acl_need_tokens(agent))
                         publish_unchecked(agent);
                 return;
         }
-        own = agent->own_rights = memory_get(sizeof(*own));
-        *own = (struct own_rights){.agent = agent,
-                                   .on_dns_identity = on_dns_identity,
-                                   .listener = {.changed = apply_secrets, .arg = own}};
+        own = agent->agent_identity = memory_get(sizeof(*own));
+        *own = (struct agent_identity){.agent = agent,
+                                       .on_dns_identity = on_dns_identity,
+                                       .listener = {.changed = apply_secrets, .arg = own}};
         if (agent->server != NULL) {
                 warn_of_open_ports(agent);
-                checked_log_init(&own->log, agent);
+                checked_proposer_init(&own->log, agent);
                 options->proposer = &own->log.proposer;
                 options->catalog = &own->log.catalog;
         }
         uv_timer_init(&agent->loop, &own->timer);
         own->timer.data = own;
         uv_timer_start(&own->timer, on_timer, REFRESH_MS, REFRESH_MS);
-        tokens_listen(agent->tokens, &own->listener);
+        acl_resolver_listen(agent->acl_resolver, &own->listener);
         apply_secrets(own);
         // Nothing may be published while the token is still being resolved.
         on_dns_rights(own, NULL);
 }
 
-void own_rights_refresh(struct own_rights *own)
+void agent_identity_refresh(struct agent_identity *own)
 {
         if (own != NULL && !own->is_stopped)
-                rights_hold_refresh(&own->dns);
+                acl_hold_refresh(&own->dns);
 }
 
-void own_rights_stop(struct own_rights *own)
+void agent_identity_stop(struct agent_identity *own)
 {
         if (own == NULL)
                 return;
         own->is_stopped = true;
-        tokens_unlisten(&own->listener);
-        rights_hold_end(&own->node);
-        rights_hold_end(&own->dns);
+        acl_resolver_unlisten(&own->listener);
+        acl_hold_end(&own->node);
+        acl_hold_end(&own->dns);
         drop_unused_tokens(own);
         uv_close((uv_handle_t *)&own->timer, NULL);
 }
 
-void own_rights_free(struct own_rights *take_own)
+void agent_identity_free(struct agent_identity *take_own)
 {
         for (size_t i = 0; take_own != NULL && i < OWN_TOKEN_COUNT; i++)
                 free(take_own->secrets[i]);

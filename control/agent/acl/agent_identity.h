@@ -8,30 +8,30 @@
 #include "control/local/services/local.h"
 
 // Not the default token, which would lend its rights to every HTTP request without one.
-#define OWN_RIGHTS_DNS_ADVICE                                                                      \
+#define AGENT_IDENTITY_DNS_ADVICE                                                                  \
         "lictor acl token create -templated-policy builtin/dns; lictor acl set-agent-token dns "   \
         "SECRET"
 
-/** Called when own_rights_of_dns() may have changed. */
+/** Called when agent_identity_of_dns() may have changed. */
 typedef void (*dns_identity_fn)(const struct agent *agent);
 
-/** Make agent->own_rights if ACLs are on, and put the tokens into the local state's options. */
-void own_rights_start(struct agent *agent, struct local_options *options,
-                      dns_identity_fn on_dns_identity);
+/** Make agent->agent_identity if ACLs are on, and put the tokens into the local state's options. */
+void agent_identity_start(struct agent *agent, struct local_options *options,
+                          dns_identity_fn on_dns_identity);
 /** Stop following changes; the last rights stay in force. NULL is allowed, as below. */
-void own_rights_stop(struct own_rights *own);
+void agent_identity_stop(struct agent_identity *own);
 /** Resolve the DNS token again, because servers may have become known. */
-void own_rights_refresh(struct own_rights *own);
+void agent_identity_refresh(struct agent_identity *own);
 /** With ACLs off here: the servers have switched theirs, or this agent's tokens may be others. */
-void own_rights_follow_servers(struct agent *agent);
+void agent_identity_follow_servers(struct agent *agent);
 /** After the loop has ended. */
-void own_rights_free(struct own_rights *take_own);
+void agent_identity_free(struct agent_identity *take_own);
 
 /** Whose view DNS and the health port give; NULL with ACLs off. */
-const struct acl_identity *own_rights_of_dns(const struct agent *agent);
+const struct acl_identity *agent_identity_of_dns(const struct agent *agent);
 /** The state of OWN_TOKEN_DNS or OWN_TOKEN_AGENT; NULL with ACLs off. */
-const struct rights_hold *own_rights_hold(const struct agent *agent, enum own_token which);
+const struct acl_hold *agent_identity_hold(const struct agent *agent, enum own_token which);
 /** Whether a client's copy stands still because its servers refuse the token of DNS. */
-bool own_rights_is_copy_refused(const struct agent *agent);
+bool agent_identity_is_copy_refused(const struct agent *agent);
 
 #endif

@@ -12,7 +12,7 @@
 
 struct token_saving {
         uv_work_t work;
-        struct tokens *tokens;
+        struct acl_resolver *resolver;
         struct token_saving *next;
         char path[PATH_MAX], *text;
         int result;
@@ -21,101 +21,101 @@ struct token_saving {
 };
 
 // returns  whether tokens are kept in a file.
-static bool find_file(const struct tokens *tokens, char path[PATH_MAX])
+static bool find_file(const struct acl_resolver *resolver, char path[PATH_MAX])
 {
-        const char *folder = tokens->agent->config->data_dir;
+        const char *folder = resolver->agent->config->data_dir;
 
         snprintf(path, PATH_MAX, "%s/acl-tokens.json", folder);
-        return tokens->config->persists_tokens && *folder != '\0';
+        return resolver->config->persists_tokens && *folder != '\0';
 }
 
-static void choose(struct tokens *tokens)
+static void choose(struct acl_resolver *resolver)
 {
         for (enum own_token which = 0; which < OWN_TOKEN_COUNT; which++) {
                 const char *name = config_token_name(which);
-                bool is_given = json_object_get(tokens->given, name) != NULL;
+                bool is_given = json_object_get(resolver->given, name) != NULL;
 
-                tokens->own[which] =
-                    json_text(is_given ? tokens->given : tokens->config->tokens, name);
-                if (*tokens->own[which] == '\0' && which != OWN_TOKEN_RECOVERY &&
+                resolver->own[which] =
+                    json_text(is_given ? resolver->given : resolver->config->tokens, name);
+                if (*resolver->own[which] == '\0' && which != OWN_TOKEN_RECOVERY &&
                     which != OWN_TOKEN_REPLICATION)
-                        tokens->own[which] = tokens->own[OWN_TOKEN_DEFAULT];
+                        resolver->own[which] = resolver->own[OWN_TOKEN_DEFAULT];
         }
 }
 
 // A token that was cleared by request gives way to the configuration's when that is read.
-static void forget_cleared(struct tokens *tokens)
+static void forget_cleared(struct acl_resolver *resolver)
 {
         for (enum own_token which = 0; which < OWN_TOKEN_COUNT; which++) {
                 const char *name = config_token_name(which);
 
-                if (*json_text(tokens->given, name) == '\0')
-                        json_object_del(tokens->given, name);
-                else if (*json_text(tokens->config->tokens, name) != '\0')
-                        log_warn(tokens->agent->log, "agent",
+                if (*json_text(resolver->given, name) == '\0')
+                        json_object_del(resolver->given, name);
+                else if (*json_text(resolver->config->tokens, name) != '\0')
+                        log_warn(resolver->agent->log, "agent",
                                  "\"%s\" token present in both the configuration and persisted "
                                  "token store, using the persisted token",
                                  name);
         }
 }
 
-int own_tokens_load(struct tokens *tokens, char *error, size_t error_size)
+int acl_agent_tokens_load(struct acl_resolver *resolver, char *error, size_t error_size)
 {
         char path[PATH_MAX];
-        bool has_file = find_file(tokens, path) && (access(path, F_OK) == 0 || errno != ENOENT);
+        bool has_file = find_file(resolver, path) && (access(path, F_OK) == 0 || errno != ENOENT);
 
         // The parser's error is not shown: it would quote a secret.
-        tokens->given = has_file ? json_load_file(path, 0, NULL) : json_object();
-        if (json_object_get(tokens->given, "agent_recovery") == NULL)
-                json_object_set(tokens->given, "agent_recovery",
-                                json_object_get(tokens->given, "agent_master"));
-        json_object_del(tokens->given, "agent_master");
-        forget_cleared(tokens);
-        choose(tokens);
-        return json_is_object(tokens->given)
+        resolver->given = has_file ? json_load_file(path, 0, NULL) : json_object();
+        if (json_object_get(resolver->given, "agent_recovery") == NULL)
+                json_object_set(resolver->given, "agent_recovery",
+                                json_object_get(resolver->given, "agent_master"));
+        json_object_del(resolver->given, "agent_master");
+        forget_cleared(resolver);
+        choose(resolver);
+        return json_is_object(resolver->given)
                    ? 0
                    : error_set(error, error_size, "failed to decode tokens file \"%s\"", path);
 }
 
-const char *tokens_own(const struct tokens *tokens, enum own_token which)
+const char *acl_agent_token(const struct acl_resolver *resolver, enum own_token which)
 {
-        return tokens != NULL ? tokens->own[which] : "";
+        return resolver != NULL ? resolver->own[which] : "";
 }
 
-json_t *tokens_given(const struct tokens *tokens)
+json_t *acl_resolver_given(const struct acl_resolver *resolver)
 {
-        return tokens != NULL ? tokens->given : NULL;
+        return resolver != NULL ? resolver->given : NULL;
 }
 
-void tokens_inherit(struct tokens *tokens, json_t *given)
+void acl_resolver_inherit(struct acl_resolver *resolver, json_t *given)
 {
-        if (tokens == NULL)
+        if (resolver == NULL)
                 return;
         for (enum own_token which = 0; which < OWN_TOKEN_COUNT; which++) {
                 const char *name = config_token_name(which),
-                           *configured = json_text(tokens->config->tokens, name);
+                           *configured = json_text(resolver->config->tokens, name);
 
-                // Of a persisted one, own_tokens_load() has warned.
+                // Of a persisted one, acl_agent_tokens_load() has warned.
                 if (json_object_get(given, name) != NULL &&
-                    json_object_get(tokens->given, name) == NULL && *configured != '\0' &&
+                    json_object_get(resolver->given, name) == NULL && *configured != '\0' &&
                     strcmp(configured, json_text(given, name)) != 0)
-                        log_warn(tokens->agent->log, "agent",
+                        log_warn(resolver->agent->log, "agent",
                                  "\"%s\" token present in both the configuration and the former "
                                  "process, using the one that was set by API until a reload",
                                  name);
         }
-        json_object_update(tokens->given, given);
-        choose(tokens);
+        json_object_update(resolver->given, given);
+        choose(resolver);
 }
 
-void tokens_reload(struct tokens *tokens)
+void acl_resolver_reload(struct acl_resolver *resolver)
 {
-        if (!tokens->config->persists_tokens)
-                json_object_clear(tokens->given);
-        forget_cleared(tokens);
-        choose(tokens);
-        replication_restart(tokens);
-        tokens_notify(tokens);
+        if (!resolver->config->persists_tokens)
+                json_object_clear(resolver->given);
+        forget_cleared(resolver);
+        choose(resolver);
+        replication_restart(resolver);
+        acl_resolver_notify(resolver);
 }
 
 static void save_in_pool(uv_work_t *work)
@@ -134,7 +134,7 @@ static void on_saved(uv_work_t *work, int status)
         char error[128];
 
         (void)status;
-        saving->tokens->saving = saving->next;
+        saving->resolver->saving = saving->next;
         if (saving->next != NULL)
                 uv_queue_work(work->loop, &saving->next->work, save_in_pool, on_saved);
         snprintf(error, sizeof(error), "Failed to persist tokens - %s", strerror(-saving->result));
@@ -143,36 +143,36 @@ static void on_saved(uv_work_t *work, int status)
         free(saving);
 }
 
-void tokens_set_own(struct tokens *tokens, enum own_token which, const char *secret,
-                    void (*done)(void *arg, const char *error), void *arg)
+void acl_set_agent_token(struct acl_resolver *resolver, enum own_token which, const char *secret,
+                         void (*done)(void *arg, const char *error), void *arg)
 {
-        struct token_saving *saving = malloc(sizeof(*saving)), **at = &tokens->saving;
+        struct token_saving *saving = malloc(sizeof(*saving)), **at = &resolver->saving;
 
-        if (saving == NULL ||
-            json_object_set_new(tokens->given, config_token_name(which), json_string(secret)) < 0) {
+        if (saving == NULL || json_object_set_new(resolver->given, config_token_name(which),
+                                                  json_string(secret)) < 0) {
                 free(saving);
                 done(arg, "out of memory");
                 return;
         }
-        choose(tokens);
-        tokens_notify(tokens);
+        choose(resolver);
+        acl_resolver_notify(resolver);
         if (which == OWN_TOKEN_REPLICATION)
-                replication_restart(tokens);
-        else if (tokens->agent->local != NULL)
-                local_sync(tokens->agent->local);
-        log_info(tokens->agent->log, "agent", "Updated agent's ACL token: token=%s",
+                replication_restart(resolver);
+        else if (resolver->agent->local != NULL)
+                local_sync(resolver->agent->local);
+        log_info(resolver->agent->log, "agent", "Updated agent's ACL token: token=%s",
                  config_token_name(which));
-        *saving =
-            (struct token_saving){.work.data = saving, .tokens = tokens, .done = done, .arg = arg};
-        if (!find_file(tokens, saving->path)) {
+        *saving = (struct token_saving){
+            .work.data = saving, .resolver = resolver, .done = done, .arg = arg};
+        if (!find_file(resolver, saving->path)) {
                 free(saving);
                 done(arg, NULL);
                 return;
         }
-        saving->text = json_dumps(tokens->given, JSON_COMPACT);
+        saving->text = json_dumps(resolver->given, JSON_COMPACT);
         while (*at != NULL)
                 at = &(*at)->next;
         *at = saving;
-        if (tokens->saving == saving)
-                uv_queue_work(&tokens->agent->loop, &saving->work, save_in_pool, on_saved);
+        if (resolver->saving == saving)
+                uv_queue_work(&resolver->agent->loop, &saving->work, save_in_pool, on_saved);
 }

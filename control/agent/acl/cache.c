@@ -13,19 +13,19 @@
 #define WATCH_WAIT_NS  120000000000LL
 #define UNWATCHED_MS   600000 // after servers that lack ACL.Changes
 
-struct tokens_wait {
-        tokens_resolved_fn done;
+struct acl_resolver_wait {
+        acl_resolved_fn done;
         void *arg;
         struct cached_token *token;
-        TAILQ_ENTRY(tokens_wait) entry;
+        TAILQ_ENTRY(acl_resolver_wait) entry;
 };
 
-TAILQ_HEAD(tokens_waits, tokens_wait);
+TAILQ_HEAD(acl_resolver_waits, acl_resolver_wait);
 
 struct cached_token {
         struct id_node node;
         TAILQ_ENTRY(cached_token) use;
-        struct tokens_waits waits;
+        struct acl_resolver_waits waits;
         struct grant_fetch fetch;
         struct acl_identity *identity; // NULL if there is none to fall back on
         json_t *digests;               // of the IDs that it depends on
@@ -39,15 +39,15 @@ struct cached_token {
         char secret[];
 };
 
-static uint64_t hash_of(const struct tokens *tokens, const char *secret)
+static uint64_t hash_of(const struct acl_resolver *resolver, const char *secret)
 {
-        return lictor_siphash64(tokens->compiler.key, secret, strlen(secret));
+        return lictor_siphash64(resolver->compiler.key, secret, strlen(secret));
 }
 
-static struct cached_token *find(const struct tokens *tokens, const char *secret)
+static struct cached_token *find(const struct acl_resolver *resolver, const char *secret)
 {
         struct cached_token *token =
-            (struct cached_token *)id_table_find(&tokens->cache.table, hash_of(tokens, secret));
+            (struct cached_token *)id_table_find(&resolver->cache.table, hash_of(resolver, secret));
 
         return token != NULL && acl_secrets_equal(token->secret, secret) ? token : NULL;
 }
@@ -70,7 +70,7 @@ static void drop(struct token_cache *cache, struct cached_token *take_token)
 
 static bool has_expired(const struct cached_token *token)
 {
-        return token->expiry_ms != 0 && token->expiry_ms <= tokens_unix_ms();
+        return token->expiry_ms != 0 && token->expiry_ms <= acl_resolver_unix_ms();
 }
 
 // --- Outdating entries.
@@ -95,11 +95,11 @@ static json_int_t last_change(const struct cached_token *token, const json_t *ch
 
 // The old rights stay for the down policy unless they are known to be wrong: news of a change may
 // arrive after a grant that already has it. @changes  not an array: anything may have changed.
-static void outdate(struct tokens *tokens, const json_t *changes)
+static void outdate(struct acl_resolver *resolver, const json_t *changes)
 {
         struct cached_token *token;
 
-        TAILQ_FOREACH(token, &tokens->cache.by_use, use)
+        TAILQ_FOREACH(token, &resolver->cache.by_use, use)
         {
                 json_int_t index = last_change(token, changes);
 
@@ -109,7 +109,7 @@ static void outdate(struct tokens *tokens, const json_t *changes)
                 else if (index == 0 && json_is_array(changes))
                         continue;
                 token->fresh_until_ms = 0;
-                tokens_notify(tokens);
+                acl_resolver_notify(resolver);
         }
 }
 
@@ -117,8 +117,8 @@ static void watch_changes(uv_timer_t *timer);
 
 static void on_changes(void *arg, json_t *answer, const char *error)
 {
-        struct tokens *tokens = arg;
-        struct token_cache *cache = &tokens->cache;
+        struct acl_resolver *resolver = arg;
+        struct token_cache *cache = &resolver->cache;
         json_int_t index = json_schema_int(answer, "Index"),
                    seen = json_schema_int(cache->seen, "Index");
 
@@ -131,9 +131,9 @@ static void on_changes(void *arg, json_t *answer, const char *error)
         }
         if (index < seen || strcmp(json_text(answer, "SourceDatacenter"),
                                    json_text(cache->seen, "SourceDatacenter")) != 0)
-                outdate(tokens, NULL);
+                outdate(resolver, NULL);
         else if (index > seen)
-                outdate(tokens, json_object_get(answer, "Changes"));
+                outdate(resolver, json_object_get(answer, "Changes"));
         json_decref(cache->seen);
         cache->seen = json_incref(answer);
         uv_timer_start(&cache->pause, watch_changes, WATCH_PAUSE_MS, 0);
@@ -141,39 +141,40 @@ static void on_changes(void *arg, json_t *answer, const char *error)
 
 static void watch_changes(uv_timer_t *timer)
 {
-        struct tokens *tokens = timer->data;
-        struct token_cache *cache = &tokens->cache;
+        struct acl_resolver *resolver = timer->data;
+        struct token_cache *cache = &resolver->cache;
 
         if (cache->watch != NULL || uv_is_active((uv_handle_t *)timer) ||
-            tokens_are_stored(tokens) || consul_servers_in_use(tokens->agent->consul_servers))
+            tokens_are_stored(resolver) || consul_servers_in_use(resolver->agent->consul_servers))
                 return;
         cache->watch = acl_call_start(
-            tokens, "ACL.Changes",
+            resolver, "ACL.Changes",
             json_pack("{sIsIsssb}", "MinQueryIndex", json_schema_int(cache->seen, "Index"),
                       "MaxQueryTime", WATCH_WAIT_NS, "SourceDatacenter",
                       json_text(cache->seen, "SourceDatacenter"), "AllowStale", true),
-            on_changes, tokens);
+            on_changes, resolver);
 }
 
 static void on_tick(uv_timer_t *timer)
 {
-        struct tokens *tokens = timer->data;
-        struct token_cache *cache = &tokens->cache;
+        struct acl_resolver *resolver = timer->data;
+        struct token_cache *cache = &resolver->cache;
 
         for (struct cached_token *token = TAILQ_FIRST(&cache->by_use), *next; token != NULL;
              token = next) {
                 bool is_stale = token->fresh_until_ms <= uv_now(timer->loop) || has_expired(token);
-                bool is_useless = token->identity == NULL || token->identity == tokens->while_down;
+                bool is_useless =
+                    token->identity == NULL || token->identity == resolver->while_down;
 
                 next = TAILQ_NEXT(token, use);
                 if (is_stale && token->fresh_until_ms != 0) {
                         token->fresh_until_ms = 0;
-                        tokens_notify(tokens);
+                        acl_resolver_notify(resolver);
                 }
                 if (token->fetch.call == NULL &&
                     ((is_stale && is_useless) || cache->table.count > ENTRIES_MAX)) {
                         if (!is_stale)
-                                tokens_notify(tokens);
+                                acl_resolver_notify(resolver);
                         drop(cache, token);
                 }
         }
@@ -183,14 +184,15 @@ static void on_tick(uv_timer_t *timer)
 
 // --- Fetching.
 
-static void take_grant(struct tokens *tokens, struct cached_token *token, const json_t *grant)
+static void take_grant(struct acl_resolver *resolver, struct cached_token *token,
+                       const json_t *grant)
 {
-        const struct config_acl *config = tokens->config;
+        const struct config_acl *config = resolver->config;
         const json_t *own = json_object_get(grant, "Token"), *id;
         uint64_t ttl_ms = config->token_ttl_ms;
         size_t i;
 
-        set_identity(token, acl_compile(&tokens->compiler, grant));
+        set_identity(token, acl_compile(&resolver->compiler, grant));
         token->expiry_ms = acl_expiry_ms(own);
         token->change_index = json_schema_int(grant, "ChangeIndex");
         json_decref(token->digests);
@@ -208,37 +210,38 @@ static void take_grant(struct tokens *tokens, struct cached_token *token, const 
                 }
                 json_decref(ids);
         }
-        token->fresh_until_ms = uv_now(&tokens->agent->loop) + (token->is_overtaken ? 0 : ttl_ms);
-        watch_changes(&tokens->cache.pause);
+        token->fresh_until_ms = uv_now(&resolver->agent->loop) + (token->is_overtaken ? 0 : ttl_ms);
+        watch_changes(&resolver->cache.pause);
 }
 
 // A refusal is an answer: a caller who could provoke one must not get the down policy by it.
-static void take_failure(struct tokens *tokens, struct cached_token *token, const char *error)
+static void take_failure(struct acl_resolver *resolver, struct cached_token *token,
+                         const char *error)
 {
-        bool extends = token->identity != NULL && tokens->config->down_policy > ACL_DOWN_DENY;
+        bool extends = token->identity != NULL && resolver->config->down_policy > ACL_DOWN_DENY;
 
-        token->fresh_until_ms = uv_now(&tokens->agent->loop) + DOWN_MS;
+        token->fresh_until_ms = uv_now(&resolver->agent->loop) + DOWN_MS;
         if (acl_is_refusal(error)) {
                 set_identity(token, NULL);
-        } else if (tokens_are_stored(tokens)) {
+        } else if (tokens_are_stored(resolver)) {
                 set_identity(token, NULL);
                 token->error = NO_LEADER_TEXT;
-        } else if (tokens->model == NULL && strstr(error, ACL_DISABLED_TEXT) != NULL) {
+        } else if (resolver->model == NULL && strstr(error, ACL_DISABLED_TEXT) != NULL) {
                 // ACLs are being rolled out, and this client's servers do not have them yet.
-                set_identity(token, acl_identity_hold(tokens->unrestricted));
+                set_identity(token, acl_identity_hold(resolver->unrestricted));
         } else if (!extends && strstr(error, "rate limit") != NULL) {
                 set_identity(token, NULL);
                 token->error = ACL_BUSY_TEXT;
-        } else if (!extends || token->identity == tokens->unrestricted) {
-                log_debug(tokens->agent->log, "agent.acl", "Error resolving token: error=\"%s\"",
+        } else if (!extends || token->identity == resolver->unrestricted) {
+                log_debug(resolver->agent->log, "agent.acl", "Error resolving token: error=\"%s\"",
                           error);
-                set_identity(token, acl_identity_hold(tokens->while_down));
+                set_identity(token, acl_identity_hold(resolver->while_down));
         }
 }
 
 static void deliver(struct cached_token *token)
 {
-        struct tokens_wait *wait;
+        struct acl_resolver_wait *wait;
 
         token->is_delivering = true;
         while (token->fetch.call == NULL && (wait = TAILQ_FIRST(&token->waits)) != NULL) {
@@ -250,10 +253,10 @@ static void deliver(struct cached_token *token)
         token->is_delivering = false;
 }
 
-static bool is_own(const struct tokens *tokens, const char *secret)
+static bool is_own(const struct acl_resolver *resolver, const char *secret)
 {
         for (enum own_token which = 0; which < OWN_TOKEN_COUNT; which++) {
-                if (acl_secrets_equal(tokens->own[which], secret))
+                if (acl_secrets_equal(resolver->own[which], secret))
                         return true;
         }
         return strcmp(secret, ACL_ANONYMOUS_SECRET) == 0;
@@ -262,26 +265,27 @@ static bool is_own(const struct tokens *tokens, const char *secret)
 static void on_fetched(void *arg, json_t *grant, const char *error)
 {
         struct cached_token *token = arg;
-        struct tokens *tokens = token->fetch.tokens;
+        struct acl_resolver *resolver = token->fetch.resolver;
         struct acl_identity *before = acl_identity_hold(token->identity);
 
-        tokens->cache.fetch_count--;
-        token_times_add(&tokens->resolve_times, token->asked_ns);
-        token->error = tokens_not_found(tokens);
+        resolver->cache.fetch_count--;
+        token_times_add(&resolver->resolve_times, token->asked_ns);
+        token->error = acl_resolver_not_found(resolver);
         if (grant != NULL)
-                take_grant(tokens, token, grant);
+                take_grant(resolver, token, grant);
         else
-                take_failure(tokens, token, error);
+                take_failure(resolver, token, error);
         if (has_expired(token))
                 set_identity(token, NULL);
         if (before != NULL &&
             (token->identity == NULL || !acl_same_rights(before, token->identity)))
-                tokens_notify(tokens);
+                acl_resolver_notify(resolver);
         acl_identity_release(before);
         deliver(token);
         // One of the agent's own stays until the tick, whose notice has its users try again.
-        if (token->fetch.call == NULL && token->identity == NULL && !is_own(tokens, token->secret))
-                drop(&tokens->cache, token);
+        if (token->fetch.call == NULL && token->identity == NULL &&
+            !is_own(resolver, token->secret))
+                drop(&resolver->cache, token);
 }
 
 static bool begin_fetch(struct token_cache *cache, struct cached_token *token)
@@ -296,36 +300,36 @@ static bool begin_fetch(struct token_cache *cache, struct cached_token *token)
         return token->fetch.call != NULL;
 }
 
-const struct acl_identity *token_cache_get(struct tokens *tokens, const char *secret,
+const struct acl_identity *token_cache_get(struct acl_resolver *resolver, const char *secret,
                                            const char **error)
 {
-        struct cached_token *token = find(tokens, secret);
+        struct cached_token *token = find(resolver, secret);
 
         if (token != NULL && token->is_delivering) {
                 *error = token->identity == NULL ? token->error : NULL;
                 return token->identity;
         }
         if (token == NULL || token->identity == NULL || has_expired(token) ||
-            tokens_are_stored(tokens))
+            tokens_are_stored(resolver))
                 return NULL;
-        TAILQ_REMOVE(&tokens->cache.by_use, token, use);
-        TAILQ_INSERT_TAIL(&tokens->cache.by_use, token, use);
+        TAILQ_REMOVE(&resolver->cache.by_use, token, use);
+        TAILQ_INSERT_TAIL(&resolver->cache.by_use, token, use);
         // Servers may be back at any moment, and then the down policy must end.
-        if (token->identity == tokens->while_down)
+        if (token->identity == resolver->while_down)
                 return NULL;
-        if (uv_now(&tokens->agent->loop) < token->fresh_until_ms ||
-            (tokens->config->down_policy == ACL_DOWN_ASYNC_CACHE &&
-             begin_fetch(&tokens->cache, token))) {
-                tokens->cache.hits++;
+        if (uv_now(&resolver->agent->loop) < token->fresh_until_ms ||
+            (resolver->config->down_policy == ACL_DOWN_ASYNC_CACHE &&
+             begin_fetch(&resolver->cache, token))) {
+                resolver->cache.hits++;
                 return token->identity;
         }
         return NULL;
 }
 
-static struct cached_token *find_or_add(struct tokens *tokens, const char *secret)
+static struct cached_token *find_or_add(struct acl_resolver *resolver, const char *secret)
 {
-        struct cached_token *token = find(tokens, secret);
-        struct token_cache *cache = &tokens->cache;
+        struct cached_token *token = find(resolver, secret);
+        struct token_cache *cache = &resolver->cache;
         size_t size = strlen(secret) + 1;
 
         if (token != NULL || cache->fetch_count == FETCHES_MAX)
@@ -334,9 +338,9 @@ static struct cached_token *find_or_add(struct tokens *tokens, const char *secre
         if (token == NULL)
                 return NULL;
         memcpy(token->secret, secret, size);
-        token->node.id = hash_of(tokens, secret);
+        token->node.id = hash_of(resolver, secret);
         token->fetch = (struct grant_fetch){
-            .tokens = tokens, .secret = token->secret, .done = on_fetched, .arg = token};
+            .resolver = resolver, .secret = token->secret, .done = on_fetched, .arg = token};
         TAILQ_INIT(&token->waits);
         id_table_add(&cache->table, &token->node);
         TAILQ_INSERT_TAIL(&cache->by_use, token, use);
@@ -345,44 +349,44 @@ static struct cached_token *find_or_add(struct tokens *tokens, const char *secre
         return token;
 }
 
-struct tokens_wait *tokens_resolve_later(struct tokens *tokens, const char *secret,
-                                         tokens_resolved_fn done, void *arg)
+struct acl_resolver_wait *acl_resolve_later(struct acl_resolver *resolver, const char *secret,
+                                            acl_resolved_fn done, void *arg)
 {
         struct cached_token *token =
-            tokens->is_stopped
+            resolver->is_stopped
                 ? NULL
-                : find_or_add(tokens, *secret != '\0' ? secret : ACL_ANONYMOUS_SECRET);
-        struct tokens_wait *wait =
-            token != NULL && begin_fetch(&tokens->cache, token) ? malloc(sizeof(*wait)) : NULL;
+                : find_or_add(resolver, *secret != '\0' ? secret : ACL_ANONYMOUS_SECRET);
+        struct acl_resolver_wait *wait =
+            token != NULL && begin_fetch(&resolver->cache, token) ? malloc(sizeof(*wait)) : NULL;
 
         if (wait != NULL) {
-                *wait = (struct tokens_wait){.done = done, .arg = arg, .token = token};
+                *wait = (struct acl_resolver_wait){.done = done, .arg = arg, .token = token};
                 TAILQ_INSERT_TAIL(&token->waits, wait, entry);
         }
         return wait;
 }
 
-void tokens_cancel(struct tokens_wait *take_wait)
+void acl_resolver_cancel(struct acl_resolver_wait *take_wait)
 {
         if (take_wait != NULL)
                 TAILQ_REMOVE(&take_wait->token->waits, take_wait, entry);
         free(take_wait);
 }
 
-void token_cache_init(struct tokens *tokens)
+void token_cache_init(struct acl_resolver *resolver)
 {
-        struct token_cache *cache = &tokens->cache;
+        struct token_cache *cache = &resolver->cache;
 
         id_table_init(&cache->table);
         TAILQ_INIT(&cache->by_use);
-        uv_timer_init(&tokens->agent->loop, &cache->tick);
-        uv_timer_init(&tokens->agent->loop, &cache->pause);
-        cache->tick.data = cache->pause.data = tokens;
+        uv_timer_init(&resolver->agent->loop, &cache->tick);
+        uv_timer_init(&resolver->agent->loop, &cache->pause);
+        cache->tick.data = cache->pause.data = resolver;
 }
 
-void token_cache_stop(struct tokens *tokens)
+void token_cache_stop(struct acl_resolver *resolver)
 {
-        struct token_cache *cache = &tokens->cache;
+        struct token_cache *cache = &resolver->cache;
 
         for (struct cached_token *token = TAILQ_FIRST(&cache->by_use), *next; token != NULL;
              token = next) {

@@ -2,8 +2,8 @@
 #define LICTOR_AGENT_ACL_CALL_H
 
 /**
- * Calls of the methods ACL.* (state/tokens/request.h) on any agent. A call goes to the servers that
- * must answer it, has its token checked there, blocks if it asks to, and is repeated when its
+ * Calls of the methods ACL.* (state/acl/methods/request.h) on any agent. A call goes to the servers
+ * that must answer it, has its token checked there, blocks if it asks to, and is repeated when its
  * change collides with another. HTTP, RPC, the cache and replication all go through here.
  *
  * context  the control thread.
@@ -13,7 +13,7 @@
 
 struct acl_call;
 struct acl_method;
-struct tokens;
+struct acl_resolver;
 
 #define ACL_BUSY_TEXT "rate limit exceeded: too many ACL requests are under way"
 
@@ -27,10 +27,10 @@ typedef void (*acl_done_fn)(void *arg, json_t *answer, const char *error);
  * @done       called exactly once unless the call is cancelled, never before return.
  * returns     valid until then; NULL without memory, for an unknown method, or after the stop.
  */
-struct acl_call *acl_call_start(struct tokens *tokens, const char *method, json_t *take_args,
-                                acl_done_fn done, void *arg);
+struct acl_call *acl_call_start(struct acl_resolver *resolver, const char *method,
+                                json_t *take_args, acl_done_fn done, void *arg);
 /** Likewise, also for the servers' own methods. */
-struct acl_call *acl_call_method(struct tokens *tokens, const struct acl_method *method,
+struct acl_call *acl_call_method(struct acl_resolver *resolver, const struct acl_method *method,
                                  json_t *take_args, acl_done_fn done, void *arg);
 /** Cancel a call, whose change may still be applied. NULL is allowed. */
 void acl_call_cancel(struct acl_call *take_call);

@@ -11,7 +11,8 @@
 #include "control/state/acl/command_check.h"
 
 #define LOG_OF(self, member)                                                                       \
-        ((const struct checked_log *)((char *)(self)-offsetof(struct checked_log, member)))
+        ((const struct checked_proposer *)((char *)(self)-offsetof(struct checked_proposer,        \
+                                                                   member)))
 
 // --- Changes.
 
@@ -19,7 +20,7 @@ struct proposal {
         const struct agent *agent;
         struct log_proposer *proposer;
         char *secret;
-        struct rights_lookup lookup;
+        struct acl_lookup lookup;
         propose_done_fn done;
         void *arg;
         uint8_t *bytes; // NULL once proposed
@@ -81,17 +82,17 @@ static void on_readable(void *arg, const char *error)
         if (error != NULL)
                 refuse(proposal, error);
         else
-                rights_resolve(&proposal->lookup, proposal->agent, proposal->secret,
-                               on_proposer_known, proposal);
+                acl_lookup_begin(&proposal->lookup, proposal->agent, proposal->secret,
+                                 on_proposer_known, proposal);
 }
 
-int checked_log_propose(const struct agent *agent, struct log_proposer *proposer,
-                        const char *secret, const uint8_t *bytes, size_t len, propose_done_fn done,
-                        void *arg)
+int checked_proposer_propose(const struct agent *agent, struct log_proposer *proposer,
+                             const char *secret, const uint8_t *bytes, size_t len,
+                             propose_done_fn done, void *arg)
 {
         struct proposal *proposal;
 
-        if (!rights_enforced(agent))
+        if (!acl_enforced(agent))
                 return proposer->propose(proposer, bytes, len, done, arg);
         if (!command_is_known(bytes, len))
                 return -ENOTSUP;
@@ -100,7 +101,7 @@ int checked_log_propose(const struct agent *agent, struct log_proposer *proposer
         proposal = memory_get(sizeof(*proposal));
         *proposal = (struct proposal){.agent = agent,
                                       .proposer = proposer,
-                                      .secret = rights_copy_secret(secret),
+                                      .secret = acl_copy_secret(secret),
                                       .done = done,
                                       .arg = arg,
                                       .bytes = memcpy(memory_get(len), bytes, len),
@@ -117,9 +118,9 @@ static int take(struct log_proposer *self, const struct command *command, propos
         int ret = command_encode(command, &bytes);
 
         if (ret == 0)
-                ret = checked_log_propose(agent, agent->proposer,
-                                          command->token != NULL ? command->token : "", bytes.bytes,
-                                          bytes.len, done, arg);
+                ret = checked_proposer_propose(agent, agent->proposer,
+                                               command->token != NULL ? command->token : "",
+                                               bytes.bytes, bytes.len, done, arg);
         byte_buffer_fini(&bytes);
         return ret;
 }
@@ -128,7 +129,7 @@ static int take(struct log_proposer *self, const struct command *command, propos
 
 struct reading {
         struct local_catalog *source;
-        struct rights_lookup lookup;
+        struct acl_lookup lookup;
         struct acl_identity *identity;
         local_catalog_fn done;
         void *arg;
@@ -196,8 +197,8 @@ static void read_node_as(struct local_catalog *self, const char *token, const ch
 
         *reading = (struct reading){.source = source_of(self), .done = done, .arg = arg};
         memcpy(reading->node, node, strlen(node) + 1);
-        rights_resolve(&reading->lookup, LOG_OF(self, catalog)->agent, token, on_reader_known,
-                       reading);
+        acl_lookup_begin(&reading->lookup, LOG_OF(self, catalog)->agent, token, on_reader_known,
+                         reading);
 }
 
 static void read_node(struct local_catalog *self, const char *node, local_catalog_fn done,
@@ -211,11 +212,11 @@ static void listen_to_source(struct local_catalog *self, local_catalog_change_fn
         source_of(self)->listen(source_of(self), fn, arg);
 }
 
-void checked_log_init(struct checked_log *log, struct agent *agent)
+void checked_proposer_init(struct checked_proposer *log, struct agent *agent)
 {
-        *log = (struct checked_log){.agent = agent,
-                                    .proposer = {.take = take},
-                                    .catalog = {.read_node = read_node,
-                                                .listen = listen_to_source,
-                                                .read_node_as = read_node_as}};
+        *log = (struct checked_proposer){.agent = agent,
+                                         .proposer = {.take = take},
+                                         .catalog = {.read_node = read_node,
+                                                     .listen = listen_to_source,
+                                                     .read_node_as = read_node_as}};
 }

@@ -11,17 +11,17 @@
  * Propose an encoded command in the name of a token. Everything is borrowed until return.
  * returns  as log_proposer.propose.
  */
-int checked_log_propose(const struct agent *agent, struct log_proposer *proposer,
-                        const char *secret, const uint8_t *bytes, size_t len, propose_done_fn done,
-                        void *arg);
+int checked_proposer_propose(const struct agent *agent, struct log_proposer *proposer,
+                             const char *secret, const uint8_t *bytes, size_t len,
+                             propose_done_fn done, void *arg);
 
-struct checked_log {
+struct checked_proposer {
         struct agent *agent;
         struct log_proposer proposer; // checks commands by their token
         struct local_catalog catalog; // filters by the token of read_node_as
 };
 
 /** Put the check before agent->proposer and agent->local_catalog. It needs no end. */
-void checked_log_init(struct checked_log *log, struct agent *agent);
+void checked_proposer_init(struct checked_proposer *log, struct agent *agent);
 
 #endif

@@ -12,7 +12,7 @@ static bool ask(struct grant_fetch *fetch, const char *method, json_t *take_args
 {
         json_object_set_new(take_args, "Token", json_string_nocheck(fetch->secret));
         json_object_set_new(take_args, "AllowStale", json_true());
-        fetch->call = acl_call_start(fetch->tokens, method, take_args, on_answer, fetch);
+        fetch->call = acl_call_start(fetch->resolver, method, take_args, on_answer, fetch);
         return fetch->call != NULL;
 }
 
@@ -59,7 +59,7 @@ static bool is_valid_here(const struct grant_fetch *fetch)
         return json_is_object(token) &&
                (!json_schema_bool(token, "Local") ||
                 text_equal_fold(json_text(fetch->grant, "SourceDatacenter"),
-                                fetch->tokens->compiler.datacenter));
+                                fetch->resolver->compiler.datacenter));
 }
 
 static void on_answer(void *arg, json_t *answer, const char *error)
@@ -79,7 +79,7 @@ static void on_answer(void *arg, json_t *answer, const char *error)
         else
                 json_object_update(fetch->grant, answer);
         if (!is_valid_here(fetch))
-                finish(fetch, TOKENS_NOT_FOUND_TEXT);
+                finish(fetch, ACL_NOT_FOUND_TEXT);
         else if (!ask_linked(fetch, ACL_ROLES, "ACL.RoleResolve") &&
                  !ask_linked(fetch, ACL_POLICIES, "ACL.PolicyResolve"))
                 finish(fetch, NULL);

@@ -8,84 +8,85 @@
 
 static void on_due(uv_timer_t *timer)
 {
-        token_duties_wake(timer->data);
+        acl_leader_wake(timer->data);
 }
 
 static void on_done(void *arg, json_t *answer, const char *error)
 {
-        struct tokens *tokens = arg;
+        struct acl_resolver *resolver = arg;
 
-        tokens->duty = NULL;
-        tokens->is_initialized |= answer != NULL;
+        resolver->duty = NULL;
+        resolver->is_initialized |= answer != NULL;
         if (error != NULL)
-                log_warn(tokens->agent->log, "agent.server",
+                log_warn(resolver->agent->log, "agent.server",
                          "failed to initialize ACLs or to reap tokens: error=\"%s\"", error);
-        uv_timer_start(&tokens->duty_timer, on_due, RETRY_MS, 0);
+        uv_timer_start(&resolver->duty_timer, on_due, RETRY_MS, 0);
 }
 
-bool tokens_are_ready(const struct tokens *tokens)
+bool acl_resolver_is_ready(const struct acl_resolver *resolver)
 {
-        return tokens == NULL || tokens->model == NULL || !tokens->in_primary ||
-               (tokens->is_initialized &&
-                tokens->initialized_restores == store_restore_count(tokens->agent->store));
+        return resolver == NULL || resolver->model == NULL || !resolver->in_primary ||
+               (resolver->is_initialized &&
+                resolver->initialized_restores == store_restore_count(resolver->agent->store));
 }
 
-bool token_is_due(const struct tokens *tokens, const char *secret)
+bool token_is_due(const struct acl_resolver *resolver, const char *secret)
 {
-        return !tokens_are_ready(tokens) && server_leads(tokens->agent->server) &&
+        return !acl_resolver_is_ready(resolver) && server_leads(resolver->agent->server) &&
                *secret != '\0' &&
-               acl_secrets_equal(secret, json_text(tokens->config->tokens, CONFIG_INITIAL_TOKEN));
+               acl_secrets_equal(secret, json_text(resolver->config->tokens, CONFIG_INITIAL_TOKEN));
 }
 
-static void lead(struct tokens *tokens, bool has_expired)
+static void lead(struct acl_resolver *resolver, bool has_expired)
 {
-        if (!tokens_are_ready(tokens)) {
+        if (!acl_resolver_is_ready(resolver)) {
                 // A restored snapshot may come from a cluster without ACLs.
-                tokens->is_initialized = false;
-                tokens->initialized_restores = store_restore_count(tokens->agent->store);
-                tokens->duty = acl_call_method(
-                    tokens, &acl_initialize,
+                resolver->is_initialized = false;
+                resolver->initialized_restores = store_restore_count(resolver->agent->store);
+                resolver->duty = acl_call_method(
+                    resolver, &acl_initialize,
                     json_pack("{ss}", "Secret",
-                              json_text(tokens->config->tokens, CONFIG_INITIAL_TOKEN)),
-                    on_done, tokens);
+                              json_text(resolver->config->tokens, CONFIG_INITIAL_TOKEN)),
+                    on_done, resolver);
         } else if (has_expired) {
-                tokens->duty = acl_call_method(tokens, &acl_reap, json_object(), on_done, tokens);
+                resolver->duty =
+                    acl_call_method(resolver, &acl_reap, json_object(), on_done, resolver);
         }
 }
 
-void token_duties_wake(struct tokens *tokens)
+void acl_leader_wake(struct acl_resolver *resolver)
 {
-        uint64_t now_ms = tokens_unix_ms(), sleep_ms;
+        uint64_t now_ms = acl_resolver_unix_ms(), sleep_ms;
         const struct deadline *first;
         bool has_expired;
 
-        if (tokens->model == NULL)
+        if (resolver->model == NULL)
                 return;
-        first = deadlines_first(acl_model_expiries(tokens->model));
+        first = timer_heap_first(acl_model_expiries(resolver->model));
         has_expired = first != NULL && first->at_ms <= now_ms;
-        if (has_expired && now_ms - tokens->expired_until_ms >= RETRY_MS) {
-                tokens->expired_until_ms = now_ms;
-                tokens_notify(tokens);
+        if (has_expired && now_ms - resolver->expired_until_ms >= RETRY_MS) {
+                resolver->expired_until_ms = now_ms;
+                acl_resolver_notify(resolver);
         }
-        if (tokens->leads && tokens->duty == NULL)
-                lead(tokens, has_expired);
-        if (tokens->streams[0].restores != store_restore_count(tokens->agent->store))
-                replication_restart(tokens);
+        if (resolver->leads && resolver->duty == NULL)
+                lead(resolver, has_expired);
+        if (resolver->streams[0].restores != store_restore_count(resolver->agent->store))
+                replication_restart(resolver);
         if (first != NULL) {
                 sleep_ms = has_expired ? RETRY_MS : first->at_ms - now_ms;
-                uv_timer_start(&tokens->duty_timer, on_due,
+                uv_timer_start(&resolver->duty_timer, on_due,
                                sleep_ms < SLEEP_MAX_MS ? sleep_ms : SLEEP_MAX_MS, 0);
         }
 }
 
-void tokens_set_leading(struct tokens *tokens, bool leading)
+void acl_resolver_set_leading(struct acl_resolver *resolver, bool leading)
 {
-        if (tokens == NULL || tokens->model == NULL || tokens->is_stopped)
+        if (resolver == NULL || resolver->model == NULL || resolver->is_stopped)
                 return;
-        tokens->leads = leading;
-        tokens->is_initialized = false;
-        acl_call_cancel(tokens->duty);
-        tokens->duty = NULL;
-        replication_restart(tokens);
-        token_duties_wake(tokens);
+        resolver->leads = leading;
+        resolver->is_initialized = false;
+        acl_call_cancel(resolver->duty);
+        resolver->duty = NULL;
+        replication_restart(resolver);
+        acl_leader_wake(resolver);
 }

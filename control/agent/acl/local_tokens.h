@@ -8,14 +8,14 @@
 
 #include "control/base/msgpack/pack.h"
 
-struct tokens;
+struct acl_resolver;
 
 /** The secret to send to another datacenter: @secret, or "". NULL is allowed for both. */
-const char *tokens_remote_secret(const struct tokens *tokens, const char *secret);
+const char *acl_remote_secret(const struct acl_resolver *resolver, const char *secret);
 
 /** Likewise the arguments of a call. @copy  empty; may hold the result, and is the caller's to
  * free. */
-struct pack_slice tokens_remote_args(const struct tokens *tokens, struct pack_slice args,
-                                     struct byte_buffer *copy);
+struct pack_slice acl_remote_args(const struct acl_resolver *resolver, struct pack_slice args,
+                                  struct byte_buffer *copy);
 
 #endif

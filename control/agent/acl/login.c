@@ -15,7 +15,7 @@
 #define DOUBTFUL_MAX (LOGINS_MAX / 4)
 
 struct login {
-        struct tokens *tokens;
+        struct acl_resolver *resolver;
         json_t *method;
         char *bearer;
         login_done_fn done; // NULL once cancelled
@@ -24,7 +24,7 @@ struct login {
         enum auth_step step;
         uv_work_t work;
         uv_timer_t timer;
-        struct ask *ask;
+        struct http_call *ask;
         unsigned retries;
         bool is_working;
 
@@ -41,7 +41,7 @@ static void free_login(uv_handle_t *timer)
 {
         struct login *login = timer->data;
 
-        login->tokens->login_count--;
+        login->resolver->login_count--;
         LIST_REMOVE(login, entry);
         json_decref(login->attempt.config);
         json_decref(login->attempt.replies);
@@ -61,7 +61,7 @@ static void end_fetch(struct login *fetcher, const struct acl_error *error)
         if (!fetcher->is_fetching)
                 return;
         fetcher->is_fetching = false;
-        for (struct login *login = LIST_FIRST(&fetcher->tokens->logins); login != NULL;
+        for (struct login *login = LIST_FIRST(&fetcher->resolver->logins); login != NULL;
              login = LIST_NEXT(login, entry)) {
                 if (login->awaited != fetcher)
                         continue;
@@ -78,12 +78,12 @@ static void drop_if_unwanted(struct login *login)
 {
         if (login->done != NULL)
                 return;
-        for (const struct login *other = LIST_FIRST(&login->tokens->logins);
+        for (const struct login *other = LIST_FIRST(&login->resolver->logins);
              login->is_fetching && other != NULL; other = LIST_NEXT(other, entry))
                 if (other->awaited == login)
                         return;
         login->is_fetching = false;
-        ask_cancel(login->ask);
+        http_call_cancel(login->ask);
         login->ask = NULL;
         if (!login->is_working)
                 uv_close((uv_handle_t *)&login->timer, free_login);
@@ -147,10 +147,10 @@ static void send_request(uv_timer_t *timer);
 static void take_step(struct login *login)
 {
         login->is_working = true;
-        uv_queue_work(&login->tokens->agent->loop, &login->work, step_in_pool, on_stepped);
+        uv_queue_work(&login->resolver->agent->loop, &login->work, step_in_pool, on_stepped);
 }
 
-static void on_reply(void *arg, const struct ask_answer *answer)
+static void on_reply(void *arg, const struct http_call_response *answer)
 {
         struct login *login = arg;
         bool may_pass = answer->status == 0 || answer->status == 429 || answer->status >= 500;
@@ -172,28 +172,29 @@ static void on_reply(void *arg, const struct ask_answer *answer)
 static void send_request(uv_timer_t *timer)
 {
         struct login *login = timer->data;
-        struct tokens *tokens = login->tokens;
+        struct acl_resolver *resolver = login->resolver;
         const json_t *request = login->attempt.request, *body = json_object_get(request, "Body");
-        const struct ask_spec spec = {.path = json_text(request, "URL"),
-                                      .method = body != NULL ? "POST" : "GET",
-                                      .headers = json_object_get(request, "Headers"),
-                                      .body = json_string_value(body),
-                                      .body_len = json_string_length(body),
-                                      .timeout_ms = REQUEST_MS,
-                                      .body_max = REPLY_MAX,
-                                      .ca_pem = json_text(request, "CA"),
-                                      .done = on_reply,
-                                      .arg = login};
+        const struct http_call_spec spec = {.path = json_text(request, "URL"),
+                                            .method = body != NULL ? "POST" : "GET",
+                                            .headers = json_object_get(request, "Headers"),
+                                            .body = json_string_value(body),
+                                            .body_len = json_string_length(body),
+                                            .timeout_ms = REQUEST_MS,
+                                            .body_max = REPLY_MAX,
+                                            .ca_pem = json_text(request, "CA"),
+                                            .done = on_reply,
+                                            .arg = login};
 
-        if ((tokens->asker == NULL &&
-             asker_create(&tokens->agent->loop, tokens->agent->names, &tokens->asker) < 0) ||
-            ask_begin(tokens->asker, &spec, &login->ask) < 0)
+        if ((resolver->http_client == NULL &&
+             http_client_create(&resolver->agent->loop, resolver->agent->hosts,
+                                &resolver->http_client) < 0) ||
+            http_call_begin(resolver->http_client, &spec, &login->ask) < 0)
                 finish(login, "the auth method's request cannot be sent");
 }
 
 static void keep_key_set(const struct login *login)
 {
-        json_t *sets = login->tokens->key_sets;
+        json_t *sets = login->resolver->key_sets;
 
         if (json_object_size(sets) >= KEY_SETS_MAX)
                 json_object_clear(sets);
@@ -207,7 +208,7 @@ static void keep_key_set(const struct login *login)
 static bool take_cached_keys(struct login *login)
 {
         const json_t *cached =
-            json_object_get(login->tokens->key_sets, json_text(login->method, "Name"));
+            json_object_get(login->resolver->key_sets, json_text(login->method, "Name"));
         const uint64_t until_ms = (uint64_t)json_schema_int(cached, "Until"),
                        keys_ns = (uint64_t)json_schema_int(cached, "Fetched");
 
@@ -246,7 +247,7 @@ static void seek_keys(uv_timer_t *timer)
                 take_step(login);
                 return;
         }
-        for (struct login *other = LIST_FIRST(&login->tokens->logins); other != NULL;
+        for (struct login *other = LIST_FIRST(&login->resolver->logins); other != NULL;
              other = LIST_NEXT(other, entry)) {
                 doubtful_count += other->awaited != NULL && other->keys_ns != 0;
                 if (other->is_fetching && json_equal(other->method, login->method))
@@ -293,19 +294,19 @@ static void on_stepped(uv_work_t *work, int status)
         }
 }
 
-struct login *login_start(struct tokens *tokens, const json_t *method, const char *bearer,
+struct login *login_start(struct acl_resolver *resolver, const json_t *method, const char *bearer,
                           login_done_fn done, void *arg)
 {
-        struct login *login = tokens->login_count < LOGINS_MAX ? malloc(sizeof(*login)) : NULL;
+        struct login *login = resolver->login_count < LOGINS_MAX ? malloc(sizeof(*login)) : NULL;
 
         if (login == NULL)
                 return NULL;
         *login = (struct login){
-            .tokens = tokens, .method = json_deep_copy(method), .done = done, .arg = arg};
-        tokens->login_count++;
-        LIST_INSERT_HEAD(&tokens->logins, login, entry);
+            .resolver = resolver, .method = json_deep_copy(method), .done = done, .arg = arg};
+        resolver->login_count++;
+        LIST_INSERT_HEAD(&resolver->logins, login, entry);
         login->started_ns = uv_hrtime();
-        uv_timer_init(&tokens->agent->loop, &login->timer);
+        uv_timer_init(&resolver->agent->loop, &login->timer);
         login->timer.data = login->work.data = login;
         login->bearer = bearer != NULL ? strndup(bearer, AUTH_BEARER_MAX + 1) : NULL;
         if (bearer != NULL && login->bearer == NULL) {

@@ -2,8 +2,8 @@
 #define LICTOR_AGENT_ACL_LOGIN_H
 
 /**
- * Verification of bearer tokens by auth methods (state/login/auth_type.h): signatures are checked
- * in libuv's pool, requests are made on the loop, and key sets are cached.
+ * Verification of bearer tokens by auth methods (state/acl/auth_methods/auth_type.h): signatures
+ * are checked in libuv's pool, requests are made on the loop, and key sets are cached.
  *
  * context  the control thread.
  */
@@ -11,7 +11,7 @@
 #include <jansson.h>
 
 struct login;
-struct tokens;
+struct acl_resolver;
 
 /** Exactly one of @fields and @error is NULL; both are borrowed until return. */
 typedef void (*login_done_fn)(void *arg, json_t *fields, const char *error);
@@ -24,7 +24,7 @@ typedef void (*login_done_fn)(void *arg, json_t *fields, const char *error);
  *          be before the resolver stops.
  * returns  NULL when too many are under way.
  */
-struct login *login_start(struct tokens *tokens, const json_t *method, const char *bearer,
+struct login *login_start(struct acl_resolver *resolver, const json_t *method, const char *bearer,
                           login_done_fn done, void *arg);
 /** NULL is allowed. */
 void login_cancel(struct login *take_login);

@@ -42,7 +42,7 @@ void acl_call_record(const struct acl_call *call)
 {
         for (size_t i = 0; call->served_ns != 0 && i < ARRAY_LEN(timed); i++) {
                 if (strcmp(timed[i].method, call->method->name) == 0)
-                        token_times_add(&call->tokens->method_times[i], call->served_ns);
+                        token_times_add(&call->resolver->method_times[i], call->served_ns);
         }
 }
 
@@ -50,24 +50,25 @@ void acl_call_record(const struct acl_call *call)
 #define NUMBER(kind, name, help, number)                                                           \
         (&(struct metric){name, help, kind, .value = (double)(number)})
 
-void tokens_report(const struct tokens *tokens, void (*add)(void *arg, const struct metric *metric),
-                   void *arg)
+void acl_resolver_report(const struct acl_resolver *resolver,
+                         void (*add)(void *arg, const struct metric *metric), void *arg)
 {
-        if (!tokens_enabled(tokens))
+        if (!acl_resolver_enabled(resolver))
                 return;
         add(arg, SAMPLE("consul.acl.ResolveToken", "Milliseconds to resolve a token.",
-                        tokens->resolve_times));
+                        resolver->resolve_times));
         add(arg, NUMBER(METRIC_COUNTER, "consul.acl.token.cache_hit", "Tokens found in the cache.",
-                        tokens->cache.hits));
+                        resolver->cache.hits));
         add(arg, NUMBER(METRIC_COUNTER, "consul.acl.token.cache_miss",
-                        "Tokens asked for at servers.", tokens->cache.misses));
-        for (size_t i = 0; tokens->model != NULL && i < ARRAY_LEN(timed); i++)
+                        "Tokens asked for at servers.", resolver->cache.misses));
+        for (size_t i = 0; resolver->model != NULL && i < ARRAY_LEN(timed); i++)
                 add(arg, SAMPLE(timed[i].metric, "Milliseconds to serve this ACL call.",
-                                tokens->method_times[i]));
-        for (size_t i = 0; tokens->leads && !tokens->in_primary && i < ARRAY_LEN(replicated); i++) {
-                const struct replica_stream *stream = &tokens->streams[i];
+                                resolver->method_times[i]));
+        for (size_t i = 0; resolver->leads && !resolver->in_primary && i < ARRAY_LEN(replicated);
+             i++) {
+                const struct replica_stream *stream = &resolver->streams[i];
 
-                if (i == ACL_TOKENS && !tokens->config->replicates_tokens)
+                if (i == ACL_TOKENS && !resolver->config->replicates_tokens)
                         continue;
                 add(arg,
                     NUMBER(METRIC_GAUGE, replicated[i].status, "1 if the last round succeeded.",

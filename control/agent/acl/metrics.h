@@ -5,10 +5,10 @@
 
 #include "control/agent/metric.h"
 
-struct tokens;
+struct acl_resolver;
 
 /** Call @add for each metric, which is borrowed until it returns; for none with ACLs off. */
-void tokens_report(const struct tokens *tokens, void (*add)(void *arg, const struct metric *metric),
-                   void *arg);
+void acl_resolver_report(const struct acl_resolver *resolver,
+                         void (*add)(void *arg, const struct metric *metric), void *arg);
 
 #endif

@@ -25,20 +25,20 @@ static const struct {
 static void begin_round(uv_timer_t *timer);
 static void on_stored(void *arg, json_t *answer, const char *error);
 
-static bool knows_primary(const struct tokens *tokens)
+static bool knows_primary(const struct acl_resolver *resolver)
 {
-        return agent_knows_datacenter(tokens->agent, tokens->agent->config->primary_datacenter);
+        return agent_knows_datacenter(resolver->agent, resolver->agent->config->primary_datacenter);
 }
 
-bool replication_is_awaited(struct tokens *tokens)
+bool replication_is_awaited(struct acl_resolver *resolver)
 {
-        uint64_t now_ms = uv_now(&tokens->agent->loop);
+        uint64_t now_ms = uv_now(&resolver->agent->loop);
 
-        if (!tokens_may_be_local(tokens) || !knows_primary(tokens))
+        if (!tokens_may_be_local(resolver) || !knows_primary(resolver))
                 return false;
-        if (tokens->awaited_until_ms == 0)
-                tokens->awaited_until_ms = now_ms + FIRST_COPY_MS;
-        return now_ms < tokens->awaited_until_ms;
+        if (resolver->awaited_until_ms == 0)
+                resolver->awaited_until_ms = now_ms + FIRST_COPY_MS;
+        return now_ms < resolver->awaited_until_ms;
 }
 
 static void reset(struct replica_stream *stream)
@@ -55,20 +55,20 @@ static void reset(struct replica_stream *stream)
 // Ends a call. returns  whether the round goes on.
 static bool succeeded(struct replica_stream *stream, const char *error)
 {
-        struct tokens *tokens = stream->tokens;
+        struct acl_resolver *resolver = stream->resolver;
 
         stream->call = NULL;
         if (error == NULL)
                 return true;
-        clock_gettime(CLOCK_REALTIME, &tokens->failed_at);
-        snprintf(tokens->replication_error.text, sizeof(tokens->replication_error.text), "%s",
+        clock_gettime(CLOCK_REALTIME, &resolver->failed_at);
+        snprintf(resolver->replication_error.text, sizeof(resolver->replication_error.text), "%s",
                  error);
-        log_warn(tokens->agent->log, "agent.server.replication.acl",
+        log_warn(resolver->agent->log, "agent.server.replication.acl",
                  "ACL replication error (will retry if still leader): kind=%s error=\"%s\"",
                  acl_kinds[stream->kind].noun, error);
         reset(stream);
         uv_timer_start(&stream->timer, begin_round,
-                       knows_primary(tokens) ? BACKOFF_MS << stream->failures : PAUSE_MS, 0);
+                       knows_primary(resolver) ? BACKOFF_MS << stream->failures : PAUSE_MS, 0);
         stream->failures += stream->failures < BACKOFF_STEPS;
         return false;
 }
@@ -76,19 +76,19 @@ static bool succeeded(struct replica_stream *stream, const char *error)
 static void ask_primary(struct replica_stream *stream, const char *method, json_t *take_args,
                         acl_done_fn done)
 {
-        struct tokens *tokens = stream->tokens;
+        struct acl_resolver *resolver = stream->resolver;
 
         json_object_update_new(take_args, json_pack("{ssss}", "Datacenter",
-                                                    tokens->agent->config->primary_datacenter,
-                                                    "Token", tokens->own[OWN_TOKEN_REPLICATION]));
-        stream->call = acl_call_start(tokens, method, take_args, done, stream);
+                                                    resolver->agent->config->primary_datacenter,
+                                                    "Token", resolver->own[OWN_TOKEN_REPLICATION]));
+        stream->call = acl_call_start(resolver, method, take_args, done, stream);
         if (stream->call == NULL)
                 succeeded(stream, "out of memory");
 }
 
 static void store(struct replica_stream *stream, const char *member, json_t *value)
 {
-        stream->call = acl_call_method(stream->tokens, &acl_replicate,
+        stream->call = acl_call_method(stream->resolver, &acl_replicate,
                                        json_pack("{sisO*}", "Kind", stream->kind, member, value),
                                        on_stored, stream);
         if (stream->call == NULL)
@@ -116,7 +116,7 @@ static void on_stored(void *arg, json_t *answer, const char *error)
         if (left == 0) {
                 stream->index = stream->listed_index;
                 stream->failures = 0;
-                clock_gettime(CLOCK_REALTIME, &stream->tokens->replicated_at);
+                clock_gettime(CLOCK_REALTIME, &stream->resolver->replicated_at);
                 uv_timer_start(&stream->timer, begin_round, PAUSE_MS, 0);
                 return;
         }
@@ -162,12 +162,12 @@ static void on_listed(void *arg, json_t *answer, const char *error)
 static void begin_round(uv_timer_t *timer)
 {
         struct replica_stream *stream = timer->data;
-        const struct replica_stream *all = stream->tokens->streams;
+        const struct replica_stream *all = stream->resolver->streams;
         // Tokens without their policies and roles would have the wrong rights.
         bool is_early = stream->kind == ACL_TOKENS &&
                         (all[ACL_POLICIES].index == 0 || all[ACL_ROLES].index == 0);
 
-        if (is_early || (stream->failures > 0 && !knows_primary(stream->tokens)))
+        if (is_early || (stream->failures > 0 && !knows_primary(stream->resolver)))
                 uv_timer_start(timer, begin_round, PAUSE_MS, 0);
         else
                 ask_primary(stream, calls[stream->kind].list,
@@ -176,17 +176,17 @@ static void begin_round(uv_timer_t *timer)
                             on_listed);
 }
 
-void replication_restart(struct tokens *tokens)
+void replication_restart(struct acl_resolver *resolver)
 {
-        for (size_t i = 0; i < ARRAY_LEN(tokens->streams); i++) {
-                struct replica_stream *stream = &tokens->streams[i];
+        for (size_t i = 0; i < ARRAY_LEN(resolver->streams); i++) {
+                struct replica_stream *stream = &resolver->streams[i];
 
                 reset(stream);
                 stream->failures = 0;
-                stream->restores = store_restore_count(tokens->agent->store);
-                if (tokens->leads && !tokens->in_primary &&
-                    *tokens->own[OWN_TOKEN_REPLICATION] != '\0' &&
-                    (stream->kind != ACL_TOKENS || tokens->config->replicates_tokens))
+                stream->restores = store_restore_count(resolver->agent->store);
+                if (resolver->leads && !resolver->in_primary &&
+                    *resolver->own[OWN_TOKEN_REPLICATION] != '\0' &&
+                    (stream->kind != ACL_TOKENS || resolver->config->replicates_tokens))
                         uv_timer_start(&stream->timer, begin_round, 0, 0);
         }
 }
@@ -199,18 +199,19 @@ static json_t *time_of(struct timespec at)
             (struct timespec){at.tv_sec != 0 ? at.tv_sec : TIMESTAMP_ZERO_S, 0}, text));
 }
 
-json_t *replication_status(const struct tokens *tokens)
+json_t *replication_status(const struct acl_resolver *resolver)
 {
-        const char *type = tokens->config->replicates_tokens ? "tokens" : "policies";
-        const struct replica_stream *all = tokens->streams;
-        bool is_on = !tokens->in_primary;
+        const char *type = resolver->config->replicates_tokens ? "tokens" : "policies";
+        const struct replica_stream *all = resolver->streams;
+        bool is_on = !resolver->in_primary;
 
-        return json_pack("{sbsbsssssIsIsIsososo?}", "Enabled", is_on, "Running",
-                         is_on && tokens->leads, "SourceDatacenter",
-                         is_on ? tokens->agent->config->primary_datacenter : "", "ReplicationType",
-                         is_on ? type : "", "ReplicatedIndex", (json_int_t)all[ACL_POLICIES].index,
-                         "ReplicatedRoleIndex", (json_int_t)all[ACL_ROLES].index,
-                         "ReplicatedTokenIndex", (json_int_t)all[ACL_TOKENS].index, "LastSuccess",
-                         time_of(tokens->replicated_at), "LastError", time_of(tokens->failed_at),
-                         "LastErrorMessage", json_string(tokens->replication_error.text));
+        return json_pack(
+            "{sbsbsssssIsIsIsososo?}", "Enabled", is_on, "Running", is_on && resolver->leads,
+            "SourceDatacenter", is_on ? resolver->agent->config->primary_datacenter : "",
+            "ReplicationType", is_on ? type : "", "ReplicatedIndex",
+            (json_int_t)all[ACL_POLICIES].index, "ReplicatedRoleIndex",
+            (json_int_t)all[ACL_ROLES].index, "ReplicatedTokenIndex",
+            (json_int_t)all[ACL_TOKENS].index, "LastSuccess", time_of(resolver->replicated_at),
+            "LastError", time_of(resolver->failed_at), "LastErrorMessage",
+            json_string(resolver->replication_error.text));
 }

@@ -10,7 +10,7 @@
 // Longer secrets are unknown without a question to the servers.
 #define SECRET_MAX 1024
 
-uint64_t tokens_unix_ms(void)
+uint64_t acl_resolver_unix_ms(void)
 {
         struct timespec now;
 
@@ -20,13 +20,13 @@ uint64_t tokens_unix_ms(void)
 
 // --- Notices.
 
-void tokens_listen(struct tokens *tokens, struct tokens_listener *listener)
+void acl_resolver_listen(struct acl_resolver *resolver, struct acl_resolver_listener *listener)
 {
-        tokens_unlisten(listener);
-        LIST_INSERT_HEAD(&tokens->listeners, listener, entry);
+        acl_resolver_unlisten(listener);
+        LIST_INSERT_HEAD(&resolver->listeners, listener, entry);
 }
 
-void tokens_unlisten(struct tokens_listener *listener)
+void acl_resolver_unlisten(struct acl_resolver_listener *listener)
 {
         if (listener->entry.le_prev != NULL)
                 LIST_REMOVE(listener, entry);
@@ -35,8 +35,8 @@ void tokens_unlisten(struct tokens_listener *listener)
 
 static void on_notice(uv_timer_t *timer)
 {
-        struct tokens *tokens = timer->data;
-        struct tokens_listener *next = LIST_FIRST(&tokens->listeners), place = {0};
+        struct acl_resolver *resolver = timer->data;
+        struct acl_resolver_listener *next = LIST_FIRST(&resolver->listeners), place = {0};
 
         // A placeholder keeps the position, whichever listeners are removed.
         while (next != NULL) {
@@ -45,59 +45,60 @@ static void on_notice(uv_timer_t *timer)
                 next = LIST_NEXT(&place, entry);
                 LIST_REMOVE(&place, entry);
         }
-        token_duties_wake(tokens);
+        acl_leader_wake(resolver);
 }
 
-void tokens_notify(struct tokens *tokens)
+void acl_resolver_notify(struct acl_resolver *resolver)
 {
-        if (!tokens->is_stopped && !uv_is_active((uv_handle_t *)&tokens->notice))
-                uv_timer_start(&tokens->notice, on_notice, 0, 0);
+        if (!resolver->is_stopped && !uv_is_active((uv_handle_t *)&resolver->notice))
+                uv_timer_start(&resolver->notice, on_notice, 0, 0);
 }
 
 static void on_model_changed(void *arg)
 {
-        tokens_notify(arg);
+        acl_resolver_notify(arg);
 }
 
 // --- Resolution.
 
-bool tokens_enabled(const struct tokens *tokens)
+bool acl_resolver_enabled(const struct acl_resolver *resolver)
 {
-        return tokens != NULL && tokens->config->enabled;
+        return resolver != NULL && resolver->config->enabled;
 }
 
-bool tokens_default_allows(const struct tokens *tokens)
+bool acl_resolver_default_allows(const struct acl_resolver *resolver)
 {
-        return !tokens_enabled(tokens) || tokens->config->default_allows;
+        return !acl_resolver_enabled(resolver) || resolver->config->default_allows;
 }
 
-static bool uses_store(const struct tokens *tokens)
+static bool uses_store(const struct acl_resolver *resolver)
 {
-        return tokens->model != NULL && (tokens->in_primary || tokens->config->replicates_tokens);
+        return resolver->model != NULL &&
+               (resolver->in_primary || resolver->config->replicates_tokens);
 }
 
 // Replication copies the anonymous token last.
-bool tokens_are_stored(const struct tokens *tokens)
+bool tokens_are_stored(const struct acl_resolver *resolver)
 {
-        return uses_store(tokens) &&
-               (tokens->in_primary ||
-                acl_model_get(tokens->model, ACL_TOKENS, ACL_ANONYMOUS_ACCESSOR) != NULL);
+        return uses_store(resolver) &&
+               (resolver->in_primary ||
+                acl_model_get(resolver->model, ACL_TOKENS, ACL_ANONYMOUS_ACCESSOR) != NULL);
 }
 
-bool tokens_may_be_local(const struct tokens *tokens)
+bool tokens_may_be_local(const struct acl_resolver *resolver)
 {
-        return tokens->in_primary ||
-               (tokens->config->replicates_tokens && *tokens->own[OWN_TOKEN_REPLICATION] != '\0');
+        return resolver->in_primary || (resolver->config->replicates_tokens &&
+                                        *resolver->own[OWN_TOKEN_REPLICATION] != '\0');
 }
 
-const char *tokens_not_found(const struct tokens *tokens)
+const char *acl_resolver_not_found(const struct acl_resolver *resolver)
 {
-        if (tokens->model != NULL && tokens->in_primary &&
-            store_document_get(tokens->agent->store, ACL_BOOTSTRAP_MARK, ACL_BOOTSTRAP_MARK) ==
+        if (resolver->model != NULL && resolver->in_primary &&
+            store_document_get(resolver->agent->store, ACL_BOOTSTRAP_MARK, ACL_BOOTSTRAP_MARK) ==
                 NULL)
                 return "ACL system must be bootstrapped before making any requests that require "
-                       "authorization: " TOKENS_NOT_FOUND_TEXT;
-        return TOKENS_NOT_FOUND_TEXT;
+                       "authorization: " ACL_NOT_FOUND_TEXT;
+        return ACL_NOT_FOUND_TEXT;
 }
 
 // A follower may not have applied a new token yet.
@@ -107,61 +108,62 @@ static bool may_lag(const struct server *server)
                (!server_leads(server) && *server_leader_address(server) != '\0');
 }
 
-static const struct acl_identity *resolve_unstored(struct tokens *tokens, const char *secret,
-                                                   const char **error)
+static const struct acl_identity *resolve_unstored(struct acl_resolver *resolver,
+                                                   const char *secret, const char **error)
 {
-        bool is_complete = tokens_are_stored(tokens);
+        bool is_complete = tokens_are_stored(resolver);
 
         if (is_complete && strcmp(secret, ACL_ANONYMOUS_SECRET) == 0)
-                return tokens->anonymous;
+                return resolver->anonymous;
         if (strcmp(secret, "allow") == 0 || strcmp(secret, "deny") == 0 ||
             strcmp(secret, "manage") == 0)
-                *error = TOKENS_ROOT_TEXT;
-        else if (strnlen(secret, SECRET_MAX + 1) > SECRET_MAX || tokens->is_stopped ||
-                 (is_complete && !may_lag(tokens->agent->server) && !token_is_due(tokens, secret)))
-                *error = tokens_not_found(tokens);
+                *error = ACL_ROOT_TEXT;
+        else if (strnlen(secret, SECRET_MAX + 1) > SECRET_MAX || resolver->is_stopped ||
+                 (is_complete && !may_lag(resolver->agent->server) &&
+                  !token_is_due(resolver, secret)))
+                *error = acl_resolver_not_found(resolver);
         else
-                return token_cache_get(tokens, secret, error);
+                return token_cache_get(resolver, secret, error);
         return NULL;
 }
 
-static const struct acl_identity *resolve(struct tokens *tokens, const char *secret,
+static const struct acl_identity *resolve(struct acl_resolver *resolver, const char *secret,
                                           const char **error)
 {
         struct acl_entry *token;
 
         if (*secret == '\0')
                 secret = ACL_ANONYMOUS_SECRET;
-        else if (acl_secrets_equal(secret, tokens->own[OWN_TOKEN_RECOVERY]))
-                return tokens->recovery;
-        token = uses_store(tokens) ? acl_model_find(tokens->model, ACL_TOKENS, secret) : NULL;
+        else if (acl_secrets_equal(secret, resolver->own[OWN_TOKEN_RECOVERY]))
+                return resolver->recovery;
+        token = uses_store(resolver) ? acl_model_find(resolver->model, ACL_TOKENS, secret) : NULL;
         if (token == NULL)
-                return resolve_unstored(tokens, secret, error);
-        if (token->expiry.at_ms == 0 || !acl_has_expired(token, tokens_unix_ms()))
-                return acl_identity_of(&tokens->compiler, tokens->model, token);
-        *error = TOKENS_NOT_FOUND_TEXT;
+                return resolve_unstored(resolver, secret, error);
+        if (token->expiry.at_ms == 0 || !acl_has_expired(token, acl_resolver_unix_ms()))
+                return acl_identity_of(&resolver->compiler, resolver->model, token);
+        *error = ACL_NOT_FOUND_TEXT;
         return NULL;
 }
 
-const struct acl_identity *tokens_resolve(struct tokens *tokens, const char *secret,
-                                          const char **error)
+const struct acl_identity *acl_resolve(struct acl_resolver *resolver, const char *secret,
+                                       const char **error)
 {
         const struct acl_identity *identity;
         uint64_t start_ns;
 
         *error = NULL;
-        if (!tokens->config->enabled)
-                return tokens->unrestricted;
+        if (!resolver->config->enabled)
+                return resolver->unrestricted;
         start_ns = uv_hrtime();
-        identity = resolve(tokens, secret, error);
+        identity = resolve(resolver, secret, error);
         if (identity != NULL || *error != NULL)
-                token_times_add(&tokens->resolve_times, start_ns);
+                token_times_add(&resolver->resolve_times, start_ns);
         return identity;
 }
 
-struct acl_identity *tokens_compile(struct tokens *tokens, const json_t *grant)
+struct acl_identity *acl_resolver_compile(struct acl_resolver *resolver, const json_t *grant)
 {
-        return acl_compile(&tokens->compiler, grant);
+        return acl_compile(&resolver->compiler, grant);
 }
 
 // --- Start and end.
@@ -186,95 +188,96 @@ static struct acl_identity *make_recovery(const char *node)
 
 static void log_fault(void *arg, const struct acl_fault *fault)
 {
-        const struct tokens *tokens = arg;
+        const struct acl_resolver *resolver = arg;
 
-        log_error(tokens->agent->log, "agent.acl",
+        log_error(resolver->agent->log, "agent.acl",
                   "tokens with %s have no rights, as its rules cannot be parsed: error=%s",
                   fault->source, GO_QUOTED(fault->error.text));
 }
 
-static void make_identities(struct tokens *tokens)
+static void make_identities(struct acl_resolver *resolver)
 {
         enum acl_default fallback =
-            tokens->config->default_allows ? ACL_DEFAULT_ALLOW : ACL_DEFAULT_DENY;
+            resolver->config->default_allows ? ACL_DEFAULT_ALLOW : ACL_DEFAULT_DENY;
 
-        tokens->compiler.datacenter = tokens->agent->config->datacenter;
-        tokens->compiler.fallback = fallback;
-        tokens->compiler.on_fault = log_fault;
-        tokens->compiler.arg = tokens;
-        acl_compiler_init(&tokens->compiler);
-        tokens->unrestricted = acl_identity_create("", NULL, ACL_DEFAULT_MANAGE);
-        tokens->anonymous = acl_identity_create(ACL_ANONYMOUS_ACCESSOR, NULL, fallback);
-        tokens->recovery = make_recovery(tokens->agent->config->node_name);
-        if (tokens->config->down_policy <= ACL_DOWN_DENY)
-                fallback = tokens->config->down_policy == ACL_DOWN_ALLOW ? ACL_DEFAULT_ALLOW
-                                                                         : ACL_DEFAULT_DENY;
-        tokens->while_down = acl_identity_create("primary-dc-down", NULL, fallback);
+        resolver->compiler.datacenter = resolver->agent->config->datacenter;
+        resolver->compiler.fallback = fallback;
+        resolver->compiler.on_fault = log_fault;
+        resolver->compiler.arg = resolver;
+        acl_compiler_init(&resolver->compiler);
+        resolver->unrestricted = acl_identity_create("", NULL, ACL_DEFAULT_MANAGE);
+        resolver->anonymous = acl_identity_create(ACL_ANONYMOUS_ACCESSOR, NULL, fallback);
+        resolver->recovery = make_recovery(resolver->agent->config->node_name);
+        if (resolver->config->down_policy <= ACL_DOWN_DENY)
+                fallback = resolver->config->down_policy == ACL_DOWN_ALLOW ? ACL_DEFAULT_ALLOW
+                                                                           : ACL_DEFAULT_DENY;
+        resolver->while_down = acl_identity_create("primary-dc-down", NULL, fallback);
 }
 
-int tokens_create(struct agent *agent, char *error, size_t error_size)
+int acl_resolver_create(struct agent *agent, char *error, size_t error_size)
 {
-        struct tokens *tokens = calloc(1, sizeof(*tokens));
+        struct acl_resolver *resolver = calloc(1, sizeof(*resolver));
 
-        if (tokens == NULL || getentropy(tokens->compiler.key, sizeof(tokens->compiler.key)) < 0) {
-                free(tokens);
+        if (resolver == NULL ||
+            getentropy(resolver->compiler.key, sizeof(resolver->compiler.key)) < 0) {
+                free(resolver);
                 return error_set(error, error_size,
                                  "cannot set up ACLs: no memory or no random numbers");
         }
-        agent->tokens = tokens;
-        tokens->agent = agent;
-        tokens->config = &agent->config->acl;
-        tokens->in_primary =
+        agent->acl_resolver = resolver;
+        resolver->agent = agent;
+        resolver->config = &agent->config->acl;
+        resolver->in_primary =
             *agent->config->primary_datacenter == '\0' ||
             text_equal_fold(agent->config->datacenter, agent->config->primary_datacenter);
-        tokens->key_sets = json_object();
-        TAILQ_INIT(&tokens->calls);
-        TAILQ_INIT(&tokens->in_turn);
-        uv_timer_init(&agent->loop, &tokens->notice);
-        uv_timer_init(&agent->loop, &tokens->duty_timer);
-        tokens->notice.data = tokens->duty_timer.data = tokens;
-        for (enum acl_kind kind = 0; kind < ARRAY_LEN(tokens->streams); kind++) {
-                struct replica_stream *stream = &tokens->streams[kind];
+        resolver->key_sets = json_object();
+        TAILQ_INIT(&resolver->calls);
+        TAILQ_INIT(&resolver->in_turn);
+        uv_timer_init(&agent->loop, &resolver->notice);
+        uv_timer_init(&agent->loop, &resolver->duty_timer);
+        resolver->notice.data = resolver->duty_timer.data = resolver;
+        for (enum acl_kind kind = 0; kind < ARRAY_LEN(resolver->streams); kind++) {
+                struct replica_stream *stream = &resolver->streams[kind];
 
-                *stream = (struct replica_stream){.tokens = tokens, .kind = kind};
+                *stream = (struct replica_stream){.resolver = resolver, .kind = kind};
                 uv_timer_init(&agent->loop, &stream->timer);
                 stream->timer.data = stream;
         }
-        make_identities(tokens);
-        token_cache_init(tokens);
-        if (tokens->config->enabled && agent->config->server)
-                tokens->model =
-                    acl_model_create(agent->store, tokens->compiler.key, on_model_changed, tokens);
-        return own_tokens_load(tokens, error, error_size);
+        make_identities(resolver);
+        token_cache_init(resolver);
+        if (resolver->config->enabled && agent->config->server)
+                resolver->model = acl_model_create(agent->store, resolver->compiler.key,
+                                                   on_model_changed, resolver);
+        return acl_agent_tokens_load(resolver, error, error_size);
 }
 
-void tokens_stop(struct tokens *tokens)
+void acl_resolver_stop(struct acl_resolver *resolver)
 {
-        if (tokens == NULL)
+        if (resolver == NULL)
                 return;
-        tokens_set_leading(tokens, false);
-        tokens->is_stopped = true;
-        token_cache_stop(tokens);
-        while (!TAILQ_EMPTY(&tokens->calls))
-                acl_call_finish(TAILQ_FIRST(&tokens->calls), NULL, "this agent is stopping");
-        asker_destroy(tokens->asker);
-        uv_close((uv_handle_t *)&tokens->notice, NULL);
-        uv_close((uv_handle_t *)&tokens->duty_timer, NULL);
-        for (size_t i = 0; i < ARRAY_LEN(tokens->streams); i++)
-                uv_close((uv_handle_t *)&tokens->streams[i].timer, NULL);
+        acl_resolver_set_leading(resolver, false);
+        resolver->is_stopped = true;
+        token_cache_stop(resolver);
+        while (!TAILQ_EMPTY(&resolver->calls))
+                acl_call_finish(TAILQ_FIRST(&resolver->calls), NULL, "this agent is stopping");
+        http_client_destroy(resolver->http_client);
+        uv_close((uv_handle_t *)&resolver->notice, NULL);
+        uv_close((uv_handle_t *)&resolver->duty_timer, NULL);
+        for (size_t i = 0; i < ARRAY_LEN(resolver->streams); i++)
+                uv_close((uv_handle_t *)&resolver->streams[i].timer, NULL);
 }
 
-void tokens_destroy(struct tokens *take_tokens)
+void acl_resolver_destroy(struct acl_resolver *take_resolver)
 {
-        if (take_tokens == NULL)
+        if (take_resolver == NULL)
                 return;
-        acl_model_destroy(take_tokens->model);
-        acl_compiler_fini(&take_tokens->compiler);
-        acl_identity_release(take_tokens->unrestricted);
-        acl_identity_release(take_tokens->anonymous);
-        acl_identity_release(take_tokens->recovery);
-        acl_identity_release(take_tokens->while_down);
-        json_decref(take_tokens->given);
-        json_decref(take_tokens->key_sets);
-        free(take_tokens);
+        acl_model_destroy(take_resolver->model);
+        acl_compiler_fini(&take_resolver->compiler);
+        acl_identity_release(take_resolver->unrestricted);
+        acl_identity_release(take_resolver->anonymous);
+        acl_identity_release(take_resolver->recovery);
+        acl_identity_release(take_resolver->while_down);
+        json_decref(take_resolver->given);
+        json_decref(take_resolver->key_sets);
+        free(take_resolver);
 }

@@ -15,7 +15,7 @@
 
 TAILQ_HEAD(acl_calls, acl_call);
 TAILQ_HEAD(cached_tokens, cached_token);
-LIST_HEAD(tokens_listeners, tokens_listener);
+LIST_HEAD(acl_resolver_listeners, acl_resolver_listener);
 LIST_HEAD(logins, login);
 
 #define TIMED_METHOD_COUNT 13
@@ -33,7 +33,7 @@ struct token_cache {
 
 // The replication of one kind from the primary datacenter.
 struct replica_stream {
-        struct tokens *tokens;
+        struct acl_resolver *resolver;
         enum acl_kind kind;
         uv_timer_t timer;
         struct acl_call *call;
@@ -43,7 +43,7 @@ struct replica_stream {
         unsigned failures;
 };
 
-struct tokens {
+struct acl_resolver {
         struct agent *agent;
         const struct config_acl *config;
         struct acl_model *model; // NULL on a client, and with ACLs off
@@ -51,7 +51,7 @@ struct tokens {
         struct acl_identity *unrestricted, *recovery, *anonymous, *while_down;
         bool in_primary, is_stopped;
 
-        struct tokens_listeners listeners;
+        struct acl_resolver_listeners listeners;
         uv_timer_t notice;
 
         const char *own[OWN_TOKEN_COUNT]; // in `given` or the configuration
@@ -62,7 +62,7 @@ struct tokens {
         struct acl_calls calls;
         struct acl_calls in_turn; // changes that have collided; only the first runs
 
-        struct asker *asker; // for logins; made when first needed
+        struct http_client *http_client; // for logins; made when first needed
         json_t *key_sets;
         struct logins logins;
         unsigned login_count;
@@ -81,7 +81,7 @@ struct tokens {
 };
 
 struct acl_call {
-        struct tokens *tokens;
+        struct acl_resolver *resolver;
         const struct acl_method *method;
         json_t *args, *input, *input_for;
         json_t *answer;   // of the change being proposed; NULL for a part of one
@@ -89,9 +89,9 @@ struct acl_call {
         void *arg;
         TAILQ_ENTRY(acl_call) entry, turn;
         uv_timer_t timer;
-        struct tokens_listener listener; // while it blocks
-        struct tokens_wait *wait;
-        struct upstream_call *remote;
+        struct acl_resolver_listener listener; // while it blocks
+        struct acl_resolver_wait *wait;
+        struct consul_client_call *remote;
         struct login *login;
         uv_work_t work; // reads the reset file
         uint64_t reset_index;
@@ -101,29 +101,29 @@ struct acl_call {
         bool is_in_turn, has_waited;
 };
 
-// --- tokens.c
-void tokens_notify(struct tokens *tokens);
-uint64_t tokens_unix_ms(void);
+// --- resolver.c
+void acl_resolver_notify(struct acl_resolver *resolver);
+uint64_t acl_resolver_unix_ms(void);
 // Whether this agent's store has all tokens that are valid here.
-bool tokens_are_stored(const struct tokens *tokens);
+bool tokens_are_stored(const struct acl_resolver *resolver);
 // Whether local tokens can be made here.
-bool tokens_may_be_local(const struct tokens *tokens);
+bool tokens_may_be_local(const struct acl_resolver *resolver);
 // The error for an unknown secret.
-const char *tokens_not_found(const struct tokens *tokens);
+const char *acl_resolver_not_found(const struct acl_resolver *resolver);
 
-// --- own.c. returns  0, or a negative errno and a line in @error.
-int own_tokens_load(struct tokens *tokens, char *error, size_t error_size);
+// --- agent_tokens.c. returns  0, or a negative errno and a line in @error.
+int acl_agent_tokens_load(struct acl_resolver *resolver, char *error, size_t error_size);
 
 // --- cache.c
-void token_cache_init(struct tokens *tokens);
-void token_cache_stop(struct tokens *tokens);
-// As tokens_resolve().
-const struct acl_identity *token_cache_get(struct tokens *tokens, const char *secret,
+void token_cache_init(struct acl_resolver *resolver);
+void token_cache_stop(struct acl_resolver *resolver);
+// As acl_resolve().
+const struct acl_identity *token_cache_get(struct acl_resolver *resolver, const char *secret,
                                            const char **error);
 
 // --- fetch.c: asks servers for a secret's grant, which is the answer.
 struct grant_fetch {
-        struct tokens *tokens;
+        struct acl_resolver *resolver;
         const char *secret;
         acl_done_fn done;
         void *arg;
@@ -149,22 +149,22 @@ void acl_call_retry(struct acl_call *call);
 // --- serve.c: runs a call on this server, once the store is fresh enough.
 void acl_call_serve(struct acl_call *call);
 
-// --- duties.c: looks what is due, after a change.
-void token_duties_wake(struct tokens *tokens);
+// --- leader.c: looks what is due, after a change.
+void acl_leader_wake(struct acl_resolver *resolver);
 // Whether a secret is of the initial management token, which this server is about to create.
-bool token_is_due(const struct tokens *tokens, const char *secret);
+bool token_is_due(const struct acl_resolver *resolver, const char *secret);
 
-// --- figures.c
+// --- metrics.c
 void token_times_add(struct summary *times, uint64_t start_ns);
 // Records the time of a call that ends.
 void acl_call_record(const struct acl_call *call);
 
 // --- replication.c
 // Stops replication, and starts it again if this server is to replicate.
-void replication_restart(struct tokens *tokens);
+void replication_restart(struct acl_resolver *resolver);
 // Whether a secret should wait for the first copy, so that a token which works here can be read
 // here. True for a few seconds from the first call, as replication may never succeed.
-bool replication_is_awaited(struct tokens *tokens);
-json_t *replication_status(const struct tokens *tokens);
+bool replication_is_awaited(struct acl_resolver *resolver);
+json_t *replication_status(const struct acl_resolver *resolver);
 
 #endif

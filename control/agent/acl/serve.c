@@ -31,7 +31,7 @@ static void run_with(struct acl_call *call, json_t *take_input)
 static void read_reset_file(uv_work_t *work)
 {
         struct acl_call *call = work->data;
-        const char *folder = call->tokens->agent->config->data_dir;
+        const char *folder = call->resolver->agent->config->data_dir;
         uint64_t wanted = call->reset_index;
         char path[PATH_MAX], text[64];
         FILE *file;
@@ -74,7 +74,7 @@ static void verify(struct acl_call *call, json_t *method, const char *bearer)
 {
         json_decref(call->input_for);
         call->input_for = json_incref(method);
-        call->login = login_start(call->tokens, method, bearer, on_verified, call);
+        call->login = login_start(call->resolver, method, bearer, on_verified, call);
         if (call->login == NULL)
                 acl_call_finish(call, NULL, ACL_BUSY_TEXT);
 }
@@ -99,7 +99,7 @@ static void on_visible(void *arg, const char *error)
 static void on_applied(void *arg, const struct fsm_result *result)
 {
         struct acl_call *call = arg;
-        const struct agent *agent = call->tokens->agent;
+        const struct agent *agent = call->resolver->agent;
 
         if (!acl_call_resume(call))
                 return;
@@ -129,14 +129,14 @@ static void propose(struct acl_call *call, const struct acl_request *request, js
                                   .documents = {request->ops, (uint32_t)request->op_count}};
 
         // A change that overtook those in turn might make them collide for ever.
-        if (!call->is_in_turn && !TAILQ_EMPTY(&call->tokens->in_turn)) {
+        if (!call->is_in_turn && !TAILQ_EMPTY(&call->resolver->in_turn)) {
                 acl_call_retry(call);
                 return;
         }
         json_decref(call->answer);
         call->answer = json_incref(answer);
         call->is_held = true;
-        propose_command(request_limits_proposer(call->tokens->agent), &command, on_applied, call);
+        propose_command(request_limits_proposer(call->resolver->agent), &command, on_applied, call);
 }
 
 // --- Running.
@@ -145,7 +145,7 @@ static void answer_now(struct acl_call *call, const struct acl_request *request)
 {
         struct server_contact contact;
 
-        server_contact(call->tokens->agent->server, &contact);
+        server_contact(call->resolver->agent->server, &contact);
         if (!json_schema_bool(call->args, "AllowStale"))
                 contact.last_contact_ms = 0;
         if (call->method->reads)
@@ -160,7 +160,7 @@ static void answer_now(struct acl_call *call, const struct acl_request *request)
 static void carry_out(struct acl_call *call, const struct acl_request *request,
                       enum acl_outcome outcome)
 {
-        struct agent *agent = call->tokens->agent;
+        struct agent *agent = call->resolver->agent;
 
         switch (outcome) {
         case ACL_DONE:
@@ -191,7 +191,7 @@ static void carry_out(struct acl_call *call, const struct acl_request *request,
                 uv_queue_work(&agent->loop, &call->work, read_reset_file, on_reset_file);
                 break;
         case ACL_NEEDS_STATUS:
-                run_with(call, replication_status(call->tokens));
+                run_with(call, replication_status(call->resolver));
                 break;
         case ACL_NEEDS_PROBE:
                 verify(call, request->answer, NULL);
@@ -224,7 +224,7 @@ static bool admit(struct acl_call *call, struct acl_request *request)
         if ((method->right == ACL_UNSET && !method->needs_identity) ||
             acl_reads_by_secret(method, call->args))
                 return true;
-        request->identity = tokens_resolve(call->tokens, secret, &error);
+        request->identity = acl_resolve(call->resolver, secret, &error);
         if (request->identity != NULL) {
                 if (method->right == ACL_UNSET ||
                     acl_require(request->identity, ACL_ACL, method->right, NULL, &request->error))
@@ -232,7 +232,7 @@ static bool admit(struct acl_call *call, struct acl_request *request)
                 error = request->error.text;
         }
         if (error == NULL)
-                call->wait = tokens_resolve_later(call->tokens, secret, on_resolved, call);
+                call->wait = acl_resolve_later(call->resolver, secret, on_resolved, call);
         if (call->wait == NULL)
                 acl_call_finish(call, NULL, error != NULL ? error : ACL_BUSY_TEXT);
         return false;
@@ -251,12 +251,12 @@ static bool block(struct acl_call *call, const struct acl_request *request)
 {
         const char *source = json_text(call->args, "SourceDatacenter"); // of the caller's index
         json_int_t wait_ns = json_schema_int(call->args, "MaxQueryTime");
-        uint64_t wait_ms = query_time_ms(call->tokens->agent->config, wait_ns);
+        uint64_t wait_ms = query_time_ms(call->resolver->agent->config, wait_ns);
 
         if (!call->method->reads || call->has_waited)
                 return false;
         if (acl_request_lacks_token(request)) {
-                if (!token_is_due(call->tokens, json_text(call->args, "TokenID")))
+                if (!token_is_due(call->resolver, json_text(call->args, "TokenID")))
                         return false;
                 wait_ms = WAIT_DUE_MS;
         } else if ((*source != '\0' && strcmp(source, request->datacenter) != 0) ||
@@ -266,7 +266,7 @@ static bool block(struct acl_call *call, const struct acl_request *request)
         }
         if (call->listener.changed == NULL) {
                 call->listener.changed = run;
-                tokens_listen(call->tokens, &call->listener);
+                acl_resolver_listen(call->resolver, &call->listener);
                 uv_timer_start(&call->timer, on_time_over, wait_ms, 0);
         }
         return true;
@@ -275,20 +275,20 @@ static bool block(struct acl_call *call, const struct acl_request *request)
 static void run(void *arg)
 {
         struct acl_call *call = arg;
-        const struct tokens *tokens = call->tokens;
+        const struct acl_resolver *resolver = call->resolver;
         struct acl_request request = {
             .method = call->method,
-            .model = tokens->model,
-            .store = tokens->agent->store,
+            .model = resolver->model,
+            .store = resolver->agent->store,
             .args = call->args,
             .input = call->input,
             .input_for = call->input_for,
-            .node = tokens->agent->config->node_name,
-            .datacenter = tokens->agent->config->datacenter,
-            .default_policy = tokens->config->default_allows ? "allow" : "deny",
-            .down_policy = config_down_policy_name(tokens->config->down_policy),
-            .in_primary = tokens->in_primary,
-            .has_local_tokens = tokens_may_be_local(tokens),
+            .node = resolver->agent->config->node_name,
+            .datacenter = resolver->agent->config->datacenter,
+            .default_policy = resolver->config->default_allows ? "allow" : "deny",
+            .down_policy = config_down_policy_name(resolver->config->down_policy),
+            .in_primary = resolver->in_primary,
+            .has_local_tokens = tokens_may_be_local(resolver),
         };
         uint8_t random[2][16];
 
@@ -312,7 +312,7 @@ static void on_readable(void *arg, const char *error)
         if (!acl_call_resume(call))
                 return;
         if (error == NULL || (call->method->reads && json_schema_bool(call->args, "Grant") &&
-                              server_has_caught_up(call->tokens->agent->server)))
+                              server_has_caught_up(call->resolver->agent->server)))
                 run(call);
         else
                 acl_call_finish(call, NULL, error);
@@ -324,7 +324,7 @@ static enum server_consistency consistency_of(const struct acl_call *call)
         json_int_t limit_ms = json_schema_int(call->args, "MaxStaleDuration") / NS_PER_MS;
         struct server_contact contact;
 
-        server_contact(call->tokens->agent->server, &contact);
+        server_contact(call->resolver->agent->server, &contact);
         if (json_schema_bool(call->args, "RequireConsistent"))
                 return SERVER_READ_CONSISTENT;
         if (!call->method->reads || !json_schema_bool(call->args, "AllowStale") ||
@@ -337,5 +337,5 @@ static enum server_consistency consistency_of(const struct acl_call *call)
 void acl_call_serve(struct acl_call *call)
 {
         call->is_held = true;
-        server_read(call->tokens->agent->server, consistency_of(call), on_readable, call);
+        server_read(call->resolver->agent->server, consistency_of(call), on_readable, call);
 }

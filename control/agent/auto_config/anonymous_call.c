@@ -59,7 +59,7 @@ static json_t *decode(const struct config *config, struct pack_slice body)
         struct pack_slice message;
         json_t *answer;
 
-        if (enroll_configures(config))
+        if (auto_config_configures(config))
                 return pack_get_raw(&r, &message) == 0 ? auto_config_answer_get(message) : NULL;
         return wire_get_json(&r, &answer) == 0 ? answer : NULL;
 }
@@ -129,7 +129,7 @@ static void encode(const struct config *config, const json_t *args, struct byte_
 {
         struct byte_buffer message = BYTE_BUFFER_INIT;
 
-        if (!enroll_configures(config)) {
+        if (!auto_config_configures(config)) {
                 rpc_put_call_head(out, pack_slice_of("AutoEncrypt.Sign"), 1);
                 wire_put_json(out, args);
                 return;
@@ -140,7 +140,7 @@ static void encode(const struct config *config, const json_t *args, struct byte_
         byte_buffer_fini(&message);
 }
 
-void enroll_call(struct task *task, const char *address, const json_t *args, task_step_fn next)
+void auto_config_call(struct task *task, const char *address, const json_t *args, task_step_fn next)
 {
         struct anonymous_call *call = memory_get_zeroed(1, sizeof(*call));
         const struct dial_security security = {

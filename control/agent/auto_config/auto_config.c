@@ -17,19 +17,19 @@
 // The servers put their trust domain in its place.
 #define UNKNOWN_DOMAIN "unknown.consul"
 
-bool enroll_configures(const struct config *config)
+bool auto_config_configures(const struct config *config)
 {
         return setting_bool(config->merged, "auto_config.enabled", false);
 }
 
 // --- The saved enrollment: an introduction token may have expired by the next start.
 
-json_t *enroll_load(const struct config *config)
+json_t *auto_config_load(const struct config *config)
 {
         char path[PATH_MAX];
         json_t *saved;
 
-        if (!enroll_configures(config) || *config->data_dir == '\0')
+        if (!auto_config_configures(config) || *config->data_dir == '\0')
                 return NULL;
         snprintf(path, sizeof(path), SAVED_PATH, config->data_dir);
         saved = json_load_file(path, 0, NULL);
@@ -55,21 +55,21 @@ static json_t *write_file(json_t *vars, struct store_error *error)
         return NULL;
 }
 
-void enroll_save(struct task *task, task_step_fn next)
+void auto_config_save(struct task *task, task_step_fn next)
 {
         const struct config *config = task->agent->config;
 
-        if (enroll_configures(config) && *config->data_dir != '\0')
+        if (auto_config_configures(config) && *config->data_dir != '\0')
                 json_object_set_new(task->vars, "Path", json_sprintf(SAVED_PATH, config->data_dir));
         task_work(task, write_file, next);
 }
 
 // --- The request.
 
-void enroll_request(struct task *task, task_step_fn next)
+void auto_config_request(struct task *task, task_step_fn next)
 {
         const struct config *config = task->agent->config;
-        bool configures = enroll_configures(config);
+        bool configures = auto_config_configures(config);
         json_t *hosts = json_pack("[s]", "localhost"),
                *addresses = json_pack("[ss]", "127.0.0.1", "::1"), *name;
         struct lictor_address parsed;
@@ -89,7 +89,7 @@ void enroll_request(struct task *task, task_step_fn next)
                 if (address_parse(json_string_value(name), &parsed))
                         json_array_append(addresses, name);
                 else
-                        log_warn(task->agent->log, ENROLL_LOG,
+                        log_warn(task->agent->log, AUTO_CONFIG_LOG,
                                  "Cannot parse ip \"%s\" for the certificate",
                                  json_string_value(name));
         }
@@ -122,7 +122,7 @@ static json_t *read_intro_token(json_t *vars, struct store_error *error)
 
 static void add_gossiped(const struct agent *agent, json_t *addresses)
 {
-        json_t *known = agent->members != NULL ? enroll_known_servers(agent, true) : NULL;
+        json_t *known = agent->members != NULL ? auto_config_known_servers(agent, true) : NULL;
 
         json_array_extend(addresses, known);
         json_decref(known);
@@ -134,7 +134,7 @@ static json_t *configured_hosts(const struct config *config)
         const struct config_pool *lan = &config->gossip.lan;
         json_t *hosts;
 
-        if (enroll_configures(config))
+        if (auto_config_configures(config))
                 return json_deep_copy(setting_get(config->merged, "auto_config.server_addresses"));
         hosts = json_array();
         for (size_t i = 0; i < lan->start_join_count; i++)
@@ -144,7 +144,7 @@ static json_t *configured_hosts(const struct config *config)
         return hosts;
 }
 
-static void on_found(void *arg, const struct name_answer *answer)
+static void on_found(void *arg, const struct host_answer *answer)
 {
         struct task *task = arg;
 
@@ -161,7 +161,7 @@ static void on_found(void *arg, const struct name_answer *answer)
 
 static void abandon_lookup(struct task *task)
 {
-        names_cancel(task->awaited);
+        hosts_cancel(task->awaited);
 }
 
 static void look_up(struct task *task, const char *server, task_step_fn next)
@@ -174,9 +174,9 @@ static void look_up(struct task *task, const char *server, task_step_fn next)
         task->awaited = NULL;
         if (strstr(server, "provider=") == NULL &&
             member_address_split(server, host, sizeof(host), &port) == 0)
-                task->awaited =
-                    names_find(task->agent->names, host, enroll_configures(config) ? port : usual,
-                               LOOKUP_MS, on_found, task);
+                task->awaited = hosts_find(task->agent->hosts, host,
+                                           auto_config_configures(config) ? port : usual, LOOKUP_MS,
+                                           on_found, task);
         if (task->awaited == NULL)
                 task_resume(task, "not a host name or an IP address", NULL);
 }
@@ -189,7 +189,7 @@ static void on_answer(struct task *task)
         json_t *roots = json_object_get(answer, "ConnectCARoots"), *authorities;
         json_t *leaf =
             leaf_create(json_object_get(answer, "IssuedCert"), task_var(task, "Key"), roots);
-        bool configures = enroll_configures(task->agent->config);
+        bool configures = auto_config_configures(task->agent->config);
         size_t i;
 
         if (leaf == NULL && !configures) {
@@ -208,7 +208,7 @@ static void on_answer(struct task *task)
                                       json_schema_bool(answer, "VerifyServerHostname"), "Settings",
                                       configures ? json_object_get(answer, "Settings") : NULL));
         task->on_error = NULL;
-        enroll_save(task, task_return);
+        auto_config_save(task, task_return);
 }
 
 static void ask_next(struct task *task)
@@ -219,7 +219,7 @@ static void ask_next(struct task *task)
 
         // What follows a blank may be a cloud provider's credentials.
         if (task->result == NULL)
-                log_warn(task->agent->log, ENROLL_LOG,
+                log_warn(task->agent->log, AUTO_CONFIG_LOG,
                          "a server did not enroll this agent: addr=%.*s error=\"%s\"",
                          (int)strcspn(server, " "), server, task->error.text);
         if (json_object_set(task->vars, "Server", json_array_get(list, 0)) < 0) {
@@ -228,8 +228,8 @@ static void ask_next(struct task *task)
         }
         json_array_remove(list, 0);
         if (has_address)
-                enroll_call(task, task_text(task, "Server"), task_var(task, "Arguments"),
-                            on_answer);
+                auto_config_call(task, task_text(task, "Server"), task_var(task, "Arguments"),
+                                 on_answer);
         else
                 look_up(task, task_text(task, "Server"), ask_next);
 }
@@ -239,11 +239,12 @@ static void on_requested(struct task *task)
         const struct agent *agent = task->agent;
 
         json_object_update_new(
-            task->vars, json_pack("{s[] so s{ss ss ss ss sO}}", "Addresses", "Hosts",
-                                  configured_hosts(agent->config), "Arguments", "Datacenter",
-                                  agent->config->datacenter, "Node", agent->config->node_name,
-                                  "JWT", task_text(task, "JWT"), "Token",
-                                  tokens_own(agent->tokens, OWN_TOKEN_AGENT), "CSR", task->result));
+            task->vars,
+            json_pack("{s[] so s{ss ss ss ss sO}}", "Addresses", "Hosts",
+                      configured_hosts(agent->config), "Arguments", "Datacenter",
+                      agent->config->datacenter, "Node", agent->config->node_name, "JWT",
+                      task_text(task, "JWT"), "Token",
+                      acl_agent_token(agent->acl_resolver, OWN_TOKEN_AGENT), "CSR", task->result));
         add_gossiped(agent, task_var(task, "Addresses"));
         task->on_error = ask_next;
         ask_next(task);
@@ -252,20 +253,21 @@ static void on_requested(struct task *task)
 static void on_intro_token(struct task *task)
 {
         task_keep(task, "JWT");
-        enroll_request(task, on_requested);
+        auto_config_request(task, on_requested);
 }
 
-void enroll(struct task *task)
+void auto_config_enroll(struct task *task)
 {
         const struct config *config = task->agent->config;
-        const char *token = enroll_configures(config) ? config_intro_token(config->merged) : "";
+        const char *token =
+            auto_config_configures(config) ? config_intro_token(config->merged) : "";
 
         json_object_update_new(
             task->vars,
             json_pack("{ss ss}", "JWT", token, "TokenFile",
                       setting_string(config->merged, "auto_config.intro_token_file", "")));
-        if (enroll_configures(config) && *token == '\0')
+        if (auto_config_configures(config) && *token == '\0')
                 task_work(task, read_intro_token, on_intro_token);
         else
-                enroll_request(task, on_requested);
+                auto_config_request(task, on_requested);
 }

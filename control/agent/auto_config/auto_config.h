@@ -16,21 +16,21 @@
 #include "control/agent/connect/task.h"
 
 /** Whether this client has auto_config, rather than auto_encrypt. */
-bool enroll_configures(const struct config *config);
+bool auto_config_configures(const struct config *config);
 
 /** Whether this server issues certificates to agents. */
-bool enroll_is_offered(const struct config *config);
+bool auto_config_is_offered(const struct config *config);
 
 /** A task that asks one server after the other. Result: an enrollment, which has been saved. */
-void enroll(struct task *task);
+void auto_config_enroll(struct task *task);
 
 /** The enrollment that auto_config has saved; waits for the disk. returns  NULL without one. */
-json_t *enroll_load(const struct config *config);
+json_t *auto_config_load(const struct config *config);
 
 /** Give an enrollment's certificates to agent->tls. Failures are logged. */
-void enroll_apply(struct agent *agent, const json_t *enrollment);
+void auto_config_apply(struct agent *agent, const json_t *enrollment);
 
 /** From now on a client renews agent->enrollment, and a server trusts what it issues. */
-void enroll_maintain(struct agent *agent);
+void auto_config_maintain(struct agent *agent);
 
 #endif

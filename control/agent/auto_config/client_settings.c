@@ -7,7 +7,7 @@
 #include "control/state/acl/methods/request.h"
 #include "control/wire/tls/context.h"
 
-json_t *enroll_known_servers(const struct agent *agent, bool for_calls)
+json_t *auto_config_known_servers(const struct agent *agent, bool for_calls)
 {
         const struct serf *serf = members_serf(agent->members, MEMBER_LAN);
         json_t *addresses = json_array();
@@ -85,7 +85,7 @@ static void return_settings(struct task *task)
         json_t *settings =
             json_pack("{ss ss ss so}", "datacenter", config->datacenter, "primary_datacenter",
                       config->primary_datacenter, "node_name", task_text(task, "Node"),
-                      "retry_join", enroll_known_servers(agent, false));
+                      "retry_join", auto_config_known_servers(agent, false));
         int ret = json_object_update_new(
             settings, acl_settings(&config->acl, json_schema_string(task->result, "SecretID")));
 
@@ -106,7 +106,7 @@ static void abandon_token(struct task *task)
         acl_call_cancel(task->awaited);
 }
 
-void introduction_settings(struct task *task)
+void auto_config_settings(struct task *task)
 {
         const struct config *config = task->agent->config;
         const char *node = task_text(task, "Node");
@@ -117,7 +117,7 @@ void introduction_settings(struct task *task)
         }
         task_suspend(task, abandon_token, return_settings);
         task->awaited = acl_call_method(
-            task->agent->tokens, &acl_issue,
+            task->agent->acl_resolver, &acl_issue,
             json_pack("{s{ss++ sb s[{ssss}]}}", "ACLToken", "Description",
                       "Auto Config Token for Node \"", node, "\"", "Local", true, "NodeIdentities",
                       "NodeName", node, "Datacenter", config->datacenter),

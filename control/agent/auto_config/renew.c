@@ -14,8 +14,8 @@ static json_t *enrolled(const struct task *task, const char *member)
 static void apply(struct task *task, task_step_fn next)
 {
         json_object_del(task->vars, "Failures");
-        enroll_apply(task->agent, task_var(task, "Enrollment"));
-        enroll_save(task, next);
+        auto_config_apply(task->agent, task_var(task, "Enrollment"));
+        auto_config_save(task, next);
 }
 
 // Asking again at once would bring another certificate of the same kind.
@@ -24,12 +24,12 @@ static void pause_renewal(struct task *task)
         const json_int_t pauses = json_schema_int(task->vars, "Pauses");
         const uint64_t delay_ms = PAUSE_MS << (pauses < PAUSE_DOUBLINGS ? pauses : PAUSE_DOUBLINGS);
 
-        log_warn(task->agent->log, ENROLL_LOG,
+        log_warn(task->agent->log, AUTO_CONFIG_LOG,
                  "the new certificate is expired or due for renewal already, check the clocks and "
                  "leaf_cert_ttl: retry_in=%us",
                  (unsigned)(delay_ms / 1000));
         json_object_set_new(task->vars, "Pauses", json_integer(pauses + 1));
-        task_sleep(task, delay_ms * 3 / 4, delay_ms / 2, enroll_renew);
+        task_sleep(task, delay_ms * 3 / 4, delay_ms / 2, auto_config_renew);
 }
 
 static void on_new_leaf(struct task *task)
@@ -40,7 +40,7 @@ static void on_new_leaf(struct task *task)
 
         if (!is_due)
                 json_object_del(task->vars, "Pauses");
-        apply(task, is_due ? pause_renewal : enroll_renew);
+        apply(task, is_due ? pause_renewal : auto_config_renew);
 }
 
 static void on_enrolled(struct task *task)
@@ -52,7 +52,7 @@ static void on_enrolled(struct task *task)
 static void on_roots(struct task *task)
 {
         json_object_set(task_var(task, "Enrollment"), "Roots", task->result);
-        apply(task, enroll_renew);
+        apply(task, auto_config_renew);
 }
 
 static void on_signed(struct task *task)
@@ -71,14 +71,15 @@ static void on_requested(struct task *task)
 
         task_call(task, "ConnectCA.Sign",
                   json_pack("{ss ss sO}", "Datacenter", agent->config->datacenter, "Token",
-                            tokens_own(agent->tokens, OWN_TOKEN_AGENT), "CSR", task->result),
+                            acl_agent_token(agent->acl_resolver, OWN_TOKEN_AGENT), "CSR",
+                            task->result),
                   on_signed);
 }
 
 static void on_woken(struct task *task)
 {
         if (json_is_true(task->result))
-                enroll_request(task, on_requested);
+                auto_config_request(task, on_requested);
         else
                 roots_read(task, task->agent->config->datacenter, 0, 0, on_roots);
 }
@@ -88,13 +89,14 @@ static void on_failed(struct task *task)
         // The first failures are those of every start, before gossip has found a server.
         log_write(task->agent->log,
                   json_schema_int(task->vars, "Failures") < 3 ? LOG_LEVEL_DEBUG : LOG_LEVEL_WARN,
-                  ENROLL_LOG, "cannot update the agent's certificate, will retry: error=\"%s\"",
+                  AUTO_CONFIG_LOG,
+                  "cannot update the agent's certificate, will retry: error=\"%s\"",
                   task->error.text);
-        task_back_off(task, enroll_renew);
+        task_back_off(task, auto_config_renew);
 }
 
 // A valid certificate is renewed over ordinary RPC; without one the agent must enroll again.
-void enroll_renew(struct task *task)
+void auto_config_renew(struct task *task)
 {
         json_t *leaf = enrolled(task, "Leaf");
 
@@ -102,7 +104,7 @@ void enroll_renew(struct task *task)
         if (task_var(task, "Enrollment") != NULL && leaf == NULL)
                 task_finish(task, json_null());
         else if (leaf == NULL || leaf_has_expired(leaf))
-                task_run(task, enroll, json_object(), on_enrolled);
+                task_run(task, auto_config_enroll, json_object(), on_enrolled);
         else
                 task_run(task, leaf_await_renewal,
                          json_pack("{ss sO sI}", "Datacenter", task->agent->config->datacenter,

@@ -56,7 +56,7 @@ static int assert_claims(const struct config *config, const json_t *method, cons
         return verdict;
 }
 
-int introduction_check(const struct config *config, char *error, size_t error_size)
+int auto_config_check(const struct config *config, char *error, size_t error_size)
 {
         struct acl_error why;
         json_t *method;
@@ -119,13 +119,13 @@ static void abandon_login(struct task *task)
         login_cancel(task->awaited);
 }
 
-void introduction_verify(struct task *task)
+void auto_config_verify(struct task *task)
 {
         char error[JSON_SCHEMA_ERROR_MAX];
 
         task_suspend(task, abandon_login, on_claims);
         if (json_object_set_new(task->vars, "Method", method_of(task->agent->config, error)) == 0)
-                task->awaited = login_start(task->agent->tokens, task_var(task, "Method"),
+                task->awaited = login_start(task->agent->acl_resolver, task_var(task, "Method"),
                                             task_text(task, "JWT"), on_login, task);
         if (task->awaited == NULL)
                 task_resume(task, CONNECT_LIMITED_TEXT, NULL);

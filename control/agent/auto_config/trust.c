@@ -6,13 +6,13 @@
 #include "control/state/store/store.h"
 #include "control/wire/tls/context.h"
 
-bool enroll_is_offered(const struct config *config)
+bool auto_config_is_offered(const struct config *config)
 {
         return setting_bool(config->merged, "auto_encrypt.allow_tls", false) ||
                setting_bool(config->merged, "auto_config.authorization.enabled", false);
 }
 
-void enroll_apply(struct agent *agent, const json_t *enrollment)
+void auto_config_apply(struct agent *agent, const json_t *enrollment)
 {
         const json_t *leaf = json_object_get(enrollment, "Leaf");
         json_t *roots = ca_trusted_pem(json_object_get(enrollment, "Roots"));
@@ -25,10 +25,10 @@ void enroll_apply(struct agent *agent, const json_t *enrollment)
         char error[TLS_ERROR_MAX];
 
         if (tls_context_set_automatic(agent->tls, &automatic, error, sizeof(error)) < 0)
-                log_error(agent->log, ENROLL_LOG, "cannot use the certificates: error=\"%s\"",
+                log_error(agent->log, AUTO_CONFIG_LOG, "cannot use the certificates: error=\"%s\"",
                           error);
         else if (leaf != NULL)
-                log_info(agent->log, ENROLL_LOG, "automatically upgraded to TLS: serial=%s",
+                log_info(agent->log, AUTO_CONFIG_LOG, "automatically upgraded to TLS: serial=%s",
                          json_schema_string(leaf, "SerialNumber"));
         json_decref(roots);
 }
@@ -49,10 +49,10 @@ static void on_touched(struct watch *watch)
 
 static void trust_roots(struct task *task)
 {
-        json_t *enrollment = json_pack("{so*}", "Roots", authority_load(task->agent->store));
+        json_t *enrollment = json_pack("{so*}", "Roots", agent_ca_load(task->agent->store));
         struct watch *watch = memory_get(sizeof(*watch));
 
-        enroll_apply(task->agent, enrollment);
+        auto_config_apply(task->agent, enrollment);
         json_decref(enrollment);
         *watch = (struct watch){.fire = on_touched, .arg = task};
         task->awaited = watch;
@@ -60,12 +60,12 @@ static void trust_roots(struct task *task)
         store_watch_document(task->agent->store, watch, CA_DOCUMENT_KIND, CA_DOCUMENT_NAME);
 }
 
-void enroll_maintain(struct agent *agent)
+void auto_config_maintain(struct agent *agent)
 {
-        if (agent->server != NULL && enroll_is_offered(agent->config))
+        if (agent->server != NULL && auto_config_is_offered(agent->config))
                 task_start(agent, trust_roots, json_object(), NULL, NULL);
         else if (agent->config->tls.is_automatic)
-                task_start(agent, enroll_renew,
+                task_start(agent, auto_config_renew,
                            json_pack("{so*}", "Enrollment", json_copy(agent->enrollment)), NULL,
                            NULL);
 }

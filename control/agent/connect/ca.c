@@ -16,7 +16,7 @@
 #define DUTIES_INTERVAL_MS 60000
 #define UPDATE_POLL_MS     20
 
-json_t *authority_load(const struct store *store)
+json_t *agent_ca_load(const struct store *store)
 {
         const struct document_record *record =
             store_document_get(store, CA_DOCUMENT_KIND, CA_DOCUMENT_NAME);
@@ -38,7 +38,7 @@ json_t *authority_load(const struct store *store)
         return state;
 }
 
-json_t *authority_roots(const json_t *state)
+json_t *agent_ca_roots(const json_t *state)
 {
         json_t *roots = json_deep_copy(json_object_get(state, "Roots")), *root;
         char domain[SPIFFE_PART_SIZE];
@@ -54,9 +54,9 @@ json_t *authority_roots(const json_t *state)
                          ca_trust_domain(state, domain), "Roots", roots);
 }
 
-bool authority_trust_domain(const struct store *store, char out[SPIFFE_PART_SIZE])
+bool agent_ca_trust_domain(const struct store *store, char out[SPIFFE_PART_SIZE])
 {
-        json_t *state = authority_load(store);
+        json_t *state = agent_ca_load(store);
 
         if (state == NULL)
                 return false;
@@ -65,7 +65,7 @@ bool authority_trust_domain(const struct store *store, char out[SPIFFE_PART_SIZE
         return true;
 }
 
-bool authority_is_primary(const struct agent *agent)
+bool agent_ca_is_primary(const struct agent *agent)
 {
         const struct config *config = agent->config;
 
@@ -79,7 +79,7 @@ static void begin_update(struct task *task);
 
 static void return_state(struct task *task)
 {
-        task_finish(task, authority_load(task->agent->store));
+        task_finish(task, agent_ca_load(task->agent->store));
 }
 
 static void on_stored(struct task *task)
@@ -140,7 +140,8 @@ static void on_transformed(struct task *task)
         else
                 task_call(task, "ConnectCA.SignIntermediate",
                           json_pack("{ss ss sO}", "Datacenter", agent->config->primary_datacenter,
-                                    "Token", tokens_own(agent->tokens, OWN_TOKEN_REPLICATION),
+                                    "Token",
+                                    acl_agent_token(agent->acl_resolver, OWN_TOKEN_REPLICATION),
                                     "CSR", request),
                           on_intermediate);
 }
@@ -178,7 +179,7 @@ static void begin_update(struct task *task)
 {
         const struct config *config = task->agent->config;
         const json_t *configuration = task_var(task, "Configuration");
-        json_t *before = authority_load(task->agent->store);
+        json_t *before = agent_ca_load(task->agent->store);
         struct store_error error = {"out of memory"};
         int ret = json_object_update_new(
             task->vars,
@@ -191,7 +192,7 @@ static void begin_update(struct task *task)
                 ret = configure_first(config->merged, task_var(task, "State"), &error);
         if (ret < 0)
                 task_fail(task, "%s", error.text);
-        else if (authority_is_primary(task->agent))
+        else if (agent_ca_is_primary(task->agent))
                 task_work(task, transform, on_transformed);
         else
                 task_call(task, "ConnectCA.Roots",
@@ -205,10 +206,10 @@ static void end_update(struct task *task)
 }
 
 // One at a time, so that many first uses do not generate a key each.
-void authority_update(struct task *task)
+void agent_ca_update(struct task *task)
 {
         if (task->connect->updating != NULL) {
-                task_sleep(task, UPDATE_POLL_MS, UPDATE_POLL_MS, authority_update);
+                task_sleep(task, UPDATE_POLL_MS, UPDATE_POLL_MS, agent_ca_update);
                 return;
         }
         task->connect->updating = task;
@@ -226,15 +227,15 @@ static void load_or_make(struct task *task)
         if (exists(task->agent))
                 return_state(task);
         else
-                authority_update(task);
+                agent_ca_update(task);
 }
 
-void authority_open(struct task *task)
+void agent_ca_open(struct task *task)
 {
         task_catch_up(task, load_or_make);
 }
 
-// --- The leader's duties.
+// --- The leader's periodic work.
 
 static void attend(struct task *task);
 
@@ -247,7 +248,7 @@ static void on_primary_changed(struct task *task)
 static void on_attended(struct task *task)
 {
         json_object_del(task->vars, "Failures");
-        if (authority_is_primary(task->agent))
+        if (agent_ca_is_primary(task->agent))
                 task_sleep(task, DUTIES_INTERVAL_MS, 0, attend);
         else
                 roots_read(task, task->agent->config->primary_datacenter,
@@ -273,12 +274,12 @@ static void attend(struct task *task)
 
         if (server_leads(agent->server) &&
             (exists(agent) || config_connect_requested(agent->config)))
-                task_run(task, authority_update, json_object(), on_attended);
+                task_run(task, agent_ca_update, json_object(), on_attended);
         else
                 task_sleep(task, LEADERSHIP_POLL_MS, 0, attend);
 }
 
-void authority_start(struct agent *agent)
+void agent_ca_start(struct agent *agent)
 {
         if (agent->server != NULL && config_connect_enabled(agent->config))
                 task_start(agent, attend, json_object(), NULL, NULL)->on_error = on_duty_failed;

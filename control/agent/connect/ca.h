@@ -14,33 +14,33 @@
 
 struct acl_identity;
 
-/** Begin the leader's duties; does nothing on a client. */
-void authority_start(struct agent *agent);
+/** Begin the leader's periodic work; does nothing on a client. */
+void agent_ca_start(struct agent *agent);
 
 /** The stored state, with CreateIndex and ModifyIndex. returns  a new reference, or NULL. */
-json_t *authority_load(const struct store *store);
+json_t *agent_ca_load(const struct store *store);
 
 /** The public part of a state: ActiveRootID, TrustDomain and Roots. returns  a new reference. */
-json_t *authority_roots(const json_t *state);
+json_t *agent_ca_roots(const json_t *state);
 
 /** Write the trust domain. returns  false while there is no authority. */
-bool authority_trust_domain(const struct store *store, char out[SPIFFE_PART_SIZE]);
+bool agent_ca_trust_domain(const struct store *store, char out[SPIFFE_PART_SIZE]);
 
 /** Whether this datacenter has the roots' keys. */
-bool authority_is_primary(const struct agent *agent);
+bool agent_ca_is_primary(const struct agent *agent);
 
 /** Result: the current state, which is made if there is none. */
-void authority_open(struct task *task);
+void agent_ca_open(struct task *task);
 
 /** Take the variable Configuration, if any, and do what is due. Result: the new state. */
-void authority_update(struct task *task);
+void agent_ca_update(struct task *task);
 
 /** Sign the variable CSR. Result: an IssuedCert. The variable Node admits only that agent's. */
-void authority_sign(struct task *task);
-/** Limit an authority_sign() that has not begun to the rights of a token. */
-void authority_sign_as(struct task *task, const struct acl_identity *identity);
+void agent_ca_sign(struct task *task);
+/** Limit an agent_ca_sign() that has not begun to the rights of a token. */
+void agent_ca_sign_as(struct task *task, const struct acl_identity *identity);
 
 /** Sign the variable CSR of a secondary datacenter. Result: the certificate. */
-void authority_sign_intermediate(struct task *task);
+void agent_ca_sign_intermediate(struct task *task);
 
 #endif

@@ -133,7 +133,7 @@ static void check_rights(struct task *task)
         else if (!acl_require(task->data, needed[id.kind], ACL_WRITE, id.name, &refusal))
                 task_fail(task, "%s", refusal.text);
         else
-                task_run(task, authority_open, json_object(), on_opened);
+                task_run(task, agent_ca_open, json_object(), on_opened);
 }
 
 static void release_identity(struct task *task)
@@ -141,13 +141,13 @@ static void release_identity(struct task *task)
         acl_identity_release(task->data);
 }
 
-void authority_sign_as(struct task *task, const struct acl_identity *identity)
+void agent_ca_sign_as(struct task *task, const struct acl_identity *identity)
 {
         task->data = acl_identity_hold(identity);
         task->cleanup = release_identity;
 }
 
-void authority_sign(struct task *task)
+void agent_ca_sign(struct task *task)
 {
         // Refused here, so that long texts do not fill the queue.
         if (json_string_length(task_var(task, "CSR")) > PKI_TEXT_MAX)
@@ -174,10 +174,10 @@ static void on_opened_for_intermediate(struct task *task)
         task_work(task, sign_intermediate, task_return);
 }
 
-void authority_sign_intermediate(struct task *task)
+void agent_ca_sign_intermediate(struct task *task)
 {
-        if (authority_is_primary(task->agent))
-                task_run(task, authority_open, json_object(), on_opened_for_intermediate);
+        if (agent_ca_is_primary(task->agent))
+                task_run(task, agent_ca_open, json_object(), on_opened_for_intermediate);
         else
                 task_fail(task, "not the primary datacenter");
 }

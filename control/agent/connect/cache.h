@@ -10,7 +10,7 @@
 
 #include "control/agent/connect/task.h"
 
-struct mirror_kind {
+struct connect_cache_kind {
         const char *name;
         /* A task whose variables are the key's members, and Previous if there is a value to wait
            for a change of. Its result is an object with an Index. NULL: @name is a blocking method.
@@ -20,16 +20,18 @@ struct mirror_kind {
         bool (*is_outdated)(struct agent *agent, const json_t *key, const json_t *value);
 };
 
-struct mirror_query {
-        const struct mirror_kind *kind;
+struct connect_cache_query {
+        const struct connect_cache_kind *kind;
         json_t *take_key;
         uint64_t min_index, wait_ms; /* as a blocking query; 0: the current value */
 };
 
 /** Wait for a value, which must not be changed. Sets the variable Hit if it was there already. */
-void mirror_read(struct task *task, const struct mirror_query *query, task_step_fn next);
+void connect_cache_read(struct task *task, const struct connect_cache_query *query,
+                        task_step_fn next);
 
 /** The value if there is one, borrowed until control returns to the loop. */
-const json_t *mirror_peek(struct agent *agent, const struct mirror_kind *kind, json_t *take_key);
+const json_t *connect_cache_peek(struct agent *agent, const struct connect_cache_kind *kind,
+                                 json_t *take_key);
 
 #endif

@@ -16,11 +16,11 @@ int connect_create(struct agent *agent, connect_serve_fn serve, void (*cancel)(v
                                     .random = uv_hrtime(),
                                     .reference_count = 1};
         TAILQ_INIT(&connect->queue);
-        TAILQ_INIT(&connect->mirrors);
+        TAILQ_INIT(&connect->cache_entries);
         agent->connect = connect;
         if (serve == NULL)
                 return 0;
-        authority_start(agent);
+        agent_ca_start(agent);
         return 0;
 }
 
@@ -41,7 +41,7 @@ void connect_destroy(struct connect *take_connect)
                         task = task->parent;
                 task_cancel(task);
         }
-        mirrors_destroy(take_connect);
+        connect_cache_destroy(take_connect);
         take_connect->agent->connect = NULL;
         connect_release(take_connect);
 }

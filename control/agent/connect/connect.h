@@ -15,7 +15,7 @@
 #define CONNECT_LIMITED_TEXT  "Rate limit reached, try again later"
 
 /* How a server calls its own methods: consul_service_call(), which is a layer above. */
-typedef void (*connect_serve_fn)(struct agent *agent, const struct upstream_question *question,
+typedef void (*connect_serve_fn)(struct agent *agent, const struct consul_client_question *question,
                                  void **call);
 
 /**

@@ -15,9 +15,9 @@ struct connect {
         TAILQ_HEAD(work_queue, task) queue; // waiting for a thread
         unsigned queued, working;
 
-        void *mirrors_by_key;                    // tsearch()
-        TAILQ_HEAD(mirror_list, mirror) mirrors; // the longest unused first
-        unsigned mirror_count;
+        void *cache_entries_by_key;                              // tsearch()
+        TAILQ_HEAD(cache_entry_list, cache_entry) cache_entries; // the longest unused first
+        unsigned cache_entry_count;
 
         const struct task *updating; // the one that may change the authority
         double next_signature_ms;    // for CSRMaxPerSecond
@@ -26,6 +26,6 @@ struct connect {
 
 void connect_release(struct connect *connect);
 // Frees all mirrors, after their tasks have ended.
-void mirrors_destroy(struct connect *connect);
+void connect_cache_destroy(struct connect *connect);
 
 #endif

@@ -15,15 +15,16 @@
 #define CLOCK_CHECK_S   60
 #define LIMITED_RETRIES 4
 
-static const struct mirror_kind roots_kind = {.name = "ConnectCA.Roots"};
+static const struct connect_cache_kind roots_kind = {.name = "ConnectCA.Roots"};
 
 void roots_read(struct task *task, const char *datacenter, uint64_t min_index, uint64_t wait_ms,
                 task_step_fn next)
 {
-        mirror_read(task,
-                    &(struct mirror_query){&roots_kind, json_pack("{ss}", "Datacenter", datacenter),
-                                           min_index, wait_ms},
-                    next);
+        connect_cache_read(
+            task,
+            &(struct connect_cache_query){&roots_kind, json_pack("{ss}", "Datacenter", datacenter),
+                                          min_index, wait_ms},
+            next);
 }
 
 json_t *leaf_request(json_t *vars, struct store_error *error)
@@ -176,9 +177,10 @@ static void fetch(struct task *task)
 static bool is_outdated(struct agent *agent, const json_t *key, const json_t *leaf)
 {
         return leaf_has_expired(leaf) ||
-               is_rotated_out(leaf, mirror_peek(agent, &roots_kind,
-                                                json_pack("{ss}", "Datacenter",
-                                                          json_schema_string(key, "Datacenter"))));
+               is_rotated_out(leaf,
+                              connect_cache_peek(agent, &roots_kind,
+                                                 json_pack("{ss}", "Datacenter",
+                                                           json_schema_string(key, "Datacenter"))));
 }
 
-const struct mirror_kind leaves = {"leaf", fetch, is_outdated};
+const struct connect_cache_kind leaves = {"leaf", fetch, is_outdated};

@@ -15,7 +15,7 @@ void roots_read(struct task *task, const char *datacenter, uint64_t min_index, u
                 task_step_fn next);
 
 /* Key: Datacenter, Service, Token. Value: leaf_create(). */
-extern const struct mirror_kind leaves;
+extern const struct connect_cache_kind leaves;
 
 /** Work that generates the variable Key, and returns a request for the variable Names. */
 json_t *leaf_request(json_t *vars, struct store_error *error);

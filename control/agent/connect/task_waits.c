@@ -76,20 +76,21 @@ static void abandon_call(struct task *task)
         if (task->agent->server != NULL)
                 task->connect->cancel(task->awaited);
         else
-                upstream_cancel(task->awaited);
+                consul_client_cancel(task->awaited);
 }
 
 void task_call(struct task *task, const char *method, json_t *take_args, task_step_fn next)
 {
         struct byte_buffer args = BYTE_BUFFER_INIT;
         // All of the mesh's calls may be repeated: at worst a certificate is signed twice.
-        struct upstream_question question = {
+        struct consul_client_question question = {
             .method = method,
             .repeatable = true,
             .done = on_answer,
             .arg = task,
-            .timeout_ms = json_schema_int(take_args, "MinQueryIndex") > 0 ? BLOCKING_CALL_MS
-                                                                          : UPSTREAM_ANSWER_MS};
+            .timeout_ms = json_schema_int(take_args, "MinQueryIndex") > 0
+                              ? BLOCKING_CALL_MS
+                              : CONSUL_CLIENT_ANSWER_MS};
 
         if (take_args == NULL) {
                 task_resume(task, NULL, NULL);
@@ -102,7 +103,7 @@ void task_call(struct task *task, const char *method, json_t *take_args, task_st
         if (task->agent->server != NULL) {
                 task->connect->serve(task->agent, &question, &task->awaited);
         } else {
-                task->awaited = remote_call(task->agent, "", &question);
+                task->awaited = rpc_client_call(task->agent, "", &question);
                 if (task->awaited == NULL)
                         task_resume(task, NULL, NULL);
         }

@@ -28,7 +28,7 @@ struct copy {
         struct store *store;
         struct lictor_dataplane *plane;
         struct publisher *publisher;
-        struct follower *follower;
+        struct feed_client *feed_client;
         struct feed *feed; /* to this server's clients; NULL before the first */
         bool answered;     /* its plane is among the workers' peers */
         uint64_t closed_ms;
@@ -75,9 +75,9 @@ static void publish(struct datacenters *all)
 static bool is_fresh(const struct datacenters *all, const struct copy *copy)
 {
         const struct config_dns *dns = &all->agent->config->dns;
-        struct follower_state state;
+        struct feed_client_state state;
 
-        follower_state(copy->follower, &state);
+        feed_client_state(copy->feed_client, &state);
         return state.following && dns->allow_stale && state.age_ms <= dns->max_stale_ms &&
                state.age_ms <= AGE_MAX_MS;
 }
@@ -116,7 +116,7 @@ static void close_copy(struct datacenter *datacenter)
 
         datacenter->copy = NULL;
         publish(all);
-        follower_destroy(copy->follower);
+        feed_client_destroy(copy->feed_client);
         feed_destroy(copy->feed);
         if (copy->publisher != NULL)
                 publisher_destroy(copy->publisher);
@@ -146,19 +146,19 @@ static void on_changed(void *arg)
 {
         struct datacenter *datacenter = arg;
 
-        if (datacenter->copy != NULL && datacenter->copy->follower != NULL)
+        if (datacenter->copy != NULL && datacenter->copy->feed_client != NULL)
                 check_copy(datacenter);
 }
 
 static void open_copy(struct datacenter *datacenter)
 {
         const struct agent *agent = datacenter->all->agent;
-        struct follower_options following = {.loop = &datacenter->all->agent->loop,
-                                             .log = agent->log,
-                                             .relay = agent->relay,
-                                             .arg = datacenter,
-                                             .synced = on_changed,
-                                             .lost = on_changed};
+        struct feed_client_options following = {.loop = &datacenter->all->agent->loop,
+                                                .log = agent->log,
+                                                .relay = agent->relay,
+                                                .arg = datacenter,
+                                                .synced = on_changed,
+                                                .lost = on_changed};
         const struct publisher_config settings = settings_of(datacenter);
         struct copy *copy = calloc(1, sizeof(*copy));
 
@@ -171,8 +171,8 @@ static void open_copy(struct datacenter *datacenter)
         following.followed = agent->server != NULL ? NULL : datacenter->name;
         if (plane_create(&settings.zone, &copy->plane) == 0 &&
             publisher_create(copy->store, copy->plane, &settings, &copy->publisher) == 0)
-                copy->follower = follower_create(&following);
-        if (copy->follower == NULL) {
+                copy->feed_client = feed_client_create(&following);
+        if (copy->feed_client == NULL) {
                 close_copy(datacenter);
                 return;
         }
@@ -215,7 +215,7 @@ static bool may_follow(const struct datacenters *all, const char *name)
 
         // With ACLs the other datacenter decides on each question, by the token of the agent that
         // asks.
-        return *name != '\0' && !rights_need_tokens(agent) &&
+        return *name != '\0' && !acl_need_tokens(agent) &&
                agent->config->dns.datacenter_idle_ms > 0 && agent->config->dns.allow_stale &&
                agent->relay != NULL && strcasecmp(name, agent->config->datacenter) != 0 &&
                !agent_asks_consul(agent, name) &&
@@ -289,9 +289,9 @@ static void on_timer(uv_timer_t *timer)
 static void tell_contact(void *arg, struct feed_contact *out)
 {
         const struct datacenter *datacenter = arg;
-        struct follower_state state;
+        struct feed_client_state state;
 
-        follower_state(datacenter->copy->follower, &state);
+        feed_client_state(datacenter->copy->feed_client, &state);
         *out = (struct feed_contact){state.cluster_id, state.age_ms, state.known_leader};
 }
 
@@ -375,7 +375,7 @@ size_t datacenters_states(const struct datacenters *datacenters, struct datacent
                           size_t max)
 {
         struct lictor_table_stats table;
-        struct follower_state state;
+        struct feed_client_state state;
         size_t count = 0;
 
         for (unsigned i = 0; datacenters != NULL && i < FOLLOWED_MAX; i++) {
@@ -383,7 +383,7 @@ size_t datacenters_states(const struct datacenters *datacenters, struct datacent
 
                 if (item->copy == NULL)
                         continue;
-                follower_state(item->copy->follower, &state);
+                feed_client_state(item->copy->feed_client, &state);
                 lictor_table_stats(item->copy->plane, &table);
                 if (count < max) {
                         out[count] = (struct datacenter_state){.answered = item->copy->answered,

@@ -15,7 +15,7 @@
 #define LOOK_MIN_MS 50u
 #define LOOK_MAX_MS 1000u
 
-struct dns_freshness {
+struct dns_max_stale {
         struct agent *agent;
         uv_timer_t timer;
         uv_prepare_t prepare;
@@ -25,7 +25,7 @@ struct dns_freshness {
 static bool is_stale(const struct agent *agent)
 {
         const struct config_dns *dns = &agent->config->dns;
-        struct follower_state copy;
+        struct feed_client_state copy;
         struct server_contact contact;
 
         if (agent->server != NULL) {
@@ -33,7 +33,7 @@ static bool is_stale(const struct agent *agent)
                 return contact.last_contact_ms > dns->max_stale_ms ||
                        (!dns->allow_stale && !server_reads_at_once(agent->server));
         }
-        remote_copy_state(agent, &copy);
+        rpc_client_copy_state(agent, &copy);
         // Before the first copy the zone is unready instead.
         return copy.age_ms != UINT64_MAX && (!dns->allow_stale || copy.age_ms > dns->max_stale_ms);
 }
@@ -52,7 +52,7 @@ static void note_origin(const struct agent *agent)
 {
         // Current until the next look.
         const uint32_t until_s = (uint32_t)time(NULL) + LOOK_MAX_MS / 1000;
-        struct follower_state copy;
+        struct feed_client_state copy;
         struct server_contact contact;
 
         // The table is still being filled with what the store has.
@@ -65,7 +65,7 @@ static void note_origin(const struct agent *agent)
                                   ? contact.last_contact_ms
                                   : UINT64_MAX;
         } else {
-                remote_copy_state(agent, &copy);
+                rpc_client_copy_state(agent, &copy);
         }
         if (copy.age_ms / 1000 < until_s)
                 plane_set_origin(agent->dataplane, copy.index,
@@ -74,11 +74,11 @@ static void note_origin(const struct agent *agent)
 
 static void on_prepare(uv_prepare_t *prepare)
 {
-        struct dns_freshness *freshness = prepare->data;
+        struct dns_max_stale *freshness = prepare->data;
         struct publisher_stats stats;
 
         // The age of a copy of Consul's catalog takes a walk: that is left to the timer.
-        if (freshness->agent->front != NULL ||
+        if (freshness->agent->follow != NULL ||
             consul_servers_in_use(freshness->agent->consul_servers))
                 return;
         publisher_stats(freshness->agent->publisher, &stats);
@@ -89,10 +89,10 @@ static void on_prepare(uv_prepare_t *prepare)
 
 static void on_timer(uv_timer_t *timer)
 {
-        dns_freshness_check(timer->data);
+        dns_max_stale_check(timer->data);
 }
 
-void dns_freshness_check(struct dns_freshness *freshness)
+void dns_max_stale_check(struct dns_max_stale *freshness)
 {
         if (freshness == NULL)
                 return;
@@ -102,9 +102,9 @@ void dns_freshness_check(struct dns_freshness *freshness)
                        0);
 }
 
-struct dns_freshness *dns_freshness_start(struct agent *agent)
+struct dns_max_stale *dns_max_stale_start(struct agent *agent)
 {
-        struct dns_freshness *freshness = calloc(1, sizeof(*freshness));
+        struct dns_max_stale *freshness = calloc(1, sizeof(*freshness));
 
         if (freshness == NULL)
                 return NULL;
@@ -114,7 +114,7 @@ struct dns_freshness *dns_freshness_start(struct agent *agent)
         uv_prepare_init(&agent->loop, &freshness->prepare);
         freshness->prepare.data = freshness;
         uv_prepare_start(&freshness->prepare, on_prepare);
-        dns_freshness_check(freshness);
+        dns_max_stale_check(freshness);
         return freshness;
 }
 
@@ -125,12 +125,12 @@ static void on_closed(uv_handle_t *handle)
 
 static void on_timer_closed(uv_handle_t *handle)
 {
-        struct dns_freshness *freshness = handle->data;
+        struct dns_max_stale *freshness = handle->data;
 
         uv_close((uv_handle_t *)&freshness->prepare, on_closed);
 }
 
-void dns_freshness_stop(struct dns_freshness *take_freshness)
+void dns_max_stale_stop(struct dns_max_stale *take_freshness)
 {
         if (take_freshness == NULL)
                 return;

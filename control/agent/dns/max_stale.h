@@ -11,15 +11,15 @@
 #include <stdbool.h>
 
 struct agent;
-struct dns_freshness;
+struct dns_max_stale;
 
 /** Begin, after the publisher and the server or follower. returns  NULL when out of memory. */
-struct dns_freshness *dns_freshness_start(struct agent *agent);
+struct dns_max_stale *dns_max_stale_start(struct agent *agent);
 
 /** End, before those. NULL is allowed and does nothing. */
-void dns_freshness_stop(struct dns_freshness *take_freshness);
+void dns_max_stale_stop(struct dns_max_stale *take_freshness);
 
 /** Check at once, after new settings or a new copy. NULL is allowed and does nothing. */
-void dns_freshness_check(struct dns_freshness *freshness);
+void dns_max_stale_check(struct dns_max_stale *freshness);
 
 #endif

@@ -20,10 +20,10 @@
 #define DATACENTERS_MAX 64u
 #define QUERY_NAME_MAX  255u
 
-struct remote_query {
+struct query_failover {
         struct agent *agent;
         struct relay_call *call; /* to Lictor's servers, or */
-        struct upstream_call *consul_call;
+        struct consul_client_call *consul_call;
         const char *method; /* of Consul's */
         json_t *args;
         char *secret;
@@ -33,11 +33,11 @@ struct remote_query {
         unsigned count, next, asked;
         json_t *last;       /* the latest answer */
         bool tells_refusal; /* by DNS_FAILOVER_REFUSED */
-        remote_query_done_fn done;
+        query_failover_done_fn done;
         void *arg;
 };
 
-static void release(struct remote_query *take_query)
+static void release(struct query_failover *take_query)
 {
         for (unsigned i = 0; i < take_query->count; i++)
                 free(take_query->datacenters[i]);
@@ -48,18 +48,18 @@ static void release(struct remote_query *take_query)
         free(take_query);
 }
 
-void remote_query_cancel(struct remote_query *take_query)
+void query_failover_cancel(struct query_failover *take_query)
 {
         if (take_query == NULL)
                 return;
         if (take_query->consul_call != NULL)
-                upstream_cancel(take_query->consul_call);
+                consul_client_cancel(take_query->consul_call);
         else
                 relay_cancel(take_query->call);
         release(take_query);
 }
 
-static void add(struct remote_query *query, const char *datacenter)
+static void add(struct query_failover *query, const char *datacenter)
 {
         for (unsigned i = 0; i < query->count; i++) {
                 if (query->datacenters[i] != NULL &&
@@ -80,7 +80,7 @@ static const json_t *wishes_of(const json_t *definition)
 }
 
 // List the datacenters to be asked: the nearest ones, then those that the query names.
-static void choose(struct remote_query *query, const json_t *wishes)
+static void choose(struct query_failover *query, const json_t *wishes)
 {
         json_int_t nearest = json_schema_int(wishes, "NearestN");
         struct member_datacenter *known = calloc(DATACENTERS_MAX, sizeof(*known));
@@ -106,10 +106,10 @@ static void choose(struct remote_query *query, const json_t *wishes)
         }
 }
 
-static void finish(struct remote_query *take_query)
+static void finish(struct query_failover *take_query)
 {
         json_t *last = take_query->last;
-        remote_query_done_fn done = take_query->done;
+        query_failover_done_fn done = take_query->done;
         unsigned asked = take_query->asked;
         void *arg = take_query->arg;
 
@@ -118,9 +118,9 @@ static void finish(struct remote_query *take_query)
         done(arg, last, asked);
 }
 
-static bool ask_next(struct remote_query *query);
+static bool ask_next(struct query_failover *query);
 
-static void judge_answer(struct remote_query *query, json_t *take_body)
+static void judge_answer(struct query_failover *query, json_t *take_body)
 {
         bool has_instances = json_array_size(json_object_get(take_body, "Nodes")) > 0;
 
@@ -134,7 +134,7 @@ static void judge_answer(struct remote_query *query, json_t *take_body)
                 finish(query);
 }
 
-static json_t *refusal_for(const struct remote_query *query)
+static json_t *refusal_for(const struct query_failover *query)
 {
         return query->tells_refusal ? json_pack("{sb}", DNS_FAILOVER_REFUSED, true) : NULL;
 }
@@ -153,7 +153,7 @@ static void on_done(void *arg, enum relay_error error, const uint8_t *bytes, siz
         judge_answer(arg, body);
 }
 
-static bool ask_lictor(struct remote_query *query, const char *datacenter)
+static bool ask_lictor(struct query_failover *query, const char *datacenter)
 {
         const struct relay_question question = {.kind = RELAY_REQUEST,
                                                 .datacenter = datacenter,
@@ -169,7 +169,7 @@ static bool ask_lictor(struct remote_query *query, const char *datacenter)
 static void on_consul_done(void *arg, const char *error, struct pack_slice body)
 {
         struct msgpack_reader r = wire_reader_of(body);
-        struct remote_query *query = arg;
+        struct query_failover *query = arg;
         json_t *answer;
 
         query->consul_call = NULL;
@@ -182,21 +182,21 @@ static void on_consul_done(void *arg, const char *error, struct pack_slice body)
         judge_answer(query, answer);
 }
 
-static bool ask_consul(struct remote_query *query, const char *datacenter)
+static bool ask_consul(struct query_failover *query, const char *datacenter)
 {
-        const struct upstream_question question = {.method = query->method,
-                                                   .repeatable = true,
-                                                   .timeout_ms = UPSTREAM_ANSWER_MS,
-                                                   .done = on_consul_done,
-                                                   .arg = query};
+        const struct consul_client_question question = {.method = query->method,
+                                                        .repeatable = true,
+                                                        .timeout_ms = CONSUL_CLIENT_ANSWER_MS,
+                                                        .done = on_consul_done,
+                                                        .arg = query};
 
-        query->consul_call = remote_call_json(
+        query->consul_call = rpc_client_call_json(
             query->agent, *datacenter != '\0' ? datacenter : query->agent->config->datacenter,
             query->secret, json_incref(query->args), &question);
         return query->consul_call != NULL;
 }
 
-static bool ask_next(struct remote_query *query)
+static bool ask_next(struct query_failover *query)
 {
         while (query->next < query->count) {
                 const char *datacenter = query->datacenters[query->next++];
@@ -211,14 +211,14 @@ static bool ask_next(struct remote_query *query)
         return false;
 }
 
-static struct remote_query *make(struct agent *agent, const char *secret, remote_query_done_fn done,
-                                 void *arg)
+static struct query_failover *make(struct agent *agent, const char *secret,
+                                   query_failover_done_fn done, void *arg)
 {
-        struct remote_query *query = malloc(sizeof(*query));
+        struct query_failover *query = malloc(sizeof(*query));
 
         if (query == NULL)
                 return NULL;
-        *query = (struct remote_query){
+        *query = (struct query_failover){
             .agent = agent, .secret = strdup(secret), .done = done, .arg = arg};
         if (query->secret != NULL)
                 return query;
@@ -226,14 +226,15 @@ static struct remote_query *make(struct agent *agent, const char *secret, remote
         return NULL;
 }
 
-static void encode_request(struct remote_query *query, struct relay_request *message)
+static void encode_request(struct query_failover *query, struct relay_request *message)
 {
-        relay_request_add_token(message, tokens_remote_secret(query->agent->tokens, query->secret));
+        relay_request_add_token(message,
+                                acl_remote_secret(query->agent->acl_resolver, query->secret));
         relay_request_encode(message, &query->message);
 }
 
 // returns  NULL, and the query is freed, when no datacenter can be asked.
-static struct remote_query *start(struct remote_query *take_query)
+static struct query_failover *start(struct query_failover *take_query)
 {
         if (ask_next(take_query))
                 return take_query;
@@ -241,7 +242,7 @@ static struct remote_query *start(struct remote_query *take_query)
         return NULL;
 }
 
-static bool make_message(struct remote_query *query, const struct remote_query_wish *wish)
+static bool make_message(struct query_failover *query, const struct query_failover_options *wish)
 {
         char *body = json_dumps(wish->definition, JSON_COMPACT);
         struct relay_request message = {.method = HTTP_GET, .hops = 1};
@@ -249,7 +250,7 @@ static bool make_message(struct remote_query *query, const struct remote_query_w
 
         if (body == NULL)
                 return false;
-        snprintf(target, sizeof(target), REMOTE_QUERY_PATH "?stale&limit=%zu%s",
+        snprintf(target, sizeof(target), QUERY_FAILOVER_PATH "?stale&limit=%zu%s",
                  wish->limit < INT32_MAX ? wish->limit : 0, wish->connect ? "&connect=true" : "");
         message.target = (struct relay_text){target, strlen(target)};
         message.origin = (struct relay_text){wish->origin, strlen(wish->origin)};
@@ -264,10 +265,11 @@ static bool make_message(struct remote_query *query, const struct remote_query_w
         return true;
 }
 
-struct remote_query *remote_query_start(struct agent *agent, const struct remote_query_wish *wish,
-                                        remote_query_done_fn done, void *arg)
+struct query_failover *query_failover_start(struct agent *agent,
+                                            const struct query_failover_options *wish,
+                                            query_failover_done_fn done, void *arg)
 {
-        struct remote_query *query;
+        struct query_failover *query;
 
         if (agent->relay == NULL)
                 return NULL;
@@ -282,7 +284,7 @@ struct remote_query *remote_query_start(struct agent *agent, const struct remote
         return start(query);
 }
 
-json_t *remote_query_answer(const struct agent *agent, json_t *take_answer, unsigned asked)
+json_t *query_failover_answer(const struct agent *agent, json_t *take_answer, unsigned asked)
 {
         json_t *answer = take_answer;
 
@@ -292,8 +294,8 @@ json_t *remote_query_answer(const struct agent *agent, json_t *take_answer, unsi
         return answer;
 }
 
-struct query_source remote_query_source(const struct agent *agent, const json_t *definition,
-                                        bool found)
+struct query_source query_failover_source(const struct agent *agent, const json_t *definition,
+                                          bool found)
 {
         struct query_source source = {
             .peer = json_schema_string(json_object_get(definition, "Service"), "Peer")};
@@ -314,7 +316,7 @@ struct query_source remote_query_source(const struct agent *agent, const json_t 
 // --- For DNS.
 
 struct dns_asking {
-        struct remote_query *query;
+        struct query_failover *query;
         void (*done)(void *arg, const json_t *answer);
         void *arg;
 };
@@ -330,18 +332,18 @@ static void on_dns_done(void *arg, json_t *take_answer, unsigned asked)
 }
 
 // Have a server of this datacenter carry out the query: clients know no others.
-static struct remote_query *ask_own_server(struct agent *agent, const char *name, void *arg)
+static struct query_failover *ask_own_server(struct agent *agent, const char *name, void *arg)
 {
         char target[64 + 3 * QUERY_NAME_MAX] = "/v1/query/", *end;
         const char *origin = agent->config->node_name;
         struct relay_request message = {.method = HTTP_GET, .hops = 1};
-        struct remote_query *query;
+        struct query_failover *query;
 
         if (strlen(name) > QUERY_NAME_MAX)
                 return NULL;
         end = uri_put_escaped(target + strlen(target), name, URI_WORD);
         snprintf(end, sizeof(target) - (size_t)(end - target), "/execute?stale");
-        query = make(agent, rights_own_secret(agent, OWN_TOKEN_DNS), on_dns_done, arg);
+        query = make(agent, acl_own_secret(agent, OWN_TOKEN_DNS), on_dns_done, arg);
         if (query == NULL)
                 return NULL;
         query->tells_refusal = true;
@@ -356,24 +358,24 @@ static struct remote_query *ask_own_server(struct agent *agent, const char *name
 }
 
 // returns  NULL unless the query names other datacenters, and one can be asked.
-static struct remote_query *fail_over(struct agent *agent, const struct query_record *record,
-                                      const char *name, struct dns_asking *asking)
+static struct query_failover *fail_over(struct agent *agent, const struct query_record *record,
+                                        const char *name, struct dns_asking *asking)
 {
-        struct remote_query *query = NULL;
+        struct query_failover *query = NULL;
         char error[QUERY_ERROR_MAX];
         struct query_plan plan;
 
         if (query_plan_init(record, name, "", &plan, error) < 0)
                 return NULL;
         if (query_fails_over(plan.definition)) {
-                const struct remote_query_wish wish = {.definition = plan.definition,
-                                                       .origin = agent->config->node_name,
-                                                       .token =
-                                                           rights_own_secret(agent, OWN_TOKEN_DNS),
-                                                       .connect = plan.connect};
+                const struct query_failover_options wish = {
+                    .definition = plan.definition,
+                    .origin = agent->config->node_name,
+                    .token = acl_own_secret(agent, OWN_TOKEN_DNS),
+                    .connect = plan.connect};
 
                 query = agent->server != NULL
-                            ? remote_query_start(agent, &wish, on_dns_done, asking)
+                            ? query_failover_start(agent, &wish, on_dns_done, asking)
                             : ask_own_server(agent, name, asking);
         }
         query_plan_fini(&plan);
@@ -391,7 +393,7 @@ static void *dns_ask(void *arg, const char *name, void (*done)(void *, const jso
                 return NULL;
         *asking = (struct dns_asking){.done = done, .arg = done_arg};
         // With ACLs a client may lack the query, or the instances that the query's token can read.
-        if (agent->server == NULL && rights_need_tokens(agent) &&
+        if (agent->server == NULL && acl_need_tokens(agent) &&
             (record == NULL || *record->query.token != '\0'))
                 asking->query = ask_own_server(agent, name, asking);
         else if (record != NULL)
@@ -406,11 +408,11 @@ static void dns_cancel(void *take_call)
 {
         struct dns_asking *asking = take_call;
 
-        remote_query_cancel(asking->query);
+        query_failover_cancel(asking->query);
         free(asking);
 }
 
-void remote_query_dns(struct agent *agent, struct dns_failover *out)
+void query_failover_dns(struct agent *agent, struct dns_failover *out)
 {
         *out = (struct dns_failover){agent, dns_ask, dns_cancel};
 }

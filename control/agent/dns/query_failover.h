@@ -16,13 +16,13 @@
 #include "control/base/msgpack/pack.h"
 
 /* The path at which servers take queries of other datacenters. */
-#define REMOTE_QUERY_PATH "/v1/internal/query"
+#define QUERY_FAILOVER_PATH "/v1/internal/query"
 
 struct agent;
 struct dns_failover;
-struct remote_query;
+struct query_failover;
 
-struct remote_query_wish {
+struct query_failover_options {
         const json_t *definition; /* with the template filled in */
         const char *origin;       /* the node whose agent was asked */
         const char *token;        /* the secret of the caller */
@@ -33,25 +33,27 @@ struct remote_query_wish {
 };
 
 /**
- * How a query ended; called exactly once unless cancelled, never before remote_query_start returns.
+ * How a query ended; called exactly once unless cancelled, never before query_failover_start
+ * returns.
  * @take_answer  as the API answers: the first with instances, else the last one. NULL: no
  *               datacenter answered.
  * @asked        how many datacenters were asked.
  */
-typedef void (*remote_query_done_fn)(void *arg, json_t *take_answer, unsigned asked);
+typedef void (*query_failover_done_fn)(void *arg, json_t *take_answer, unsigned asked);
 
 /**
  * Ask the datacenters that the definition's Failover selects: the nearest, then the listed ones.
  * returns  valid until done or cancelled; NULL without a datacenter or memory.
  */
-struct remote_query *remote_query_start(struct agent *agent, const struct remote_query_wish *wish,
-                                        remote_query_done_fn done, void *arg);
+struct query_failover *query_failover_start(struct agent *agent,
+                                            const struct query_failover_options *wish,
+                                            query_failover_done_fn done, void *arg);
 
 /**
- * The answer that a client gets in the end, from the arguments of remote_query_done_fn: without
+ * The answer that a client gets in the end, from the arguments of query_failover_done_fn: without
  * instances when nobody answered.
  */
-json_t *remote_query_answer(const struct agent *agent, json_t *take_answer, unsigned asked);
+json_t *query_failover_answer(const struct agent *agent, json_t *take_answer, unsigned asked);
 
 /* Where an answer that no other datacenter was asked for says it comes from. */
 struct query_source {
@@ -60,13 +62,13 @@ struct query_source {
 };
 
 /** A query that finds nothing has tried its peers in vain, as nothing is imported. */
-struct query_source remote_query_source(const struct agent *agent, const json_t *definition,
-                                        bool found);
+struct query_source query_failover_source(const struct agent *agent, const json_t *definition,
+                                          bool found);
 
 /** Cancel a query; done is not called. */
-void remote_query_cancel(struct remote_query *take_query);
+void query_failover_cancel(struct query_failover *take_query);
 
 /** The same for DNS. */
-void remote_query_dns(struct agent *agent, struct dns_failover *out);
+void query_failover_dns(struct agent *agent, struct dns_failover *out);
 
 #endif

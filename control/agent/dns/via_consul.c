@@ -13,10 +13,10 @@
 
 #define ANSWER_MS 10000u // resolvers have given up by then
 
-struct consul_dns {
+struct dns_via_consul {
         struct agent *agent;
-        struct consul_dns_question question;
-        struct upstream_call *call;
+        struct dns_via_consul_question question;
+        struct consul_client_call *call;
         char datacenter[64];
         struct dns_query query; // as the other datacenter would parse it
         struct publisher_name name;
@@ -26,7 +26,7 @@ struct consul_dns {
         uint8_t data[];
 };
 
-static struct svc_entry *compile(const struct consul_dns *lookup, struct pack_slice body)
+static struct svc_entry *compile(const struct dns_via_consul *lookup, struct pack_slice body)
 {
         struct msgpack_reader r = pack_reader_of(body);
         struct svc_entry *entry;
@@ -43,7 +43,7 @@ static struct svc_entry *compile(const struct consul_dns *lookup, struct pack_sl
         return entry;
 }
 
-static void respond(struct consul_dns *lookup, struct svc_entry *take_entry)
+static void respond(struct dns_via_consul *lookup, struct svc_entry *take_entry)
 {
         struct lictor_dataplane *plane = lookup->agent->dataplane;
         struct dns_random random = {uv_hrtime()};
@@ -60,7 +60,7 @@ static void respond(struct consul_dns *lookup, struct svc_entry *take_entry)
                 plane_discard(plane, take_entry);
 }
 
-static bool is_too_old(const struct consul_dns *lookup, struct pack_slice body)
+static bool is_too_old(const struct dns_via_consul *lookup, struct pack_slice body)
 {
         struct consul_meta meta;
 
@@ -75,11 +75,11 @@ static bool is_unknown(const char *error)
                strstr(error, ": " RELAY_NO_PATH_TEXT) != NULL;
 }
 
-static bool fetch(struct consul_dns *lookup);
+static bool fetch(struct dns_via_consul *lookup);
 
 static void on_fetched(void *arg, const char *error, struct pack_slice body)
 {
-        struct consul_dns *lookup = arg;
+        struct dns_via_consul *lookup = arg;
         bool answered = false;
 
         if (error == NULL && is_too_old(lookup, body)) {
@@ -95,10 +95,10 @@ static void on_fetched(void *arg, const char *error, struct pack_slice body)
         free(lookup);
 }
 
-static bool fetch(struct consul_dns *lookup)
+static bool fetch(struct dns_via_consul *lookup)
 {
         const struct config *config = lookup->agent->config;
-        struct upstream_question question = {
+        struct consul_client_question question = {
             .repeatable = true, .timeout_ms = ANSWER_MS, .done = on_fetched, .arg = lookup};
         struct consul_query query = CONSUL_QUERY_INIT;
         const char *tag = lookup->name.tag;
@@ -123,11 +123,11 @@ static bool fetch(struct consul_dns *lookup)
                 query.tag_filter = *tag != '\0';
                 query.tags = (struct text_list){&tag, query.tag_filter};
         }
-        lookup->call = remote_read(lookup->agent, &query, &question);
+        lookup->call = rpc_client_read(lookup->agent, &query, &question);
         return lookup->call != NULL;
 }
 
-static bool parse(struct consul_dns *lookup)
+static bool parse(struct dns_via_consul *lookup)
 {
         struct publisher_config settings;
         struct dns_zone *zone;
@@ -142,11 +142,12 @@ static bool parse(struct consul_dns *lookup)
         return true;
 }
 
-struct consul_dns *consul_dns_ask(struct agent *agent, const struct consul_dns_question *question)
+struct dns_via_consul *dns_via_consul_ask(struct agent *agent,
+                                          const struct dns_via_consul_question *question)
 {
         const struct dns_message *message = question->message;
         size_t token_size = strlen(question->token) + 1;
-        struct consul_dns *lookup = calloc(1, sizeof(*lookup) + message->capacity + token_size);
+        struct dns_via_consul *lookup = calloc(1, sizeof(*lookup) + message->capacity + token_size);
 
         if (lookup == NULL)
                 return NULL;
@@ -165,8 +166,8 @@ struct consul_dns *consul_dns_ask(struct agent *agent, const struct consul_dns_q
         return NULL;
 }
 
-void consul_dns_cancel(struct consul_dns *take_lookup)
+void dns_via_consul_cancel(struct dns_via_consul *take_lookup)
 {
-        upstream_cancel(take_lookup->call);
+        consul_client_cancel(take_lookup->call);
         free(take_lookup);
 }

@@ -11,9 +11,9 @@
 #include "control/agent/agent.h"
 #include "control/dns/resolver.h"
 
-struct consul_dns;
+struct dns_via_consul;
 
-struct consul_dns_question {
+struct dns_via_consul_question {
         const char *datacenter;
         const char *token;
         const struct dns_message *message; /* copied */
@@ -25,9 +25,10 @@ struct consul_dns_question {
 };
 
 /** Resolve a name. returns  NULL without memory, or when the datacenter's name is no DNS label. */
-struct consul_dns *consul_dns_ask(struct agent *agent, const struct consul_dns_question *question);
+struct dns_via_consul *dns_via_consul_ask(struct agent *agent,
+                                          const struct dns_via_consul_question *question);
 
 /** Cancel a question; done is not called. */
-void consul_dns_cancel(struct consul_dns *take_lookup);
+void dns_via_consul_cancel(struct dns_via_consul *take_lookup);
 
 #endif

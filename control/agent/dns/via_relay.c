@@ -22,8 +22,8 @@
 
 struct asking {
         struct agent *agent;
-        struct relay_call *call;   // to Lictor's servers, or
-        struct consul_dns *lookup; // at Consul's
+        struct relay_call *call;       // to Lictor's servers, or
+        struct dns_via_consul *lookup; // at Consul's
         char datacenter[64];
         const char *secret; // borrowed until the question is sent
         void (*done)(void *arg, const uint8_t *answer, size_t len);
@@ -48,11 +48,11 @@ static void on_done(void *arg, enum relay_error error, const uint8_t *bytes, siz
 static void ask_lictor(struct asking *asking, uint8_t options, const struct dns_message *message)
 {
         const struct agent *agent = asking->agent;
-        struct relay_question question = {
-            .kind = RELAY_DNS,
-            .datacenter = agent->server != NULL ? asking->datacenter : "",
-            .repeatable = true,
-            .token = rights_need_tokens(agent) ? asking->secret : NULL};
+        struct relay_question question = {.kind = RELAY_DNS,
+                                          .datacenter =
+                                              agent->server != NULL ? asking->datacenter : "",
+                                          .repeatable = true,
+                                          .token = acl_need_tokens(agent) ? asking->secret : NULL};
         struct byte_buffer bytes = BYTE_BUFFER_INIT;
         uint8_t head[HEAD] = {options};
 
@@ -76,16 +76,16 @@ static void on_looked_up(void *arg, const uint8_t *answer, size_t len)
 
 static void ask_consul(struct asking *asking, uint8_t options, const struct dns_message *message)
 {
-        const struct consul_dns_question question = {.datacenter = asking->datacenter,
-                                                     .token = asking->secret,
-                                                     .message = message,
-                                                     .transport =
-                                                         options & OVER_TCP ? DNS_TCP : DNS_UDP,
-                                                     .for_wan = (options & FOR_WAN) != 0,
-                                                     .done = on_looked_up,
-                                                     .arg = asking};
+        const struct dns_via_consul_question question = {.datacenter = asking->datacenter,
+                                                         .token = asking->secret,
+                                                         .message = message,
+                                                         .transport =
+                                                             options & OVER_TCP ? DNS_TCP : DNS_UDP,
+                                                         .for_wan = (options & FOR_WAN) != 0,
+                                                         .done = on_looked_up,
+                                                         .arg = asking};
 
-        asking->lookup = consul_dns_ask(asking->agent, &question);
+        asking->lookup = dns_via_consul_ask(asking->agent, &question);
 }
 
 static struct asking *start_asking(struct agent *agent, const char *secret, const char *datacenter,
@@ -100,7 +100,7 @@ static struct asking *start_asking(struct agent *agent, const char *secret, cons
         if (asking == NULL)
                 return NULL;
         *asking = (struct asking){.agent = agent,
-                                  .secret = tokens_remote_secret(agent->tokens, secret),
+                                  .secret = acl_remote_secret(agent->acl_resolver, secret),
                                   .done = done,
                                   .arg = done_arg};
         snprintf(asking->datacenter, sizeof(asking->datacenter), "%s", datacenter);
@@ -122,7 +122,7 @@ static void *ask(void *arg, const char *datacenter, enum dns_transport transport
         unsigned options = (transport == DNS_TCP ? OVER_TCP : 0) |
                            (agent->config->translate_wan_addresses ? FOR_WAN : 0);
 
-        return start_asking(agent, rights_own_secret(agent, OWN_TOKEN_DNS), datacenter,
+        return start_asking(agent, acl_own_secret(agent, OWN_TOKEN_DNS), datacenter,
                             (uint8_t)options, message, done, done_arg);
 }
 
@@ -131,13 +131,13 @@ static void cancel(void *take_call)
         struct asking *asking = take_call;
 
         if (asking->lookup != NULL)
-                consul_dns_cancel(asking->lookup);
+                dns_via_consul_cancel(asking->lookup);
         else
                 relay_cancel(asking->call);
         free(asking);
 }
 
-void remote_dns(struct agent *agent, struct dns_elsewhere *out)
+void dns_via_relay(struct agent *agent, struct dns_elsewhere *out)
 {
         *out = (struct dns_elsewhere){agent, ask, cancel};
 }
@@ -197,8 +197,8 @@ static struct answering *make_answering(const uint8_t *bytes, size_t len)
         return answering;
 }
 
-void remote_dns_serve(struct agent *agent, struct relay_incoming *take_incoming,
-                      const uint8_t *bytes, size_t len, const struct rights_hold *asker)
+void dns_via_relay_serve(struct agent *agent, struct relay_incoming *take_incoming,
+                         const uint8_t *bytes, size_t len, const struct acl_hold *http_client)
 {
         struct answering *answering = make_answering(bytes, len);
         struct byte_buffer nothing = BYTE_BUFFER_INIT;
@@ -210,17 +210,18 @@ void remote_dns_serve(struct agent *agent, struct relay_incoming *take_incoming,
                 return;
         }
         job = &answering->job;
-        if (asker != NULL && !acl_same_rights(asker->identity, own_rights_of_dns(agent)))
-                job->identity = acl_identity_hold(asker->identity);
+        if (http_client != NULL &&
+            !acl_same_rights(http_client->identity, agent_identity_of_dns(agent)))
+                job->identity = acl_identity_hold(http_client->identity);
         answering->incoming = take_incoming;
         relay_incoming_on_cancel(take_incoming, forget, answering);
         dns_resolver_parse(agent->dns_resolver, job);
         // The client's translate_wan_addrs counts, so relay what this server's tables translate
         // otherwise. So does its token.
-        if ((asker != NULL || job->for_wan != agent->config->translate_wan_addresses) &&
+        if ((http_client != NULL || job->for_wan != agent->config->translate_wan_addresses) &&
             dns_question_datacenter(&job->query, datacenter) &&
-            start_asking(agent, asker != NULL ? asker->secret : "", datacenter, bytes[0],
-                         &job->message, send_answer, answering))
+            start_asking(agent, http_client != NULL ? http_client->secret : "", datacenter,
+                         bytes[0], &job->message, send_answer, answering))
                 return;
         if (dns_resolver_answer(job))
                 on_resolved(job);

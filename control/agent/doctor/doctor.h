@@ -109,9 +109,9 @@ struct doctor_facts *doctor_facts_create(const struct config *config,
 void doctor_add_agent(struct doctor_facts *facts, const struct agent *agent);
 
 /** Add the process and the host. context  any thread that may wait for disks and name servers. */
-void doctor_examine(struct doctor_facts *facts);
+void doctor_gather_facts(struct doctor_facts *facts);
 
 /** returns  the report; NULL without memory. */
-json_t *doctor_judge(const struct doctor_facts *facts);
+json_t *doctor_apply_rules(const struct doctor_facts *facts);
 
 #endif

@@ -12,7 +12,7 @@
 
 /** The beginning of a file; "" if it cannot be read. returns  @out. */
 char *doctor_read_file(const char *path, char *out, size_t size);
-void doctor_examine_network(struct doctor_facts *facts);
+void doctor_gather_facts_network(struct doctor_facts *facts);
 
 /** A socket address without its port. returns  the port. */
 unsigned doctor_split_address(const struct sockaddr_storage *address, char host[INET6_ADDRSTRLEN]);
@@ -25,7 +25,7 @@ struct doctor_report {
         const struct doctor_facts *facts;
         json_t *findings;
         const char *topic; /* of the findings that follow */
-        const char *rung;
+        const char *io_mode;
         uint64_t rate; /* answers a second */
 };
 
@@ -47,8 +47,8 @@ static inline bool doctor_is_capable(const struct doctor_facts *facts, unsigned 
         return facts->capabilities >> capability & 1;
 }
 
-void doctor_judge_dataplane(struct doctor_report *report);
-void doctor_judge_host(struct doctor_report *report);
-void doctor_judge_network(struct doctor_report *report);
+void doctor_rules_dataplane(struct doctor_report *report);
+void doctor_rules_host(struct doctor_report *report);
+void doctor_rules_network(struct doctor_report *report);
 
 #endif

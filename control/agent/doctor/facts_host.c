@@ -164,7 +164,7 @@ static void examine_device(struct doctor_device *device)
                 (void)sscanf(driver, "DRIVER=%31s", device->kernel_driver);
 }
 
-void doctor_examine(struct doctor_facts *facts)
+void doctor_gather_facts(struct doctor_facts *facts)
 {
         examine_process(facts);
         examine_kernel(facts);
@@ -172,5 +172,5 @@ void doctor_examine(struct doctor_facts *facts)
                 examine_disk(facts);
         for (size_t i = 0; i < facts->device_count; i++)
                 examine_device(&facts->devices[i]);
-        doctor_examine_network(facts);
+        doctor_gather_facts_network(facts);
 }

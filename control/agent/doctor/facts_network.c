@@ -163,7 +163,7 @@ static void examine_hosts(struct doctor_facts *facts)
         facts->host_count = count;
 }
 
-void doctor_examine_network(struct doctor_facts *facts)
+void doctor_gather_facts_network(struct doctor_facts *facts)
 {
         examine_interfaces(facts);
         for (size_t i = 0; !facts->is_running && i < facts->listener_count; i++)

@@ -260,7 +260,7 @@ static void judge_rate(struct doctor_report *report, unsigned workers, unsigned 
         }
 }
 
-void doctor_judge_dataplane(struct doctor_report *report)
+void doctor_rules_dataplane(struct doctor_report *report)
 {
         const struct doctor_facts *facts = report->facts;
         const char *verb = facts->is_running ? "is" : "would be";
@@ -268,24 +268,24 @@ void doctor_judge_dataplane(struct doctor_report *report)
 
         report->topic = "rung";
         if (facts->device_count > 0) {
-                report->rung = "dpdk";
+                report->io_mode = "dpdk";
                 doctor_find(report, DOCTOR_OK,
                             "DNS %s answered from DPDK ports, the fastest of three rungs.", verb);
                 judge_rate(report, MAX(facts->lcore_count, 1), lcore_rate(facts));
         } else if (xdp_workers > 0) {
-                report->rung = "af_xdp";
+                report->io_mode = "af_xdp";
                 doctor_find(report, DOCTOR_OK,
                             "DNS %s answered by AF_XDP%s; DPDK ports are faster.", verb,
                             facts->is_running ? "" : " if the card's driver has it");
                 judge_rate(report, xdp_workers, XDP_RATE);
         } else if (facts->dns.count > 0) {
-                report->rung = "sockets";
+                report->io_mode = "sockets";
                 doctor_find(
                     report, DOCTOR_OK,
                     "DNS %s answered from kernel sockets; AF_XDP and DPDK ports are faster.", verb);
                 judge_rate(report, facts->socket_workers, SOCKET_RATE);
         } else {
-                report->rung = "none";
+                report->io_mode = "none";
                 doctor_find(report, DOCTOR_NOTE, "DNS is switched off.");
                 doctor_fix_setting(report, "dns", "ports { dns = 8600 }");
                 return;

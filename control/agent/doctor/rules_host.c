@@ -168,7 +168,7 @@ static void judge_disk(struct doctor_report *report)
         }
 }
 
-void doctor_judge_host(struct doctor_report *report)
+void doctor_rules_host(struct doctor_report *report)
 {
         judge_huge_pages(report);
         judge_limits(report);

@@ -180,13 +180,13 @@ static void judge_tokens(struct doctor_report *report)
         if (facts->dns_token == DOCTOR_TOKEN_INVALID) {
                 doctor_find(report, DOCTOR_FAILURE,
                             "The token of DNS is not valid, so questions fail.");
-                doctor_fix(report, OWN_RIGHTS_DNS_ADVICE);
+                doctor_fix(report, AGENT_IDENTITY_DNS_ADVICE);
         } else if (facts->dns_token == DOCTOR_TOKEN_WEAK &&
                    facts->dns.count + facts->device_count > 0) {
                 doctor_find(
                     report, DOCTOR_WARNING,
                     "The token of DNS may read no node or no service, so no service resolves.");
-                doctor_fix(report, OWN_RIGHTS_DNS_ADVICE);
+                doctor_fix(report, AGENT_IDENTITY_DNS_ADVICE);
         }
         if (facts->agent_token == DOCTOR_TOKEN_INVALID || facts->agent_token == DOCTOR_TOKEN_WEAK) {
                 doctor_find(
@@ -203,7 +203,7 @@ static void judge_tokens(struct doctor_report *report)
         }
 }
 
-void doctor_judge_network(struct doctor_report *report)
+void doctor_rules_network(struct doctor_report *report)
 {
         const struct doctor_facts *facts = report->facts;
         const unsigned header_bytes = strchr(facts->advertised, ':') != NULL ? 48 : 28;

@@ -163,7 +163,7 @@ struct doctor_facts *doctor_facts_create(const struct config *config,
         DOCTOR_COPY(facts->domain, config->domain);
         DOCTOR_COPY(facts->advertised, config->advertise_address);
         DOCTOR_COPY(facts->data_dir, config->data_dir);
-        // doctor_examine() finds out whether it is a folder.
+        // doctor_gather_facts() finds out whether it is a folder.
         if (input->source_count > 0)
                 DOCTOR_COPY(facts->config_dir, input->sources[input->source_count - 1].path);
         facts->is_server = config->server;
@@ -177,7 +177,7 @@ struct doctor_facts *doctor_facts_create(const struct config *config,
         return facts;
 }
 
-static enum doctor_token state_of_token(const struct rights_hold *hold, bool has_rights)
+static enum doctor_token state_of_token(const struct acl_hold *hold, bool has_rights)
 {
         if (hold->is_refused)
                 return DOCTOR_TOKEN_INVALID;
@@ -188,10 +188,10 @@ static enum doctor_token state_of_token(const struct rights_hold *hold, bool has
 
 static void add_tokens(struct doctor_facts *facts, const struct agent *agent)
 {
-        const struct rights_hold *dns = own_rights_hold(agent, OWN_TOKEN_DNS),
-                                 *node = own_rights_hold(agent, OWN_TOKEN_AGENT);
+        const struct acl_hold *dns = agent_identity_hold(agent, OWN_TOKEN_DNS),
+                              *node = agent_identity_hold(agent, OWN_TOKEN_AGENT);
 
-        facts->is_copy_refused = own_rights_is_copy_refused(agent);
+        facts->is_copy_refused = agent_identity_is_copy_refused(agent);
         // Without servers, the rights are those of acl.down_policy.
         if (dns == NULL || (!facts->has_leader && !facts->is_copy_refused))
                 return;
@@ -205,13 +205,13 @@ static void add_tokens(struct doctor_facts *facts, const struct agent *agent)
 void doctor_add_agent(struct doctor_facts *facts, const struct agent *agent)
 {
         const struct runtime_choice *choice;
-        struct follower_state copy;
+        struct feed_client_state copy;
 
         facts->is_running = true;
         if (agent->server != NULL) {
                 facts->has_leader = *agent_leader_address(agent) != '\0';
         } else {
-                remote_copy_state(agent, &copy);
+                rpc_client_copy_state(agent, &copy);
                 facts->has_leader = copy.following && copy.known_leader;
         }
         add_tokens(facts, agent);

@@ -23,7 +23,7 @@ struct question {
 };
 
 struct other {
-        struct front_copy copy;
+        struct follow_copy copy;
         struct lictor_dataplane *plane;
         struct publisher *publisher;
         struct dns_resolver *resolver;
@@ -33,23 +33,23 @@ struct other {
         unsigned question_count;
 };
 
-struct front_copy *others_copy_at(const struct front *front, unsigned at)
+struct follow_copy *follow_datacenters_copy_at(const struct follow *follow, unsigned at)
 {
-        return front->others[at] != NULL ? &front->others[at]->copy : NULL;
+        return follow->others[at] != NULL ? &follow->others[at]->copy : NULL;
 }
 
-static void publish(const struct front *front)
+static void publish(const struct follow *follow)
 {
         struct lictor_dataplane *planes[CONFIG_FOLLOW_DATACENTERS_MAX];
         unsigned count = 0;
 
         for (unsigned i = 0; i < CONFIG_FOLLOW_DATACENTERS_MAX; i++) {
-                if (front->others[i] != NULL && front->others[i]->is_answering)
-                        planes[count++] = front->others[i]->plane;
+                if (follow->others[i] != NULL && follow->others[i]->is_answering)
+                        planes[count++] = follow->others[i]->plane;
         }
         // A closed plane must not stay a peer.
-        if (plane_set_peers(front->agent->dataplane, planes, count) < 0)
-                plane_set_peers(front->agent->dataplane, NULL, 0);
+        if (plane_set_peers(follow->agent->dataplane, planes, count) < 0)
+                plane_set_peers(follow->agent->dataplane, NULL, 0);
 }
 
 // --- Questions.
@@ -83,12 +83,12 @@ static void serve(struct other *other, uint64_t by_ms)
         }
 }
 
-static void fail_refused(struct front *front)
+static void fail_refused(struct follow *follow)
 {
         struct question *question;
 
-        while ((question = STAILQ_FIRST(&front->refused)) != NULL) {
-                STAILQ_REMOVE_HEAD(&front->refused, entry);
+        while ((question = STAILQ_FIRST(&follow->refused)) != NULL) {
+                STAILQ_REMOVE_HEAD(&follow->refused, entry);
                 on_resolved(&question->job);
         }
 }
@@ -96,15 +96,15 @@ static void fail_refused(struct front *front)
 static void check_copy(void *arg)
 {
         struct other *other = arg;
-        struct front *front = other->copy.front;
-        struct front_state state;
+        struct follow *follow = other->copy.follow;
+        struct follow_state state;
 
-        front_copy_describe(&other->copy, &state);
+        follow_copy_describe(&other->copy, &state);
         if (state.is_answering != other->is_answering) {
                 other->is_answering = state.is_answering;
-                publish(front);
+                publish(follow);
         }
-        serve(other, *state.stats.error != '\0' ? UINT64_MAX : uv_now(&front->agent->loop));
+        serve(other, *state.stats.error != '\0' ? UINT64_MAX : uv_now(&follow->agent->loop));
 }
 
 // --- Copies.
@@ -112,7 +112,7 @@ static void check_copy(void *arg)
 static void get_settings(const struct other *other, struct publisher_config *zone,
                          struct recursor_config *recursors)
 {
-        const struct agent *agent = other->copy.front->agent;
+        const struct agent *agent = other->copy.follow->agent;
 
         agent_publisher_settings(agent->config, zone);
         zone->zone.datacenter = other->copy.source.datacenter;
@@ -121,14 +121,14 @@ static void get_settings(const struct other *other, struct publisher_config *zon
         recursors->log = agent->log;
 }
 
-static void close_at(struct front *front, unsigned at)
+static void close_at(struct follow *follow, unsigned at)
 {
-        struct other *other = front->others[at];
+        struct other *other = follow->others[at];
 
         if (other == NULL)
                 return;
-        front->others[at] = NULL;
-        publish(front);
+        follow->others[at] = NULL;
+        publish(follow);
         other->is_answering = false;
         serve(other, UINT64_MAX);
         dns_resolver_stop(other->resolver);
@@ -141,7 +141,7 @@ static void close_at(struct front *front, unsigned at)
         free(other);
 }
 
-static void open_at(struct front *front, unsigned at, const char *name)
+static void open_at(struct follow *follow, unsigned at, const char *name)
 {
         struct other *other = calloc(1, sizeof(*other));
         struct dns_resolver_config resolving = {.dataplane = NULL};
@@ -150,10 +150,10 @@ static void open_at(struct front *front, unsigned at, const char *name)
 
         if (other == NULL)
                 return;
-        front->others[at] = other;
-        other->copy = (struct front_copy){.front = front, .store = store_create()};
+        follow->others[at] = other;
+        other->copy = (struct follow_copy){.follow = follow, .store = store_create()};
         STAILQ_INIT(&other->questions);
-        front_copy_start(&other->copy, name, check_copy);
+        follow_copy_start(&other->copy, name, check_copy);
         get_settings(other, &settings, &resolving.recursors);
         ret = plane_create(&settings.zone, &other->plane);
         if (ret == 0)
@@ -162,20 +162,20 @@ static void open_at(struct front *front, unsigned at, const char *name)
         resolving.dataplane = other->plane;
         resolving.publisher = other->publisher;
         resolving.virtual_ips = virtual_ips_of(&other->copy);
-        resolving.failover = execute_failover(&other->copy);
-        if (ret < 0 || dns_resolver_start(&front->agent->loop, &resolving, &other->resolver) < 0)
-                close_at(front, at);
+        resolving.failover = follow_queries_failover(&other->copy);
+        if (ret < 0 || dns_resolver_start(&follow->agent->loop, &resolving, &other->resolver) < 0)
+                close_at(follow, at);
 }
 
-static uint64_t used_ms_at(const struct front *front, unsigned at)
+static uint64_t used_ms_at(const struct follow *follow, unsigned at)
 {
-        return front->others[at] != NULL ? front->others[at]->used_ms : 0;
+        return follow->others[at] != NULL ? follow->others[at]->used_ms : 0;
 }
 
-static struct other *find(const struct front *front, const char *name)
+static struct other *find(const struct follow *follow, const char *name)
 {
         for (unsigned i = 0; i < CONFIG_FOLLOW_DATACENTERS_MAX; i++) {
-                struct other *other = front->others[i];
+                struct other *other = follow->others[i];
 
                 if (other != NULL && strcmp(other->copy.source.datacenter, name) == 0)
                         return other;
@@ -184,75 +184,75 @@ static struct other *find(const struct front *front, const char *name)
 }
 
 // Find a datacenter's copy, or open one in place of the least recently used. returns  or NULL.
-static struct other *use(struct front *front, const char *name)
+static struct other *use(struct follow *follow, const char *name)
 {
-        uint64_t now_ms = uv_now(&front->agent->loop);
-        struct other *other = find(front, name);
+        uint64_t now_ms = uv_now(&follow->agent->loop);
+        struct other *other = find(follow, name);
         unsigned at = 0;
 
         for (unsigned i = 1; i < CONFIG_FOLLOW_DATACENTERS_MAX; i++) {
-                if (used_ms_at(front, i) < used_ms_at(front, at))
+                if (used_ms_at(follow, i) < used_ms_at(follow, at))
                         at = i;
         }
         if (other == NULL &&
-            (front->others[at] == NULL || now_ms - used_ms_at(front, at) > KEPT_MIN_MS)) {
-                close_at(front, at);
-                open_at(front, at, name);
-                other = front->others[at];
+            (follow->others[at] == NULL || now_ms - used_ms_at(follow, at) > KEPT_MIN_MS)) {
+                close_at(follow, at);
+                open_at(follow, at, name);
+                other = follow->others[at];
         }
         if (other != NULL)
                 other->used_ms = now_ms;
         return other;
 }
 
-void others_tick(struct front *front)
+void follow_datacenters_tick(struct follow *follow)
 {
-        const struct config *config = front->agent->config;
-        uint64_t now_ms = uv_now(&front->agent->loop), idle_ms = config->dns.datacenter_idle_ms;
+        const struct config *config = follow->agent->config;
+        uint64_t now_ms = uv_now(&follow->agent->loop), idle_ms = config->dns.datacenter_idle_ms;
         const json_t *name;
         size_t n;
 
-        fail_refused(front);
+        fail_refused(follow);
         json_array_foreach(config->follow.datacenters, n, name)
         {
-                if (front->learned != NULL &&
+                if (follow->learned != NULL &&
                     strcmp(json_string_value(name), config->datacenter) != 0)
-                        use(front, json_string_value(name));
+                        use(follow, json_string_value(name));
         }
         for (unsigned i = 0; i < CONFIG_FOLLOW_DATACENTERS_MAX; i++) {
-                struct other *other = front->others[i];
+                struct other *other = follow->others[i];
 
                 if (other == NULL)
                         continue;
                 if (plane_take_used(other->plane))
                         other->used_ms = now_ms;
                 if (now_ms - other->used_ms > (idle_ms > KEPT_MIN_MS ? idle_ms : KEPT_MIN_MS))
-                        close_at(front, i);
+                        close_at(follow, i);
                 else
                         check_copy(other);
         }
 }
 
-void others_configure(struct front *front)
+void follow_datacenters_configure(struct follow *follow)
 {
         for (unsigned i = 0; i < CONFIG_FOLLOW_DATACENTERS_MAX; i++) {
                 struct publisher_config settings;
                 struct recursor_config recursors;
 
-                if (front->others[i] == NULL)
+                if (follow->others[i] == NULL)
                         continue;
-                get_settings(front->others[i], &settings, &recursors);
-                if (publisher_configure(front->others[i]->publisher, &settings) < 0 ||
-                    dns_resolver_configure(front->others[i]->resolver, &recursors) < 0)
-                        close_at(front, i);
+                get_settings(follow->others[i], &settings, &recursors);
+                if (publisher_configure(follow->others[i]->publisher, &settings) < 0 ||
+                    dns_resolver_configure(follow->others[i]->resolver, &recursors) < 0)
+                        close_at(follow, i);
         }
 }
 
-void others_close(struct front *front)
+void follow_datacenters_close(struct follow *follow)
 {
-        fail_refused(front);
+        fail_refused(follow);
         for (unsigned i = 0; i < CONFIG_FOLLOW_DATACENTERS_MAX; i++)
-                close_at(front, i);
+                close_at(follow, i);
 }
 
 // --- For the resolver.
@@ -261,16 +261,16 @@ static void *ask(void *arg, const char *datacenter, enum dns_transport transport
                  const struct dns_message *message,
                  void (*done)(void *done_arg, const uint8_t *answer, size_t len), void *done_arg)
 {
-        struct front *front = arg;
+        struct follow *follow = arg;
         struct question *question;
         struct other *other;
         char name[64] = "";
 
         text_put_lower((uint8_t *)name, datacenter);
-        if (front->learned == NULL || !config_follow_is_datacenter(name) ||
-            (find(front, name) == NULL && !survey_lists(front->datacenters, name)))
+        if (follow->learned == NULL || !config_follow_is_datacenter(name) ||
+            (find(follow, name) == NULL && !remote_settings_lists(follow->datacenters, name)))
                 return NULL;
-        other = use(front, name);
+        other = use(follow, name);
         question = calloc(1, sizeof(*question) + message->capacity);
         if (question == NULL)
                 return NULL;
@@ -280,16 +280,16 @@ static void *ask(void *arg, const char *datacenter, enum dns_transport transport
                                          .transport = transport,
                                          .done = on_resolved};
         memcpy(question->data, message->data, message->length);
-        question->until_ms = uv_now(&front->agent->loop) + QUESTION_MS;
+        question->until_ms = uv_now(&follow->agent->loop) + QUESTION_MS;
         question->done = done;
         question->arg = done_arg;
         if (other == NULL || other->question_count == QUESTIONS_MAX) {
-                STAILQ_INSERT_TAIL(&front->refused, question, entry);
+                STAILQ_INSERT_TAIL(&follow->refused, question, entry);
         } else {
                 STAILQ_INSERT_TAIL(&other->questions, question, entry);
                 other->question_count++;
         }
-        front_tick_soon(front);
+        follow_tick_soon(follow);
         return question;
 }
 
@@ -300,7 +300,7 @@ static void cancel(void *take_call)
         question->done = NULL;
 }
 
-struct dns_elsewhere others_elsewhere(struct front *front)
+struct dns_elsewhere follow_datacenters_elsewhere(struct follow *follow)
 {
-        return (struct dns_elsewhere){.arg = front, .ask = ask, .cancel = cancel};
+        return (struct dns_elsewhere){.arg = follow, .ask = ask, .cancel = cancel};
 }

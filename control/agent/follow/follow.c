@@ -14,159 +14,160 @@
 
 // --- Copies.
 
-void front_copy_start(struct front_copy *copy, const char *datacenter, void (*synced)(void *arg))
+void follow_copy_start(struct follow_copy *copy, const char *datacenter, void (*synced)(void *arg))
 {
-        struct front *front = copy->front;
-        const struct mirror_options options = {.loop = &front->agent->loop,
-                                               .log = front->agent->log,
+        struct follow *follow = copy->follow;
+        const struct mirror_options options = {.loop = &follow->agent->loop,
+                                               .log = follow->agent->log,
                                                .datacenter = copy->source.datacenter,
                                                .store = copy->store,
                                                .source = http_source_of(&copy->source),
-                                               .watches_left = &front->watches_left,
+                                               .watches_left = &follow->watches_left,
                                                .wait_ms = WAIT_MS,
                                                .arg = copy,
                                                .synced = synced};
 
-        copy->source.http = front->http;
+        copy->source.http = follow->http;
         snprintf(copy->source.datacenter, sizeof(copy->source.datacenter), "%s", datacenter);
         copy->mirror = mirror_create(&options);
         mirror_wake(copy->mirror);
 }
 
-void front_copy_describe(const struct front_copy *copy, struct front_state *out)
+void follow_copy_describe(const struct follow_copy *copy, struct follow_state *out)
 {
-        *out = (struct front_state){.datacenter = copy->source.datacenter,
-                                    .copy = {.age_ms = UINT64_MAX},
-                                    .stats = {.error = copy->front->error},
-                                    .nodes = store_count(copy->store, STORE_NODES),
-                                    .instances = store_count(copy->store, STORE_SERVICES)};
+        *out = (struct follow_state){.datacenter = copy->source.datacenter,
+                                     .copy = {.age_ms = UINT64_MAX},
+                                     .stats = {.error = copy->follow->error},
+                                     .nodes = store_count(copy->store, STORE_NODES),
+                                     .instances = store_count(copy->store, STORE_SERVICES)};
         if (copy->mirror == NULL)
                 return;
         mirror_state(copy->mirror, &out->copy);
         mirror_stats(copy->mirror, &out->stats);
-        out->is_answering = out->copy.age_ms <= copy->front->agent->config->dns.max_stale_ms;
+        out->is_answering = out->copy.age_ms <= copy->follow->agent->config->dns.max_stale_ms;
 }
 
-size_t front_states(const struct front *front, struct front_state out[FRONT_STATES_MAX])
+size_t follow_states(const struct follow *follow, struct follow_state out[FOLLOW_STATES_MAX])
 {
         size_t count = 1;
 
-        front_copy_describe(&front->home, &out[0]);
+        follow_copy_describe(&follow->home, &out[0]);
         for (unsigned i = 0; i < CONFIG_FOLLOW_DATACENTERS_MAX; i++) {
-                if (front->others[i] != NULL)
-                        front_copy_describe(others_copy_at(front, i), &out[count++]);
+                if (follow->others[i] != NULL)
+                        follow_copy_describe(follow_datacenters_copy_at(follow, i), &out[count++]);
         }
         return count;
 }
 
-void front_copy_state(const struct front *front, struct follower_state *out)
+void follow_copy_state(const struct follow *follow, struct feed_client_state *out)
 {
-        struct front_state state;
+        struct follow_state state;
 
-        front_copy_describe(&front->home, &state);
+        follow_copy_describe(&follow->home, &state);
         *out = state.copy;
 }
 
-void front_wait(struct front *front, follower_ready_fn done, void *arg)
+void follow_wait(struct follow *follow, feed_client_ready_fn done, void *arg)
 {
-        struct front_state state;
+        struct follow_state state;
 
-        front_copy_describe(&front->home, &state);
+        follow_copy_describe(&follow->home, &state);
         if (state.is_answering)
-                mirror_wait(front->home.mirror, done, arg);
+                mirror_wait(follow->home.mirror, done, arg);
         else
                 done(arg, "the copy of the catalog is too old");
 }
 
-void front_dns(struct front *front, struct dns_elsewhere *elsewhere, struct dns_failover *failover)
+void follow_dns(struct follow *follow, struct dns_elsewhere *elsewhere,
+                struct dns_failover *failover)
 {
-        *elsewhere = others_elsewhere(front);
-        *failover = execute_failover(&front->home);
+        *elsewhere = follow_datacenters_elsewhere(follow);
+        *failover = follow_queries_failover(&follow->home);
 }
 
 // --- Settings.
 
 static void on_synced(void *arg)
 {
-        const struct front_copy *home = arg;
+        const struct follow_copy *home = arg;
 
-        remote_on_copied(home->front->agent);
+        rpc_client_on_copied(home->follow->agent);
 }
 
-void front_apply(struct front *front)
+void follow_apply(struct follow *follow)
 {
-        struct agent *agent = front->agent;
+        struct agent *agent = follow->agent;
         const struct config *config = agent->config;
         struct publisher_config settings;
         struct recursor_config recursors;
 
         agent_publisher_settings(config, &settings);
         agent_recursor_settings(config, &recursors);
-        shared_failover_set_age(agent->shared_failover, config->dns.cache_age_ms);
+        failover_cache_set_age(agent->failover_cache, config->dns.cache_age_ms);
         if (publisher_configure(agent->publisher, &settings) < 0 ||
             dns_resolver_configure(agent->dns_resolver, &recursors) < 0)
                 log_error(agent->log, "agent.follow", "DNS keeps its former settings");
-        if (strcmp(front->home.source.datacenter, config->datacenter) != 0) {
-                struct mirror *former = front->home.mirror;
+        if (strcmp(follow->home.source.datacenter, config->datacenter) != 0) {
+                struct mirror *former = follow->home.mirror;
 
-                others_close(front);
-                front_copy_start(&front->home, config->datacenter, on_synced);
+                follow_datacenters_close(follow);
+                follow_copy_start(&follow->home, config->datacenter, on_synced);
                 mirror_destroy(former);
         }
-        others_configure(front);
+        follow_datacenters_configure(follow);
 }
 
-static void reload_copies(struct front *front)
+static void reload_copies(struct follow *follow)
 {
-        if (front->home.mirror != NULL)
-                mirror_reload(front->home.mirror);
+        if (follow->home.mirror != NULL)
+                mirror_reload(follow->home.mirror);
         for (unsigned i = 0; i < CONFIG_FOLLOW_DATACENTERS_MAX; i++) {
-                if (front->others[i] != NULL)
-                        mirror_reload(others_copy_at(front, i)->mirror);
+                if (follow->others[i] != NULL)
+                        mirror_reload(follow_datacenters_copy_at(follow, i)->mirror);
         }
 }
 
-void front_fit_watches(struct front *front, bool is_multiplexed)
+void follow_fit_watches(struct follow *follow, bool is_multiplexed)
 {
         // Behind an address with both protocols, every change would have the catalog read again.
-        front->has_seen_http1 |= !is_multiplexed;
-        if (front->is_multiplexed == !front->has_seen_http1)
+        follow->has_seen_http1 |= !is_multiplexed;
+        if (follow->is_multiplexed == !follow->has_seen_http1)
                 return;
-        front->is_multiplexed = !front->has_seen_http1;
-        reload_copies(front);
-        front->watches_left = front->watches * (front->is_multiplexed ? CONSUL_HTTP_STREAMS : 1);
+        follow->is_multiplexed = !follow->has_seen_http1;
+        reload_copies(follow);
+        follow->watches_left = follow->watches * (follow->is_multiplexed ? CONSUL_HTTP_STREAMS : 1);
 }
 
-int front_configure(struct agent *agent, char *error, size_t error_size)
+int follow_configure(struct agent *agent, char *error, size_t error_size)
 {
         struct config *config = agent->config;
         json_t *block = json_object_get(config->follow.settings, "follow");
-        struct front *front = agent->front;
+        struct follow *follow = agent->follow;
 
-        if ((front == NULL) != (block == NULL) ||
-            (front != NULL && front->watches != config->follow.watches))
+        if ((follow == NULL) != (block == NULL) ||
+            (follow != NULL && follow->watches != config->follow.watches))
                 return error_set(
                     error, error_size,
                     "follow.watches, and whether to follow, change with a restart only");
-        if (front == NULL)
+        if (follow == NULL)
                 return 0;
-        if (front->learned != NULL) {
-                int ret = config_follow_adopt(config, front->learned, error, error_size);
+        if (follow->learned != NULL) {
+                int ret = config_follow_adopt(config, follow->learned, error, error_size);
 
                 if (ret < 0)
                         return ret;
-                front_apply(front);
+                follow_apply(follow);
         }
-        if (!json_equal(block, front->block)) {
-                front->has_seen_http1 = false;
-                reload_copies(front);
+        if (!json_equal(block, follow->block)) {
+                follow->has_seen_http1 = false;
+                reload_copies(follow);
                 // Until the new address has shown that it speaks HTTP/2.
-                front->is_multiplexed = false;
-                front->watches_left = front->watches;
+                follow->is_multiplexed = false;
+                follow->watches_left = follow->watches;
         }
-        json_decref(front->block);
-        front->block = json_incref(block);
-        front->survey_ms = 0;
+        json_decref(follow->block);
+        follow->block = json_incref(block);
+        follow->survey_ms = 0;
         return 0;
 }
 
@@ -185,47 +186,47 @@ static int discard(struct log_proposer *self, const struct command *command, pro
         return 0;
 }
 
-struct log_proposer *front_proposer(struct front *front)
+struct log_proposer *follow_proposer(struct follow *follow)
 {
-        return &front->proposer;
+        return &follow->proposer;
 }
 
 static void on_tick(uv_timer_t *timer)
 {
-        survey_tick(timer->data);
-        others_tick(timer->data);
-        execute_waiting(timer->data);
+        remote_settings_tick(timer->data);
+        follow_datacenters_tick(timer->data);
+        follow_queries_waiting(timer->data);
 }
 
-void front_tick_soon(struct front *front)
+void follow_tick_soon(struct follow *follow)
 {
-        uv_timer_start(&front->timer, on_tick, 0, TICK_MS);
+        uv_timer_start(&follow->timer, on_tick, 0, TICK_MS);
 }
 
-struct front *front_create(struct agent *agent)
+struct follow *follow_create(struct agent *agent)
 {
         const struct config_follow *settings = &agent->config->follow;
-        struct front *front = calloc(1, sizeof(*front));
+        struct follow *follow = calloc(1, sizeof(*follow));
 
-        if (front != NULL)
-                front->http = consul_http_create(&agent->loop, agent->names, settings);
-        if (front == NULL || front->http == NULL) {
-                free(front);
+        if (follow != NULL)
+                follow->http = consul_http_create(&agent->loop, agent->hosts, settings);
+        if (follow == NULL || follow->http == NULL) {
+                free(follow);
                 return NULL;
         }
-        front->agent = agent;
-        front->proposer.take = discard;
-        front->block = json_incref(json_object_get(settings->settings, "follow"));
-        front->watches = front->watches_left = settings->watches;
-        front->home = (struct front_copy){.front = front, .store = agent->store};
-        STAILQ_INIT(&front->refused);
-        TAILQ_INIT(&front->executions);
-        uv_timer_init(&agent->loop, &front->timer);
-        front->timer.data = front;
-        front_tick_soon(front);
+        follow->agent = agent;
+        follow->proposer.take = discard;
+        follow->block = json_incref(json_object_get(settings->settings, "follow"));
+        follow->watches = follow->watches_left = settings->watches;
+        follow->home = (struct follow_copy){.follow = follow, .store = agent->store};
+        STAILQ_INIT(&follow->refused);
+        TAILQ_INIT(&follow->executions);
+        uv_timer_init(&agent->loop, &follow->timer);
+        follow->timer.data = follow;
+        follow_tick_soon(follow);
         log_info(agent->log, "agent.follow", "following Consul without joining it: url=%s",
                  settings->url);
-        return front;
+        return follow;
 }
 
 static void on_closed(uv_handle_t *handle)
@@ -233,16 +234,16 @@ static void on_closed(uv_handle_t *handle)
         free(handle->data);
 }
 
-void front_destroy(struct front *take_front)
+void follow_destroy(struct follow *take_follow)
 {
-        if (take_front == NULL)
+        if (take_follow == NULL)
                 return;
-        others_close(take_front);
-        mirror_destroy(take_front->home.mirror);
-        consul_get_cancel(take_front->survey);
-        consul_http_destroy(take_front->http);
-        json_decref(take_front->block);
-        json_decref(take_front->datacenters);
-        json_decref(take_front->learned);
-        uv_close((uv_handle_t *)&take_front->timer, on_closed);
+        follow_datacenters_close(take_follow);
+        mirror_destroy(take_follow->home.mirror);
+        consul_get_cancel(take_follow->survey);
+        consul_http_destroy(take_follow->http);
+        json_decref(take_follow->block);
+        json_decref(take_follow->datacenters);
+        json_decref(take_follow->learned);
+        uv_close((uv_handle_t *)&take_follow->timer, on_closed);
 }

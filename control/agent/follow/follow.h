@@ -11,48 +11,49 @@
 #include "control/agent/agent.h"
 #include "control/cluster/consul_mirror/mirror.h"
 
-struct front;
+struct follow;
 struct dns_elsewhere;
 struct dns_failover;
 
 /** Begin, after the publisher. returns  NULL without memory. */
-struct front *front_create(struct agent *agent);
+struct follow *follow_create(struct agent *agent);
 
 /** End, after the resolver. The memory is freed in the loop's next turns. NULL is allowed. */
-void front_destroy(struct front *take_front);
+void follow_destroy(struct follow *take_follow);
 
 /**
  * After any agent's reload: lay the new settings over Consul's, and use the new token.
  * returns  0, or a negative errno with @error.
  */
-int front_configure(struct agent *agent, char *error, size_t error_size);
+int follow_configure(struct agent *agent, char *error, size_t error_size);
 
 /** A proposer that discards commands: this agent's own node is in no catalog. */
-struct log_proposer *front_proposer(struct front *front);
+struct log_proposer *follow_proposer(struct follow *follow);
 
 /** How DNS answers for other datacenters, and for queries that select nothing in the copy. */
-void front_dns(struct front *front, struct dns_elsewhere *elsewhere, struct dns_failover *failover);
+void follow_dns(struct follow *follow, struct dns_elsewhere *elsewhere,
+                struct dns_failover *failover);
 
 /** How DNS finds the virtual addresses of services. */
-void front_virtual_ips(struct front *front, struct dns_failover *out);
+void follow_virtual_ips(struct follow *follow, struct dns_failover *out);
 
-/** As follower_wait. */
-void front_wait(struct front *front, follower_ready_fn done, void *arg);
+/** As feed_client_wait. */
+void follow_wait(struct follow *follow, feed_client_ready_fn done, void *arg);
 
-struct front_state {
+struct follow_state {
         const char *datacenter; /* borrowed */
         bool is_answering;      /* the copy is complete and not too old */
-        struct follower_state copy;
+        struct feed_client_state copy;
         struct mirror_stats stats;
         size_t nodes, instances;
 };
 
-#define FRONT_STATES_MAX (1 + CONFIG_FOLLOW_DATACENTERS_MAX)
+#define FOLLOW_STATES_MAX (1 + CONFIG_FOLLOW_DATACENTERS_MAX)
 
 /** The state of each copy, this datacenter's first. returns  how many; at least 1. */
-size_t front_states(const struct front *front, struct front_state out[FRONT_STATES_MAX]);
+size_t follow_states(const struct follow *follow, struct follow_state out[FOLLOW_STATES_MAX]);
 
-/** As follower_state, for this datacenter. */
-void front_copy_state(const struct front *front, struct follower_state *out);
+/** As feed_client_state, for this datacenter. */
+void follow_copy_state(const struct follow *follow, struct feed_client_state *out);
 
 #endif

@@ -1,8 +1,8 @@
 #ifndef LICTOR_FOLLOW_INTERNAL_H
 #define LICTOR_FOLLOW_INTERNAL_H
 
-/* front.c has this datacenter's copy, survey.c reads Consul's settings and datacenters, others.c
-   has the copies of those, execute.c lets Consul execute prepared queries. */
+/* follow.c has this datacenter's copy, remote_settings.c reads Consul's settings and datacenters,
+   datacenters.c has the copies of those, queries.c lets Consul execute prepared queries. */
 
 #include <sys/queue.h>
 
@@ -11,8 +11,8 @@
 #include "control/dns/resolver.h"
 
 // The copy of one datacenter's catalog.
-struct front_copy {
-        struct front *front;
+struct follow_copy {
+        struct follow *follow;
         struct http_source source;
         struct store *store;
         struct mirror *mirror; // NULL until Consul has named its datacenter
@@ -24,7 +24,7 @@ struct execution;
 
 STAILQ_HEAD(question_queue, question);
 
-struct front {
+struct follow {
         struct agent *agent;
         struct consul_http *http;
         struct log_proposer proposer;
@@ -32,7 +32,7 @@ struct front {
         size_t watches, watches_left;
         bool is_multiplexed; // each of the watches' connections carries several queries
         bool has_seen_http1; // with these settings
-        struct front_copy home;
+        struct follow_copy home;
         struct other *others[CONFIG_FOLLOW_DATACENTERS_MAX];
         struct question_queue refused; // for lack of room; they fail in the next turn
 
@@ -48,36 +48,36 @@ struct front {
 };
 
 /** Begin to copy a datacenter into copy->store. @synced  is called with @copy. */
-void front_copy_start(struct front_copy *copy, const char *datacenter, void (*synced)(void *arg));
+void follow_copy_start(struct follow_copy *copy, const char *datacenter, void (*synced)(void *arg));
 /** Describe a copy. */
-void front_copy_describe(const struct front_copy *copy, struct front_state *out);
+void follow_copy_describe(const struct follow_copy *copy, struct follow_state *out);
 /** Have the ticks below called in the loop's next turn. */
-void front_tick_soon(struct front *front);
+void follow_tick_soon(struct follow *follow);
 /** Fit the number of watched services to the protocol that Consul has answered in. */
-void front_fit_watches(struct front *front, bool is_multiplexed);
+void follow_fit_watches(struct follow *follow, bool is_multiplexed);
 /** Give the settings in agent->config to all that answers DNS. */
-void front_apply(struct front *front);
+void follow_apply(struct follow *follow);
 
 /** Read Consul's datacenters and settings if that is due. */
-void survey_tick(struct front *front);
+void remote_settings_tick(struct follow *follow);
 /** Whether a list of texts has a name, in any letter case. */
-bool survey_lists(const json_t *list, const char *name);
+bool remote_settings_lists(const json_t *list, const char *name);
 
 /** Open and close copies of other datacenters, and end questions that have waited too long. */
-void others_tick(struct front *front);
+void follow_datacenters_tick(struct follow *follow);
 /** Give them new settings; close them all. */
-void others_configure(struct front *front);
-void others_close(struct front *front);
+void follow_datacenters_configure(struct follow *follow);
+void follow_datacenters_close(struct follow *follow);
 /** The copy at a place of front->others, or NULL. */
-struct front_copy *others_copy_at(const struct front *front, unsigned at);
+struct follow_copy *follow_datacenters_copy_at(const struct follow *follow, unsigned at);
 /** How the resolver asks them. */
-struct dns_elsewhere others_elsewhere(struct front *front);
+struct dns_elsewhere follow_datacenters_elsewhere(struct follow *follow);
 
 /** Begin the executions whose turn has come. */
-void execute_waiting(struct front *front);
+void follow_queries_waiting(struct follow *follow);
 /** How a resolver has a query executed in a copy's datacenter. */
-struct dns_failover execute_failover(struct front_copy *copy);
+struct dns_failover follow_queries_failover(struct follow_copy *copy);
 /** How it finds a virtual address in a copy. */
-struct dns_failover virtual_ips_of(struct front_copy *copy);
+struct dns_failover virtual_ips_of(struct follow_copy *copy);
 
 #endif

@@ -13,7 +13,7 @@
 
 struct execution {
         TAILQ_ENTRY(execution) entry;
-        struct front_copy *copy;
+        struct follow_copy *copy;
         char *name;             // escaped
         struct consul_get *get; // NULL while it waits
         uint64_t until_ms;
@@ -30,37 +30,37 @@ static void free_execution(struct execution *take_execution)
 static void on_reply(void *arg, const struct consul_reply *reply)
 {
         struct execution *execution = arg;
-        struct front *front = execution->copy->front;
+        struct follow *follow = execution->copy->follow;
 
-        front->executions_running--;
+        follow->executions_running--;
         execution->done(execution->arg, json_is_object(reply->body) ? reply->body : NULL);
         free_execution(execution);
-        execute_waiting(front);
+        follow_queries_waiting(follow);
 }
 
 static bool begin(struct execution *execution)
 {
-        struct front *front = execution->copy->front;
-        uint64_t now_ms = uv_now(&front->agent->loop);
+        struct follow *follow = execution->copy->follow;
+        uint64_t now_ms = uv_now(&follow->agent->loop);
 
         if (now_ms < execution->until_ms)
                 execution->get =
-                    consul_get_start(front->http, execution->until_ms - now_ms, on_reply, execution,
-                                     "/v1/query/%s/execute?dc=%s&stale", execution->name,
+                    consul_get_start(follow->http, execution->until_ms - now_ms, on_reply,
+                                     execution, "/v1/query/%s/execute?dc=%s&stale", execution->name,
                                      execution->copy->source.datacenter);
-        front->executions_running += execution->get != NULL;
+        follow->executions_running += execution->get != NULL;
         return execution->get != NULL;
 }
 
-void execute_waiting(struct front *front)
+void follow_queries_waiting(struct follow *follow)
 {
-        while (front->executions_running < RUNNING_MAX && front->executions_waiting > 0) {
-                struct execution *execution = TAILQ_FIRST(&front->executions);
+        while (follow->executions_running < RUNNING_MAX && follow->executions_waiting > 0) {
+                struct execution *execution = TAILQ_FIRST(&follow->executions);
 
                 // NOLINTNEXTLINE(clang-analyzer-unix.Malloc): the one freed below has left the
                 // queue
-                TAILQ_REMOVE(&front->executions, execution, entry);
-                front->executions_waiting--;
+                TAILQ_REMOVE(&follow->executions, execution, entry);
+                follow->executions_waiting--;
                 if (!begin(execution)) {
                         execution->done(execution->arg, NULL);
                         free_execution(execution);
@@ -70,13 +70,13 @@ void execute_waiting(struct front *front)
 
 static void *ask(void *arg, const char *name, void (*done)(void *, const json_t *), void *done_arg)
 {
-        struct front_copy *copy = arg;
-        struct front *front = copy->front;
+        struct follow_copy *copy = arg;
+        struct follow *follow = copy->follow;
         struct execution *execution;
-        struct front_state state;
+        struct follow_state state;
 
-        front_copy_describe(copy, &state);
-        if (!state.copy.following || front->executions_waiting == WAITING_MAX ||
+        follow_copy_describe(copy, &state);
+        if (!state.copy.following || follow->executions_waiting == WAITING_MAX ||
             !http_answer_can_name(name))
                 return NULL;
         execution = malloc(sizeof(*execution));
@@ -84,12 +84,12 @@ static void *ask(void *arg, const char *name, void (*done)(void *, const json_t 
                 return NULL;
         *execution = (struct execution){.copy = copy,
                                         .name = uri_escape(name, URI_WORD),
-                                        .until_ms = uv_now(&front->agent->loop) + TIMEOUT_MS,
+                                        .until_ms = uv_now(&follow->agent->loop) + TIMEOUT_MS,
                                         .done = done,
                                         .arg = done_arg};
-        if (execution->name != NULL && front->executions_running == RUNNING_MAX) {
-                TAILQ_INSERT_TAIL(&front->executions, execution, entry);
-                front->executions_waiting++;
+        if (execution->name != NULL && follow->executions_running == RUNNING_MAX) {
+                TAILQ_INSERT_TAIL(&follow->executions, execution, entry);
+                follow->executions_waiting++;
         } else if (execution->name == NULL || !begin(execution)) {
                 free_execution(execution);
                 return NULL;
@@ -100,19 +100,19 @@ static void *ask(void *arg, const char *name, void (*done)(void *, const json_t 
 static void cancel(void *take_call)
 {
         struct execution *execution = take_call;
-        struct front *front = execution->copy->front;
+        struct follow *follow = execution->copy->follow;
 
         if (execution->get != NULL) {
                 consul_get_cancel(execution->get);
-                front->executions_running--;
+                follow->executions_running--;
         } else {
-                TAILQ_REMOVE(&front->executions, execution, entry);
-                front->executions_waiting--;
+                TAILQ_REMOVE(&follow->executions, execution, entry);
+                follow->executions_waiting--;
         }
         free_execution(execution);
 }
 
-struct dns_failover execute_failover(struct front_copy *copy)
+struct dns_failover follow_queries_failover(struct follow_copy *copy)
 {
         return (struct dns_failover){.arg = copy, .ask = ask, .cancel = cancel};
 }

@@ -11,7 +11,7 @@
 #define RETRY_MS    500u
 #define TIMEOUT_MS  10000u
 
-bool survey_lists(const json_t *list, const char *name)
+bool remote_settings_lists(const json_t *list, const char *name)
 {
         for (size_t i = 0; i < json_array_size(list); i++) {
                 if (strcasecmp(json_string_value(json_array_get(list, i)), name) == 0)
@@ -21,55 +21,55 @@ bool survey_lists(const json_t *list, const char *name)
 }
 
 // @error  "" after a success.
-static void finish(struct front *front, const char *error)
+static void finish(struct follow *follow, const char *error)
 {
-        if (*error != '\0' && *front->error == '\0')
-                log_warn(front->agent->log, "agent.follow",
+        if (*error != '\0' && *follow->error == '\0')
+                log_warn(follow->agent->log, "agent.follow",
                          "cannot read Consul's datacenters and DNS settings: error=\"%.255s\"",
                          error);
-        snprintf(front->error, sizeof(front->error), "%s", error);
-        front->survey_ms =
-            uv_now(&front->agent->loop) + (front->learned != NULL ? INTERVAL_MS : RETRY_MS);
+        snprintf(follow->error, sizeof(follow->error), "%s", error);
+        follow->survey_ms =
+            uv_now(&follow->agent->loop) + (follow->learned != NULL ? INTERVAL_MS : RETRY_MS);
 }
 
-static void adopt(struct front *front, json_t *take_learned, const char *remark)
+static void adopt(struct follow *follow, json_t *take_learned, const char *remark)
 {
-        struct config *config = front->agent->config;
-        char error[sizeof(front->error)] = "out of memory";
+        struct config *config = follow->agent->config;
+        char error[sizeof(follow->error)] = "out of memory";
 
-        if (json_equal(take_learned, front->learned)) {
-                finish(front, remark);
+        if (json_equal(take_learned, follow->learned)) {
+                finish(follow, remark);
         } else if (take_learned == NULL ||
                    config_follow_adopt(config, take_learned, error, sizeof(error)) < 0) {
-                finish(front, error);
+                finish(follow, error);
         } else {
-                json_decref(front->learned);
-                front->learned = json_incref(take_learned);
-                log_info(front->agent->log, "agent.follow",
+                json_decref(follow->learned);
+                follow->learned = json_incref(take_learned);
+                log_info(follow->agent->log, "agent.follow",
                          "answering for: datacenter=%s domain=%s", config->datacenter,
                          config->domain);
-                front_apply(front);
-                *front->error = '\0';
-                finish(front, remark);
+                follow_apply(follow);
+                *follow->error = '\0';
+                finish(follow, remark);
         }
         json_decref(take_learned);
 }
 
 static void on_self(void *arg, const struct consul_reply *reply)
 {
-        struct front *front = arg;
+        struct follow *follow = arg;
 
-        front->survey = NULL;
+        follow->survey = NULL;
         if (reply->error == NULL)
-                adopt(front, config_follow_learn(reply->body), "");
+                adopt(follow, config_follow_learn(reply->body), "");
         // Without agent:read this agent's own settings apply. The nearest datacenter is listed
         // first.
-        else if (front->learned == NULL && (reply->status == 403 || reply->status == 404))
-                adopt(front,
-                      json_pack("{s:O}", "datacenter", json_array_get(front->datacenters, 0)),
+        else if (follow->learned == NULL && (reply->status == 403 || reply->status == 404))
+                adopt(follow,
+                      json_pack("{s:O}", "datacenter", json_array_get(follow->datacenters, 0)),
                       reply->error);
         else
-                finish(front, reply->error);
+                finish(follow, reply->error);
 }
 
 static bool are_datacenters(const json_t *list)
@@ -83,28 +83,29 @@ static bool are_datacenters(const json_t *list)
 
 static void on_datacenters(void *arg, const struct consul_reply *reply)
 {
-        struct front *front = arg;
+        struct follow *follow = arg;
 
-        front->survey = NULL;
+        follow->survey = NULL;
         // Consul answers 429 to connections beyond its limit, which too many watches would cause.
-        if (reply->status == 200 || (reply->status == 429 && front->is_multiplexed))
-                front_fit_watches(front, reply->is_multiplexed);
+        if (reply->status == 200 || (reply->status == 429 && follow->is_multiplexed))
+                follow_fit_watches(follow, reply->is_multiplexed);
         if (!are_datacenters(reply->body)) {
-                finish(front,
+                finish(follow,
                        reply->error != NULL ? reply->error : "the answer lists no datacenters");
                 return;
         }
-        json_decref(front->datacenters);
-        front->datacenters = json_incref(reply->body);
-        front->survey = consul_get_start(front->http, TIMEOUT_MS, on_self, front, "/v1/agent/self");
+        json_decref(follow->datacenters);
+        follow->datacenters = json_incref(reply->body);
+        follow->survey =
+            consul_get_start(follow->http, TIMEOUT_MS, on_self, follow, "/v1/agent/self");
 }
 
-void survey_tick(struct front *front)
+void remote_settings_tick(struct follow *follow)
 {
-        if (front->survey != NULL || uv_now(&front->agent->loop) < front->survey_ms)
+        if (follow->survey != NULL || uv_now(&follow->agent->loop) < follow->survey_ms)
                 return;
-        front->survey = consul_get_start(front->http, TIMEOUT_MS, on_datacenters, front,
-                                         "/v1/catalog/datacenters");
-        if (front->survey == NULL)
-                finish(front, late_curl_error());
+        follow->survey = consul_get_start(follow->http, TIMEOUT_MS, on_datacenters, follow,
+                                          "/v1/catalog/datacenters");
+        if (follow->survey == NULL)
+                finish(follow, dlopen_curl_error());
 }

@@ -54,26 +54,26 @@ static void *ask(void *arg, const char *service, void (*done)(void *, const json
                  void *done_arg)
 {
         struct lookup *lookup = malloc(sizeof(*lookup));
-        const struct front_copy *copy = arg;
-        struct front_state state;
+        const struct follow_copy *copy = arg;
+        struct follow_state state;
 
         if (lookup == NULL)
                 return NULL;
         *lookup = (struct lookup){.done = done, .arg = done_arg};
-        front_copy_describe(copy, &state);
+        follow_copy_describe(copy, &state);
         if (state.is_answering)
                 lookup->answer = json_pack("{s:s}", "Value", address_of(copy->store, service));
-        uv_timer_init(&copy->front->agent->loop, &lookup->timer);
+        uv_timer_init(&copy->follow->agent->loop, &lookup->timer);
         uv_timer_start(&lookup->timer, on_turn, 0, 0);
         return lookup;
 }
 
-struct dns_failover virtual_ips_of(struct front_copy *copy)
+struct dns_failover virtual_ips_of(struct follow_copy *copy)
 {
         return (struct dns_failover){.arg = copy, .ask = ask, .cancel = cancel};
 }
 
-void front_virtual_ips(struct front *front, struct dns_failover *out)
+void follow_virtual_ips(struct follow *follow, struct dns_failover *out)
 {
-        *out = virtual_ips_of(&front->home);
+        *out = virtual_ips_of(&follow->home);
 }

@@ -18,9 +18,9 @@ static void announce_when_due(struct bound_addresses *bound, uint64_t now_ms)
         struct runtime_port_status port;
 
         for (size_t i = 0; runtime_port_status(bound->agent->runtime, i, &port); i++)
-                if (presence_step(&bound->presences[i], now_ms,
-                                  port.is_up ? PRESENCE_UP : PRESENCE_DOWN,
-                                  false) == PRESENCE_ANNOUNCE)
+                if (announce_timer_step(&bound->presences[i], now_ms,
+                                        port.is_up ? ANNOUNCE_TIMER_UP : ANNOUNCE_TIMER_DOWN,
+                                        false) == ANNOUNCE_TIMER_ANNOUNCE)
                         reflector_announce(bound->reflector);
 }
 

@@ -99,7 +99,7 @@ static void note_failure(struct drain_keys *keys, long status, const char *reaso
         uv_timer_start(&keys->timer, refresh, RETRY_MS, 0);
 }
 
-static void on_answer(void *arg, const struct ask_answer *answer)
+static void on_answer(void *arg, const struct http_call_response *answer)
 {
         json_t *list =
             answer->status == 200 ? json_loadb(answer->body, answer->length, 0, NULL) : NULL;
@@ -123,20 +123,20 @@ static void ask_servers(struct drain_keys *keys)
         // A follower's keys are better than none, but may be older than those already read.
         const bool allows_stale = keys->is_failing && !keys->source->is_ready;
         char path[128];
-        const struct ask_spec spec = {.own = &keys->agent->own_api,
-                                      .path = path,
-                                      .method = "GET",
-                                      .token = rights_own_secret(keys->agent, OWN_TOKEN_AGENT),
-                                      .timeout_ms = QUERY_TIMEOUT_MS,
-                                      .body_max = QUERY_BODY_MAX,
-                                      .done = on_answer,
-                                      .arg = keys};
+        const struct http_call_spec spec = {.own = &keys->agent->own_api,
+                                            .path = path,
+                                            .method = "GET",
+                                            .token = acl_own_secret(keys->agent, OWN_TOKEN_AGENT),
+                                            .timeout_ms = QUERY_TIMEOUT_MS,
+                                            .body_max = QUERY_BODY_MAX,
+                                            .done = on_answer,
+                                            .arg = keys};
 
         snprintf(path, sizeof(path),
                  "/v1/kv/" PREFIX "?keys&wait=" QUERY_WAIT "&index=%" PRIu64 "%s", keys->index,
                  allows_stale ? "&stale" : "");
-        if (ask_begin(keys->agent->asker, &spec, &keys->ask) < 0)
-                note_failure(keys, 0, late_curl_error());
+        if (http_call_begin(keys->agent->http_client, &spec, &keys->ask) < 0)
+                note_failure(keys, 0, dlopen_curl_error());
 }
 
 static void refresh(uv_timer_t *timer)
@@ -146,7 +146,7 @@ static void refresh(uv_timer_t *timer)
         // As for DNS: until the store has caught up, a missing service or key proves nothing.
         if (plane_zone(keys->agent->dataplane)->unready)
                 uv_timer_start(timer, refresh, PAUSE_MS, 0);
-        else if (keys->agent->server != NULL || keys->agent->front != NULL)
+        else if (keys->agent->server != NULL || keys->agent->follow != NULL)
                 read_store(keys);
         else
                 ask_servers(keys);
@@ -164,7 +164,7 @@ void drain_keys_start(struct drain_keys *keys, struct agent *agent, struct healt
 
 void drain_keys_freeze(struct drain_keys *keys)
 {
-        ask_cancel(keys->ask);
+        http_call_cancel(keys->ask);
         watch_remove(store_watches(keys->agent->store), &keys->watch);
         keys->ask = NULL;
         uv_timer_stop(&keys->timer);

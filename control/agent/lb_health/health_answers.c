@@ -21,7 +21,7 @@ static int start(struct agent *agent, char *error, size_t error_size)
 
         agent->health_answers = answers;
         answers->source.store = agent->store;
-        answers->source.identity = own_rights_of_dns(agent);
+        answers->source.identity = agent_identity_of_dns(agent);
         bound_addresses_start(&answers->bound, agent, &answers->source);
         drain_keys_start(&answers->drain_keys, agent, &answers->source);
         return health_listener_start(&answers->listener, agent, &answers->source, error,
@@ -68,7 +68,7 @@ void health_answers_update_identity(const struct agent *agent)
 
         if (answers == NULL)
                 return;
-        answers->source.identity = own_rights_of_dns(agent);
+        answers->source.identity = agent_identity_of_dns(agent);
         health_source_touch(&answers->source);
 }
 

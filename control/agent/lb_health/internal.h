@@ -17,8 +17,8 @@ struct drain_keys {
         struct agent *agent;
         struct health_source *source;
         uv_timer_t timer;
-        struct watch watch; /* on a server */
-        struct ask *ask;    /* on a client, as the rest */
+        struct watch watch;    /* on a server */
+        struct http_call *ask; /* on a client, as the rest */
         uint64_t index;
         bool is_failing;
 };
@@ -58,7 +58,7 @@ struct bound_addresses {
         size_t next;   /* the view to read next */
         size_t unread; /* views left in the present pass */
         uv_timer_t timer;
-        struct presence presences[RUNTIME_PORT_MAX];
+        struct announce_timer presences[RUNTIME_PORT_MAX];
 };
 
 /** Also makes itself the source's `changed`, until it stops. */

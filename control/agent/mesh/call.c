@@ -29,7 +29,7 @@ struct mesh_call {
         struct task *task;
         const struct mesh_method *method;
         bool as_server;
-        struct rights_lookup lookup;
+        struct acl_lookup lookup;
         struct acl_identity *identity;
         json_t *reply;       // of the last run
         bool reads_services; // likewise
@@ -218,11 +218,10 @@ static void run_method(struct task *task)
                                .connect_enabled = config_connect_enabled(agent->config)};
         bool ok, waits;
 
-        if (call->method == &mesh_chain_get &&
-            !authority_trust_domain(agent->store, trust_domain) &&
+        if (call->method == &mesh_chain_get && !agent_ca_trust_domain(agent->store, trust_domain) &&
             acl_allows(call->identity, ACL_SERVICE, ACL_READ, task_text(task, "Name")) &&
             call->attempts++ == 0) {
-                task_run(task, authority_open, json_object(), catch_up);
+                task_run(task, agent_ca_open, json_object(), catch_up);
                 return;
         }
         run.reply = json_object();
@@ -257,7 +256,7 @@ static void abandon_token(struct task *task)
 {
         struct mesh_call *call = task->data;
 
-        rights_cancel(&call->lookup);
+        acl_lookup_cancel(&call->lookup);
 }
 
 // Again after each wait, as rights may have changed.
@@ -266,12 +265,12 @@ static void resolve_token(struct task *task)
         struct mesh_call *call = task->data;
 
         stop_watching(call);
-        if (call->as_server || !rights_enforced(task->agent)) {
+        if (call->as_server || !acl_enforced(task->agent)) {
                 run_method(task);
                 return;
         }
         task_suspend(task, abandon_token, run_method);
-        rights_resolve(&call->lookup, task->agent, task_text(task, "Token"), on_resolved, call);
+        acl_lookup_begin(&call->lookup, task->agent, task_text(task, "Token"), on_resolved, call);
 }
 
 static void on_readable(void *arg, const char *error)
@@ -313,7 +312,7 @@ static void on_answer(void *arg, const char *error, struct pack_slice body)
 
 static void abandon_remote(struct task *task)
 {
-        upstream_cancel(task->awaited);
+        consul_client_cancel(task->awaited);
 }
 
 static void pass_on(struct task *task, const char *datacenter)
@@ -321,12 +320,12 @@ static void pass_on(struct task *task, const char *datacenter)
         struct mesh_call *call = task->data;
         struct byte_buffer args = BYTE_BUFFER_INIT;
         const uint64_t wait_ms = wait_ms_of(task);
-        struct upstream_question question = {.method = call->method->name,
-                                             .repeatable = !(call->method->flags & MESH_WRITES),
-                                             .timeout_ms = wait_ms + wait_ms / WAIT_JITTER_DIVISOR +
-                                                           UPSTREAM_ANSWER_MS,
-                                             .done = on_answer,
-                                             .arg = call};
+        struct consul_client_question question = {
+            .method = call->method->name,
+            .repeatable = !(call->method->flags & MESH_WRITES),
+            .timeout_ms = wait_ms + wait_ms / WAIT_JITTER_DIVISOR + CONSUL_CLIENT_ANSWER_MS,
+            .done = on_answer,
+            .arg = call};
 
         // Servers pass a call on once, lest two that take each other for the primary do so for
         // ever.
@@ -342,7 +341,7 @@ static void pass_on(struct task *task, const char *datacenter)
         mesh_wire_put(&args, &call->method->args, task->vars);
         question.args = (struct pack_slice){args.bytes, (uint32_t)args.len};
         task_suspend(task, abandon_remote, task_return);
-        task->awaited = remote_call(task->agent, task_text(task, "Datacenter"), &question);
+        task->awaited = rpc_client_call(task->agent, task_text(task, "Datacenter"), &question);
         if (task->awaited == NULL)
                 task_resume(task, NULL, NULL);
         byte_buffer_fini(&args);
@@ -358,7 +357,7 @@ static void route(struct task *task)
 
         if (call->method->flags & MESH_IN_PRIMARY)
                 datacenter =
-                    authority_is_primary(agent) ? config->datacenter : config->primary_datacenter;
+                    agent_ca_is_primary(agent) ? config->datacenter : config->primary_datacenter;
         call->deadline_ms = uv_now(&agent->loop) + wait_ms_of(task);
         call->restores = store_restore_count(agent->store);
         if (agent->server == NULL)

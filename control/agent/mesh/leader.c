@@ -153,10 +153,10 @@ static void fetch(struct task *task)
 {
         const struct agent *agent = task->agent;
         const char *primary = agent->config->primary_datacenter;
-        const char *token = rights_own_secret(agent, OWN_TOKEN_REPLICATION);
+        const char *token = acl_own_secret(agent, OWN_TOKEN_REPLICATION);
         // The anonymous token may see only some entries, and the others would be deleted here.
-        bool lacks_token =
-            rights_enforced(agent) && !tokens_default_allows(agent->tokens) && *token == '\0';
+        bool lacks_token = acl_enforced(agent) &&
+                           !acl_resolver_default_allows(agent->acl_resolver) && *token == '\0';
 
         if (lacks_token && server_leads(agent->server) && mesh_set_add(task->vars, "Warned"))
                 log_warn(agent->log, "agent.server",
@@ -203,7 +203,7 @@ void mesh_start(struct agent *agent)
         mesh_follow_defaults(agent);
         if (agent->server == NULL)
                 return;
-        if (!authority_is_primary(agent)) {
+        if (!agent_ca_is_primary(agent)) {
                 task_start(agent, fetch, json_pack("{so}", "Kinds", replicated_kinds()), NULL, NULL)
                     ->on_error = on_replication_failed;
                 return;

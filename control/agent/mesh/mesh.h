@@ -26,8 +26,8 @@ struct task *mesh_call(struct agent *agent, const struct mesh_method *method, js
 void mesh_await(struct task *task, const struct mesh_method *method, json_t *take_args,
                 bool as_server, task_step_fn next);
 
-/** Begin the leader's duties: config_entries.bootstrap in the primary datacenter, replication in
- * others. They end with agent->connect. */
+/** Begin the leader's periodic work: config_entries.bootstrap in the primary datacenter,
+ * replication in others. They end with agent->connect. */
 void mesh_start(struct agent *agent);
 
 /** Keep the central defaults merged into this agent's proxies. mesh_start() calls it. */

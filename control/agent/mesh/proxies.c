@@ -52,7 +52,7 @@ static void ask(struct task *task)
         const struct catalog_service *service = &((struct proxy *)task->data)->registered->service;
         json_t *args = central_request(service);
 
-        mesh_put_text(args, "Token", rights_own_secret(task->agent, OWN_TOKEN_AGENT));
+        mesh_put_text(args, "Token", acl_own_secret(task->agent, OWN_TOKEN_AGENT));
         mesh_put_text(args, "Token", local_service_token(task->agent->local, service->id));
         json_object_set(args, "MinQueryIndex", task_var(task, "Index"));
         mesh_await(task, &mesh_service_config, args, false, on_defaults);

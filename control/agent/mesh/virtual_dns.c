@@ -30,7 +30,7 @@ static void *ask(void *arg, const char *name, void (*done)(void *done_arg, const
         if (question == NULL)
                 return NULL;
         args = json_pack("{sosssb}", "ServiceName", mesh_string(name), "Token",
-                         rights_own_secret(agent, OWN_TOKEN_DNS), "AllowStale",
+                         acl_own_secret(agent, OWN_TOKEN_DNS), "AllowStale",
                          agent->config->dns.allow_stale);
         *question = (struct question){mesh_call(agent, &mesh_virtual_ip, args, on_answer, question),
                                       done, done_arg};
@@ -48,6 +48,6 @@ static void cancel(void *take_question)
 void mesh_dns(struct agent *agent, struct dns_failover *out)
 {
         *out = (struct dns_failover){agent, ask, cancel};
-        if (agent->front != NULL)
-                front_virtual_ips(agent->front, out);
+        if (agent->follow != NULL)
+                follow_virtual_ips(agent->follow, out);
 }

@@ -31,7 +31,7 @@ void consul_acl(struct consul_call *call)
 
         if (call->args.length > BLOCKING_ARGS_MAX)
                 json_object_del(args, "MinQueryIndex");
-        started = acl_call_start(call->service->agent->tokens, call->method->rpc.name,
+        started = acl_call_start(call->service->agent->acl_resolver, call->method->rpc.name,
                                  json_is_null(args) ? json_object() : args, on_answer, call);
         if (started != NULL)
                 consul_call_on_cancel(call, on_cancel, started);

@@ -39,7 +39,7 @@ void consul_admit(struct consul_call *call, void (*go_on)(struct consul_call *ca
         }
         consul_call_keep_args(call);
         call->admitted = go_on;
-        rights_resolve(&call->lookup, call->service->agent, call->secret, on_resolved, call);
+        acl_lookup_begin(&call->lookup, call->service->agent, call->secret, on_resolved, call);
 }
 
 static void admit_to_method(struct consul_call *call)
@@ -56,7 +56,7 @@ void consul_serve_checked(struct consul_call *call)
         const struct consul_method *method = call->method;
         struct credentials sent = {.token = ""};
 
-        if (!rights_enforced(call->service->agent)) {
+        if (!acl_enforced(call->service->agent)) {
                 method->serve(call);
                 return;
         }
@@ -64,7 +64,7 @@ void consul_serve_checked(struct consul_call *call)
         (void)wire_get_value(call->args, fields, sizeof(fields) / sizeof(fields[0]), call->arena,
                              &sent);
         call->identity = acl_identity_hold(acl_nobody());
-        call->secret = rights_copy_secret(sent.token);
+        call->secret = acl_copy_secret(sent.token);
         if (method->permission == ANYONE || method->serve == consul_read_serve)
                 method->serve(call); // a read is admitted each time that it looks at the store
         else if (method->anywhere ||
@@ -80,7 +80,7 @@ bool consul_assume_token(struct consul_call *call, const char *secret,
         if (call->identity == NULL || *secret == '\0' || acl_secrets_equal(secret, call->secret))
                 return true;
         free(call->secret);
-        call->secret = rights_copy_secret(secret);
+        call->secret = acl_copy_secret(secret);
         consul_admit(call, again);
         return false;
 }

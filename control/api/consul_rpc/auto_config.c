@@ -22,7 +22,7 @@ static json_t *certificates_of(const struct agent *agent, const json_t *issued,
         const struct tls_files *files = tls_context_files(agent->tls);
 
         return json_pack("{so* so s[s*] sb}", "IssuedCert",
-                         issued != NULL ? connect_shape_leaf(issued, time_of) : NULL,
+                         issued != NULL ? connect_render_leaf(issued, time_of) : NULL,
                          "ConnectCARoots", consul_ca_stored_roots(agent->store, time_of),
                          "ManualCARoots", files->listeners[TLS_RPC].authorities,
                          "VerifyServerHostname", files->settings.verify_server_hostname);
@@ -83,13 +83,13 @@ static void on_certified(struct task *task)
 {
         if (json_is_object(task->result))
                 task_keep(task, "Issued");
-        task_run(task, introduction_settings, json_copy(task->vars), on_settings);
+        task_run(task, auto_config_settings, json_copy(task->vars), on_settings);
 }
 
 static void on_introduced(struct task *task)
 {
         if (config_connect_enabled(task->agent->config) && task_var(task, "CSR") != NULL)
-                task_run(task, authority_sign, json_copy(task->vars), on_certified);
+                task_run(task, agent_ca_sign, json_copy(task->vars), on_certified);
         else
                 on_certified(task);
 }
@@ -107,7 +107,7 @@ static void configure(struct task *task)
         else if (!setting_bool(config->merged, "auto_config.authorization.enabled", false))
                 task_fail(task, "Auto Config is disabled");
         else
-                task_run(task, introduction_verify, json_copy(task->vars), on_introduced);
+                task_run(task, auto_config_verify, json_copy(task->vars), on_introduced);
 }
 
 void consul_auto_config(struct consul_call *call)
@@ -138,7 +138,7 @@ static void serve_wrapped(void *service, struct rpc_call *call)
         byte_buffer_fini(&args);
 }
 
-int consul_enrollment_start(struct consul_service *service)
+int consul_auto_config_start(struct consul_service *service)
 {
         static const struct rpc_method methods[] = {
             {"AutoEncrypt.Sign", consul_serve}, {"AutoConfig.InitialConfiguration", serve_wrapped}};

@@ -14,7 +14,7 @@ struct bridge {
         const struct agent *agent;
         const struct subscribe_request *request;
         struct bridge_subscriber subscriber;
-        struct upstream_call *call;
+        struct consul_client_call *call;
         struct store *known; // the instances that the subscriber has; NULL before the first answer
         uint64_t index;
 };
@@ -153,10 +153,10 @@ static void on_answered(void *arg, const char *error, struct pack_slice body)
 
 static bool ask(struct bridge *bridge)
 {
-        const struct upstream_question question = {.method = "Health.ServiceNodes",
-                                                   .repeatable = true,
-                                                   .done = on_answered,
-                                                   .arg = bridge};
+        const struct consul_client_question question = {.method = "Health.ServiceNodes",
+                                                        .repeatable = true,
+                                                        .done = on_answered,
+                                                        .arg = bridge};
         struct consul_query query = CONSUL_QUERY_INIT;
 
         query.datacenter = bridge->request->datacenter;
@@ -165,7 +165,7 @@ static bool ask(struct bridge *bridge)
         query.connect = bridge->request->topic == SUBSCRIBE_SERVICE_HEALTH_CONNECT;
         query.min_index = bridge->index;
         query.stale = true;
-        bridge->call = remote_read(bridge->agent, &query, &question);
+        bridge->call = rpc_client_read(bridge->agent, &query, &question);
         return bridge->call != NULL;
 }
 
@@ -186,7 +186,7 @@ void bridge_stop(struct bridge *take_bridge)
         if (take_bridge == NULL)
                 return;
         if (take_bridge->call != NULL)
-                upstream_cancel(take_bridge->call);
+                consul_client_cancel(take_bridge->call);
         if (take_bridge->known != NULL)
                 store_destroy(take_bridge->known);
         free(take_bridge);

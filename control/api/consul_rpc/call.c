@@ -27,7 +27,7 @@ static void free_call(struct consul_call *take_call)
 static void release(struct consul_call *take_call)
 {
         free(consul_call_take_args(take_call));
-        rights_cancel(&take_call->lookup);
+        acl_lookup_cancel(&take_call->lookup);
         take_call->service = NULL;
         LIST_REMOVE(take_call, entry);
         if (!take_call->is_held)
@@ -267,7 +267,8 @@ void consul_call_serve(struct consul_service *service, const struct consul_metho
         consul_call_run(call, serve);
 }
 
-void consul_service_call(struct agent *agent, const struct upstream_question *question, void **out)
+void consul_service_call(struct agent *agent, const struct consul_client_question *question,
+                         void **out)
 {
         const struct consul_method *method = consul_find_method(pack_slice_of(question->method));
         struct consul_call *call = method != NULL ? malloc(sizeof(*call)) : NULL;

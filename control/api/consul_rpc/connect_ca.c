@@ -74,8 +74,8 @@ static void watch_roots(const struct consul_read *read)
 
 json_t *consul_ca_stored_roots(const struct store *store, connect_time_fn time_of)
 {
-        json_t *state = authority_load(store), *roots = authority_roots(state),
-               *shaped = connect_shape_roots(roots, time_of);
+        json_t *state = agent_ca_load(store), *roots = agent_ca_roots(state),
+               *shaped = connect_render_roots(roots, time_of);
 
         json_object_set(shaped, "Index", json_object_get(state, "ModifyIndex"));
         json_decref(roots);
@@ -124,7 +124,7 @@ void consul_ca_roots(struct consul_call *call)
                 consul_call_keep_args(call);
                 consul_call_on_cancel(
                     call, task_cancel,
-                    task_start(agent, authority_open, json_object(), on_first_use, call));
+                    task_start(agent, agent_ca_open, json_object(), on_first_use, call));
         }
 }
 
@@ -132,7 +132,7 @@ void consul_ca_roots(struct consul_call *call)
 
 static void on_opened(struct task *task)
 {
-        json_t *configuration = connect_shape_configuration(task->result);
+        json_t *configuration = connect_render_configuration(task->result);
 
         json_object_set(configuration, "ClusterID", json_object_get(task->result, "ClusterID"));
         task_finish(task, configuration);
@@ -140,7 +140,7 @@ static void on_opened(struct task *task)
 
 static void get_configuration(struct task *task)
 {
-        task_run(task, authority_open, json_object(), on_opened);
+        task_run(task, agent_ca_open, json_object(), on_opened);
 }
 
 void consul_ca_configuration(struct consul_call *call)
@@ -155,7 +155,7 @@ static void on_configured(struct task *task)
 
 static void set_configuration(struct task *task)
 {
-        task_run(task, authority_update,
+        task_run(task, agent_ca_update,
                  json_pack("{sO?}", "Configuration", task_var(task, "Config")), on_configured);
 }
 
@@ -170,14 +170,14 @@ void consul_ca_sign_for_caller(struct task *task, task_step_fn next)
 {
         const struct consul_call *call = task->data;
 
-        authority_sign_as(
-            task_run(task, authority_sign, json_pack("{ss}", "CSR", task_text(task, "CSR")), next),
+        agent_ca_sign_as(
+            task_run(task, agent_ca_sign, json_pack("{ss}", "CSR", task_text(task, "CSR")), next),
             call->identity);
 }
 
 static void on_signed(struct task *task)
 {
-        task_finish(task, connect_shape_leaf(task->result, consul_ca_time));
+        task_finish(task, connect_render_leaf(task->result, consul_ca_time));
 }
 
 static void sign(struct task *task)
@@ -192,8 +192,8 @@ void consul_ca_sign(struct consul_call *call)
 
 static void sign_intermediate(struct task *task)
 {
-        task_run(task, authority_sign_intermediate,
-                 json_pack("{ss}", "CSR", task_text(task, "CSR")), task_return);
+        task_run(task, agent_ca_sign_intermediate, json_pack("{ss}", "CSR", task_text(task, "CSR")),
+                 task_return);
 }
 
 void consul_ca_sign_intermediate(struct consul_call *call)

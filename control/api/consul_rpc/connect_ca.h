@@ -1,7 +1,7 @@
 #ifndef LICTOR_API_CONSUL_RPC_CONNECT_CA_H
 #define LICTOR_API_CONSUL_RPC_CONNECT_CA_H
 
-// The methods ConnectCA.*, and in enrollment.c those that give agents their certificates.
+// The methods ConnectCA.*, and in auto_config.c those that give agents their certificates.
 
 #include "control/agent/connect/task.h"
 #include "control/api/consul_rpc/consul_internal.h"
@@ -20,7 +20,7 @@ void consul_ca_sign_intermediate(struct consul_call *call);
 void consul_auto_encrypt(struct consul_call *call);
 void consul_auto_config(struct consul_call *call);
 // Serves these two, and no others, to agents without a certificate. returns  0 or -ENOMEM.
-int consul_enrollment_start(struct consul_service *service);
+int consul_auto_config_start(struct consul_service *service);
 
 // A time as Consul's RPC has it.
 json_t *consul_ca_time(int64_t unix_s);

@@ -64,11 +64,11 @@ struct consul_call {
         uint8_t *kept_args;
         struct acl_identity *identity; // the caller; NULL with ACLs off
         char *secret;                  // likewise
-        struct rights_lookup lookup;
+        struct acl_lookup lookup;
         void (*admitted)(struct consul_call *call); // see consul_admit()
         struct rpc_call *rpc;                       // the caller: this, incoming or own_done
         struct relay_incoming *incoming;
-        upstream_done_fn own_done;
+        consul_client_done_fn own_done;
         void *own_arg;
         void (*cancelled)(void *arg);
         void *arg;
@@ -115,13 +115,13 @@ size_t consul_kept_size(const struct consul_call *call);
 void consul_call_when_readable(struct consul_call *call, enum server_consistency consistency,
                                void (*go_on)(struct consul_call *call));
 
-// --- times.c: the metric consul.rpc.server.call.
+// --- metrics.c: the metric consul.rpc.server.call.
 
 // Sets the labels that a new call's arguments decide.
 void consul_times_begin(struct consul_call *call, const char *datacenter);
 void consul_times_end(const struct consul_call *call, bool errored);
 
-// --- rights.c: ACLs.
+// --- acl_check.c: ACLs.
 
 // Runs the method of a new call if the caller's token has the method's permission.
 void consul_serve_checked(struct consul_call *call);
@@ -300,7 +300,7 @@ void consul_query_execute(struct consul_call *call);
 void consul_query_execute_remote(struct consul_call *call);
 void consul_query_explain(struct consul_call *call);
 
-// --- absent.c: what this server does not have.
+// --- unsupported.c: what this server does not have.
 
 extern const struct consul_read_kind consul_gateway_dump, consul_gateway_intentions,
     consul_federation_states, consul_federation_state, consul_mesh_gateways;

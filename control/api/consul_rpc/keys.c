@@ -76,7 +76,7 @@ static void write_tree(const struct consul_read *read, struct byte_buffer *b)
 
 static void require_prefix(const struct consul_read *read, struct store_error *error)
 {
-        if (rights_govern_key_lists(read->service->agent))
+        if (acl_govern_key_lists(read->service->agent))
                 consul_read_require(read, ACL_KEY, ACL_LIST, prefix_of(read), error);
 }
 

@@ -3,7 +3,7 @@
 #include "control/api/consul_rpc/consul_internal.h"
 #include "control/api/v1/acl/endpoints.h"
 
-// The last argument is what a method needs with ACLs on: api/rights/permission.h.
+// The last argument is what a method needs with ACLs on: api/request/acl/permission.h.
 #define METHOD(name, serve, what, anywhere, permission)                                            \
         {                                                                                          \
                 {name, consul_serve}, serve, what, anywhere, permission                            \

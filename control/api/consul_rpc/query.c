@@ -127,14 +127,14 @@ void consul_query_apply(struct consul_call *call)
 
 static void on_cancelled(void *arg)
 {
-        remote_query_cancel(arg);
+        query_failover_cancel(arg);
 }
 
 // The answer of another datacenter is in the JSON of the HTTP API, which has durations as text.
 static void on_elsewhere(void *arg, json_t *take_answer, unsigned asked)
 {
         struct consul_call *call = arg;
-        json_t *answer = remote_query_answer(call->service->agent, take_answer, asked);
+        json_t *answer = query_failover_answer(call->service->agent, take_answer, asked);
         json_t *node, *check;
         size_t i, k;
 
@@ -150,13 +150,13 @@ static void on_elsewhere(void *arg, json_t *take_answer, unsigned asked)
 static bool fail_over(struct consul_call *call, const struct query_plan *plan, const char *origin,
                       const char *secret, size_t limit)
 {
-        const struct remote_query_wish wish = {.definition = plan->definition,
-                                               .origin = origin,
-                                               .token = secret,
-                                               .connect = plan->connect,
-                                               .limit = limit};
-        struct remote_query *query =
-            remote_query_start(call->service->agent, &wish, on_elsewhere, call);
+        const struct query_failover_options wish = {.definition = plan->definition,
+                                                    .origin = origin,
+                                                    .token = secret,
+                                                    .connect = plan->connect,
+                                                    .limit = limit};
+        struct query_failover *query =
+            query_failover_start(call->service->agent, &wish, on_elsewhere, call);
 
         if (query != NULL)
                 consul_call_on_cancel(call, on_cancelled, query);
@@ -181,7 +181,7 @@ static void answer_nodes(struct consul_call *call, const struct consul_query *qu
 {
         const struct agent *agent = call->service->agent;
         const struct query_source source =
-            remote_query_source(agent, plan->definition, found->count > 0);
+            query_failover_source(agent, plan->definition, found->count > 0);
         size_t count = found->count < limit ? found->count : limit;
         struct byte_buffer body = BYTE_BUFFER_INIT;
 

@@ -54,7 +54,7 @@ void consul_call_relay(struct consul_call *take_call, const char *datacenter)
                 consul_call_refuse(take_call, RELAY_NO_PATH_TEXT);
                 return;
         }
-        message.args = tokens_remote_args(agent->tokens, take_call->args, &copy);
+        message.args = acl_remote_args(agent->acl_resolver, take_call->args, &copy);
         consul_relayed_call_put(&bytes, &message);
         byte_buffer_fini(&copy);
         question.bytes = bytes.bytes;

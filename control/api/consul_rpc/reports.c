@@ -28,7 +28,7 @@ const struct consul_read_kind consul_usage = {
 
 static void answer_overview(struct consul_call *call)
 {
-        consul_call_answer_json(call, census_health(call->service->agent->store));
+        consul_call_answer_json(call, usage_count_health(call->service->agent->store));
 }
 
 void consul_catalog_overview(struct consul_call *call)

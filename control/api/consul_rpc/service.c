@@ -44,7 +44,7 @@ int consul_service_create(struct agent *agent, struct consul_service **out)
         *out = service; // the agent destroys it, also on failure
         ret = add_methods(agent, service);
         if (ret == 0)
-                ret = consul_enrollment_start(service);
+                ret = consul_auto_config_start(service);
         return ret == 0 ? consul_subscribe_start(service) : ret;
 }
 

@@ -41,7 +41,8 @@ void consul_service_relayed(struct consul_service *service, struct relay_incomin
  * before return; its time-out and flags do not apply.
  * @out  set first; valid for consul_service_cancel() until done is called.
  */
-void consul_service_call(struct agent *agent, const struct upstream_question *question, void **out);
+void consul_service_call(struct agent *agent, const struct consul_client_question *question,
+                         void **out);
 void consul_service_cancel(void *take_call);
 
 /** Serve a subscription that a server of another datacenter has passed on (RELAY_SUBSCRIBE). */

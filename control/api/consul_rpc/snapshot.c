@@ -216,7 +216,7 @@ static void ask(struct snapshot_link *link)
                                                  .arg = link};
 
         uv_timer_stop(&link->timer);
-        if (api_inject(link->service->agent->api, &injection, &link->request) < 0)
+        if (api_internal_request(link->service->agent->api, &injection, &link->request) < 0)
                 refuse(link, CONSUL_MEMORY_TEXT);
 }
 

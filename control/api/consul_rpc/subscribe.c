@@ -26,7 +26,7 @@ struct following {
         struct bridge *bridge;           // of one of Consul's
         bool is_waiting;                 // until the store is fresh enough
         struct subscribe_request request;
-        struct rights_hold rights;
+        struct acl_hold rights;
         LIST_ENTRY(following) entry; // of the service
 };
 
@@ -39,7 +39,7 @@ static void release(struct following *take_following)
                 subscriber_remove(take_following->subscriber);
         if (take_following->asked != NULL)
                 relay_cancel(take_following->asked);
-        rights_hold_end(&take_following->rights);
+        acl_hold_end(&take_following->rights);
         bridge_stop(take_following->bridge);
         LIST_REMOVE(take_following, entry);
         take_following->call = NULL;
@@ -155,8 +155,8 @@ static void on_readable(void *arg, const char *error)
                 finish(following, GRPC_UNAVAILABLE, error);
                 return;
         }
-        rights_hold_begin(&following->rights, following->service->agent, following->request.token,
-                          on_rights, following);
+        acl_hold_begin(&following->rights, following->service->agent, following->request.token,
+                       on_rights, following);
 }
 
 // --- Services of another datacenter, from a server there.
@@ -225,7 +225,7 @@ static void follow_elsewhere(struct following *following, const uint8_t *bytes, 
                 finish(following, GRPC_UNAVAILABLE, RELAY_NO_PATH_TEXT);
                 return;
         }
-        if (tokens_remote_secret(agent->tokens, secret) != secret) {
+        if (acl_remote_secret(agent->acl_resolver, secret) != secret) {
                 copy_without_token(bytes, len, &copy);
                 question.bytes = copy.bytes;
                 question.len = copy.len;

@@ -20,7 +20,7 @@ static void put_rotated_out(struct byte_buffer *b, const json_t *state, const js
         json_array_foreach(json_object_get(state, "Roots"), i, stored)
         {
                 if (json_equal(json_object_get(stored, "ID"), id))
-                        rotated_s = consul_authority_rotated_s(state, stored);
+                        rotated_s = consul_ca_rotated_s(state, stored);
         }
         pb_put_int(b, TIME_SECONDS, rotated_s > 0 ? rotated_s : TIMESTAMP_ZERO_S);
         pb_end(b, begun);
@@ -48,7 +48,7 @@ static void put_root(struct byte_buffer *b, const json_t *state, const json_t *r
 static void send_roots(struct task *task)
 {
         struct byte_buffer message = BYTE_BUFFER_INIT;
-        json_t *state = authority_load(task->agent->store);
+        json_t *state = agent_ca_load(task->agent->store);
         const json_t *root;
         size_t i;
 

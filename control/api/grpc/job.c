@@ -17,7 +17,7 @@ static void release(void *take_job)
         struct grpc_job *job = take_job;
 
         task_cancel(job->task);
-        rights_hold_end(&job->rights);
+        acl_hold_end(&job->rights);
         byte_buffer_fini(&job->sent);
         arena_fini(&job->arena);
         free(job);
@@ -195,5 +195,5 @@ void grpc_job_serve(void *owner, struct grpc_call *call, const uint8_t *request,
         else if (job->endpoint->permission == ANYONE)
                 begin(job);
         else
-                rights_hold_begin(&job->rights, job->agent, job->secret, on_rights, job);
+                acl_hold_begin(&job->rights, job->agent, job->secret, on_rights, job);
 }

@@ -93,7 +93,7 @@ void grpc_logout(struct task *task)
         const char *secret = grpc_text(task, LOGOUT_SECRET);
 
         task->on_error = refuse_logout;
-        if (*secret == '\0' && rights_enforced(task->agent))
+        if (*secret == '\0' && acl_enforced(task->agent))
                 grpc_refuse(task, GRPC_INVALID_ARGUMENT, "token is required");
         else
                 task_call(task, "ACL.Logout",

@@ -25,7 +25,7 @@ struct grpc_job {
         const struct grpc_endpoint *endpoint;
         struct grpc_call *call;
         struct task *task; // NULL until the token is resolved
-        struct rights_hold rights;
+        struct acl_hold rights;
         struct arena arena;
         const char *secret;
         uint64_t wait_ms;        // of a blocking read; 0 for others

@@ -11,10 +11,10 @@ struct checked_call {
         struct agent *agent;
         struct feed *feed;
         struct relay_incoming *incoming; // NULL once the feed has it
-        struct rights_hold hold;
+        struct acl_hold hold;
         struct feed_reader reader;
-        struct rights_lookup lookup; // of the reader of loads
-        char *secrets;               // of their reporter and then the reader
+        struct acl_lookup lookup; // of the reader of loads
+        char *secrets;            // of their reporter and then the reader
         enum relay_kind kind;
         size_t len;
         uint8_t bytes[];
@@ -24,9 +24,9 @@ static void release(void *take_call)
 {
         struct checked_call *call = take_call;
 
-        rights_hold_end(&call->hold);
+        acl_hold_end(&call->hold);
         acl_identity_release(call->reader.identity);
-        rights_cancel(&call->lookup);
+        acl_lookup_cancel(&call->lookup);
         free(call->secrets);
         free(call);
 }
@@ -53,7 +53,7 @@ static void on_rights(void *arg, const char *error)
         if (error != NULL)
                 relay_incoming_answer(incoming, &nothing);
         else if (call->kind == RELAY_DNS)
-                remote_dns_serve(call->agent, incoming, call->bytes, call->len, &call->hold);
+                dns_via_relay_serve(call->agent, incoming, call->bytes, call->len, &call->hold);
         else
                 agent_loads_serve(call->agent, incoming, call->bytes, call->len,
                                   call->hold.identity, call->reader.identity);
@@ -67,23 +67,24 @@ static void on_loads_reader(void *arg, const struct acl_identity *identity, cons
 
         (void)error;
         call->reader.identity = acl_identity_hold(identity);
-        rights_hold_begin(&call->hold, call->agent, call->secrets, on_rights, call);
+        acl_hold_begin(&call->hold, call->agent, call->secrets, on_rights, call);
 }
 
 static void resolve_for_loads(struct checked_call *call, const char *token)
 {
         char *separator;
 
-        call->secrets = rights_copy_secret(token);
+        call->secrets = acl_copy_secret(token);
         separator = strchr(call->secrets, AGENT_LOADS_SEPARATOR);
         if (separator != NULL)
                 *separator = '\0';
-        rights_resolve(&call->lookup, call->agent,
-                       separator != NULL ? separator + 1 : call->secrets, on_loads_reader, call);
+        acl_lookup_begin(&call->lookup, call->agent,
+                         separator != NULL ? separator + 1 : call->secrets, on_loads_reader, call);
 }
 
-void remote_serve_checked(struct agent *agent, struct feed *feed,
-                          struct relay_incoming *take_incoming, const struct relay_envelope *call)
+void api_relay_serve_checked(struct agent *agent, struct feed *feed,
+                             struct relay_incoming *take_incoming,
+                             const struct relay_envelope *call)
 {
         struct checked_call *checked;
 
@@ -103,5 +104,5 @@ void remote_serve_checked(struct agent *agent, struct feed *feed,
         if (call->kind == RELAY_LOADS)
                 resolve_for_loads(checked, call->token);
         else
-                rights_hold_begin(&checked->hold, agent, call->token, on_rights, checked);
+                acl_hold_begin(&checked->hold, agent, call->token, on_rights, checked);
 }

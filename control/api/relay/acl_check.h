@@ -9,7 +9,8 @@
 #include "control/wire/relay/relay_server.h"
 
 /** Serve FOLLOW, DNS or LOADS with ACLs on. A token that does not resolve gets an empty answer. */
-void remote_serve_checked(struct agent *agent, struct feed *feed,
-                          struct relay_incoming *take_incoming, const struct relay_envelope *call);
+void api_relay_serve_checked(struct agent *agent, struct feed *feed,
+                             struct relay_incoming *take_incoming,
+                             const struct relay_envelope *call);
 
 #endif

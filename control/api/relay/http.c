@@ -169,7 +169,7 @@ static const char *keep(struct texts *texts, const struct relay_text *text)
         return kept;
 }
 
-void remote_request_serve(struct api *api, struct relay_incoming *take_incoming,
+void api_relay_serve_http(struct api *api, struct relay_incoming *take_incoming,
                           const uint8_t *bytes, size_t len)
 {
         struct http_header headers[RELAY_HEADER_MAX];
@@ -213,7 +213,7 @@ void remote_request_serve(struct api *api, struct relay_incoming *take_incoming,
                 injection.splits = message.pieces == RELAY_LONG_ONES;
         }
         relay_incoming_on_cancel(take_incoming, on_cancelled, serving);
-        if (api_inject(api, &injection, &serving->request) < 0) {
+        if (api_internal_request(api, &injection, &serving->request) < 0) {
                 relay_incoming_on_cancel(take_incoming, NULL, NULL);
                 answer_text(take_incoming, 500, "out of memory");
                 free(serving);

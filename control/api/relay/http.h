@@ -10,7 +10,7 @@ struct api;
 struct relay_incoming;
 
 /** Answer a request. @bytes  a relay_request, borrowed until return. */
-void remote_request_serve(struct api *api, struct relay_incoming *take_incoming,
+void api_relay_serve_http(struct api *api, struct relay_incoming *take_incoming,
                           const uint8_t *bytes, size_t len);
 
 #endif

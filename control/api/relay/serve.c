@@ -22,7 +22,7 @@
 #include "control/wire/relay/relay_server.h"
 #include "control/wire/server_port/demux.h"
 
-struct remote_serving {
+struct api_relay_server {
         struct agent *agent;
         struct relay_server *server;
         struct feed *feed;
@@ -72,7 +72,7 @@ static void on_proposed(void *arg, const struct fsm_result *result)
         free(serving);
 }
 
-static void serve_proposal(struct remote_serving *remote, struct relay_incoming *incoming,
+static void serve_proposal(struct api_relay_server *remote, struct relay_incoming *incoming,
                            const struct relay_envelope *call)
 {
         const char *refusal = request_limits_take(remote->agent, REQUEST_WRITE, "propose",
@@ -84,8 +84,8 @@ static void serve_proposal(struct remote_serving *remote, struct relay_incoming 
         int ret = -ENOMEM;
 
         if (serving != NULL && refusal == NULL)
-                ret = checked_log_propose(remote->agent, proposer, call->token, call->bytes,
-                                          call->len, on_proposed, serving);
+                ret = checked_proposer_propose(remote->agent, proposer, call->token, call->bytes,
+                                               call->len, on_proposed, serving);
         if (ret == 0)
                 return;
         fsm_result_init(&result);
@@ -102,7 +102,7 @@ static void on_readable(void *arg, const char *error)
 {
         struct serving *serving = arg;
         struct byte_buffer bytes = BYTE_BUFFER_INIT;
-        struct relay_index index = {.catalog_index = follow_catalog_index(serving->agent->store)};
+        struct relay_index index = {.catalog_index = feed_catalog_index(serving->agent->store)};
 
         if (serving->incoming != NULL) {
                 snprintf(index.error, sizeof(index.error), "%s", error != NULL ? error : "");
@@ -112,7 +112,7 @@ static void on_readable(void *arg, const char *error)
         free(serving);
 }
 
-static void serve_index(struct remote_serving *remote, struct relay_incoming *incoming)
+static void serve_index(struct api_relay_server *remote, struct relay_incoming *incoming)
 {
         struct serving *serving = begin(remote->agent, incoming);
         struct byte_buffer bytes = BYTE_BUFFER_INIT;
@@ -128,19 +128,19 @@ static void serve_index(struct remote_serving *remote, struct relay_incoming *in
 
 // --- Followers.
 
-static void serve_follower(struct remote_serving *remote, struct relay_incoming *incoming,
+static void serve_follower(struct api_relay_server *remote, struct relay_incoming *incoming,
                            const struct relay_envelope *call)
 {
         const struct agent *agent = remote->agent;
-        struct follow_request request;
+        struct feed_request request;
 
-        if (follow_request_decode(call->bytes, call->len, &request) == 0 &&
+        if (feed_request_decode(call->bytes, call->len, &request) == 0 &&
             request.datacenter[0] != '\0' &&
             strcasecmp(request.datacenter, agent->config->datacenter) != 0)
                 datacenters_serve(agent->datacenters, request.datacenter, incoming, call->bytes,
                                   call->len);
-        else if (rights_enforced(agent))
-                remote_serve_checked(remote->agent, remote->feed, incoming, call);
+        else if (acl_enforced(agent))
+                api_relay_serve_checked(remote->agent, remote->feed, incoming, call);
         else
                 feed_serve(remote->feed, incoming, call->bytes, call->len, NULL);
 }
@@ -153,11 +153,11 @@ static void handle(void *arg, struct relay_incoming *incoming, enum relay_kind k
                    const uint8_t *bytes, size_t len)
 {
         const struct relay_envelope call = relay_envelope_open(kind, bytes, len);
-        struct remote_serving *remote = arg;
+        struct api_relay_server *remote = arg;
         struct byte_buffer nothing = BYTE_BUFFER_INIT;
 
         if (call.kind == RELAY_REQUEST)
-                remote_request_serve(remote->agent->api, incoming, call.bytes, call.len);
+                api_relay_serve_http(remote->agent->api, incoming, call.bytes, call.len);
         else if (call.kind == RELAY_PROPOSE)
                 serve_proposal(remote, incoming, &call);
         else if (call.kind == RELAY_INDEX)
@@ -165,10 +165,10 @@ static void handle(void *arg, struct relay_incoming *incoming, enum relay_kind k
         else if (call.kind == RELAY_FOLLOW)
                 serve_follower(remote, incoming, &call);
         else if ((call.kind == RELAY_DNS || call.kind == RELAY_LOADS) &&
-                 rights_enforced(remote->agent))
-                remote_serve_checked(remote->agent, remote->feed, incoming, &call);
+                 acl_enforced(remote->agent))
+                api_relay_serve_checked(remote->agent, remote->feed, incoming, &call);
         else if (call.kind == RELAY_DNS)
-                remote_dns_serve(remote->agent, incoming, call.bytes, call.len, NULL);
+                dns_via_relay_serve(remote->agent, incoming, call.bytes, call.len, NULL);
         else if (call.kind == RELAY_CALL)
                 consul_service_relayed(remote->agent->consul, incoming, call.bytes, call.len);
         else if (call.kind == RELAY_LOADS)
@@ -181,14 +181,14 @@ static void handle(void *arg, struct relay_incoming *incoming, enum relay_kind k
 
 static void on_connection(void *arg, uv_tcp_t *take_connection, const char *peer)
 {
-        struct remote_serving *remote = arg;
+        struct api_relay_server *remote = arg;
 
         relay_server_accept(remote->server, take_connection, peer);
 }
 
 static void tell_contact(void *arg, struct feed_contact *out)
 {
-        const struct remote_serving *remote = arg;
+        const struct api_relay_server *remote = arg;
         const struct server *server = remote->agent->server;
         struct raft_node_status status;
         struct server_contact contact;
@@ -199,15 +199,15 @@ static void tell_contact(void *arg, struct feed_contact *out)
             (struct feed_contact){status.cluster_id, contact.last_contact_ms, contact.known_leader};
 }
 
-int remote_serve(struct agent *agent)
+int api_relay_server_start(struct agent *agent)
 {
-        struct remote_serving *remote;
+        struct api_relay_server *remote;
         struct relay_server_options options = {
             .loop = &agent->loop, .log = agent->log, .handle = handle};
         struct feed_options feeding = {.loop = &agent->loop,
                                        .store = agent->store,
                                        .contact = tell_contact,
-                                       .filters = rights_enforced(agent)};
+                                       .filters = acl_enforced(agent)};
 
         if (agent->server == NULL)
                 return 0;
@@ -228,7 +228,7 @@ int remote_serve(struct agent *agent)
         return 0;
 }
 
-void remote_serve_stop(struct remote_serving *take_serving)
+void api_relay_server_stop(struct api_relay_server *take_serving)
 {
         if (take_serving == NULL)
                 return;
@@ -238,13 +238,14 @@ void remote_serve_stop(struct remote_serving *take_serving)
         free(take_serving);
 }
 
-void remote_serve_stats(const struct remote_serving *serving, struct remote_serve_stats *out)
+void api_relay_server_stats(const struct api_relay_server *serving,
+                            struct api_relay_server_stats *out)
 {
         relay_server_stats(serving->server, &out->calls);
         feed_stats(serving->feed, &out->feed);
 }
 
-void remote_serve_set_source_max(struct remote_serving *serving, unsigned per_source_max)
+void api_relay_server_set_source_max(struct api_relay_server *serving, unsigned per_source_max)
 {
         relay_server_set_source_max(serving->server, per_source_max);
 }

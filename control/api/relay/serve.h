@@ -7,25 +7,26 @@
 #include "control/cluster/feed/feed.h"
 #include "control/wire/relay/relay_server.h"
 
-struct remote_serving;
+struct api_relay_server;
 
 /**
  * Begin to answer calls on a server's port, after the API has started.
  * returns 0 or -ENOMEM.
  */
-int remote_serve(struct agent *agent);
+int api_relay_server_start(struct agent *agent);
 /** Stop, before the API does. NULL is allowed and does nothing. */
-void remote_serve_stop(struct remote_serving *take_serving);
+void api_relay_server_stop(struct api_relay_server *take_serving);
 
-struct remote_serve_stats {
+struct api_relay_server_stats {
         struct relay_server_stats calls;
         struct feed_stats feed;
 };
 
 /** Counters since the start. */
-void remote_serve_stats(const struct remote_serving *serving, struct remote_serve_stats *out);
+void api_relay_server_stats(const struct api_relay_server *serving,
+                            struct api_relay_server_stats *out);
 
 /** As relay_server_set_source_max(). */
-void remote_serve_set_source_max(struct remote_serving *serving, unsigned per_source_max);
+void api_relay_server_set_source_max(struct api_relay_server *serving, unsigned per_source_max);
 
 #endif

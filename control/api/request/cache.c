@@ -153,13 +153,13 @@ static bool is_true(struct kept *kept)
 // Only requests without a token get kept answers, and so the default token's rights decide.
 static bool is_permitted(const struct api *api, const struct kept *kept)
 {
-        struct tokens *tokens = api->agent->tokens;
+        struct acl_resolver *tokens = api->agent->acl_resolver;
         const struct acl_identity *now;
         const char *error;
 
         if (kept->identity == NULL)
-                return !rights_enforced(api->agent);
-        now = tokens_resolve(tokens, tokens_own(tokens, OWN_TOKEN_DEFAULT), &error);
+                return !acl_enforced(api->agent);
+        now = acl_resolve(tokens, acl_agent_token(tokens, OWN_TOKEN_DEFAULT), &error);
         return acl_same_rights(now, kept->identity) &&
                strcmp(acl_identity_accessor(now), acl_identity_accessor(kept->identity)) == 0;
 }

@@ -21,7 +21,7 @@ struct api {
         json_t *header_strings;
         json_t *blocked_strings;
         struct api_cache *cache;
-        struct insight *insight;
+        struct api_lictor *lictor;
         struct api_request_times *times;
         uint64_t random; // for the jitter of waits
         struct log_limit handshake_complaints;

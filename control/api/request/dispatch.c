@@ -148,8 +148,8 @@ void api_dispatch(struct http_request *request, const struct http_route *route, 
         api_warn_of_habits(api, request);
         unescape_name(api, request);
         api_attach_caller(api, request);
-        if (api_front_refuses(api, request) || !check_parts(request) ||
-            !api_is_within_limits(api, request) || api_relay(api, request))
+        if (api_follow_refuses(api, request) || !check_parts(request) ||
+            !api_is_within_limits(api, request) || api_forward(api, request))
                 return;
         if (is_judged_by_consul(api, request)) {
                 route->handler(request, api);

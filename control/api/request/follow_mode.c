@@ -17,7 +17,7 @@ static bool is_operator(const struct api *api, const struct http_request *reques
                (*token != '\0' && acl_secrets_equal(api_sent_secret(request), token));
 }
 
-bool api_front_refuses(const struct api *api, struct http_request *request)
+bool api_follow_refuses(const struct api *api, struct http_request *request)
 {
         static const struct {
                 const char *pattern;
@@ -33,7 +33,7 @@ bool api_front_refuses(const struct api *api, struct http_request *request)
             {"/v1/lictor/top", false},
         };
 
-        if (api->agent->front == NULL)
+        if (api->agent->follow == NULL)
                 return false;
         for (size_t i = 0; i < ARRAY_LEN(served); i++) {
                 if (strcmp(api_route_of(request)->pattern, served[i].pattern) != 0)
@@ -50,7 +50,7 @@ bool api_front_refuses(const struct api *api, struct http_request *request)
         return true;
 }
 
-static void write_copy(struct json_writer *w, const struct front_state *state)
+static void write_copy(struct json_writer *w, const struct follow_state *state)
 {
         json_writer_begin_object(w);
         json_writer_put_string(w, "Datacenter", state->datacenter);
@@ -73,16 +73,16 @@ static void write_copy(struct json_writer *w, const struct front_state *state)
 
 void api_agent_follow(struct http_request *request, void *app)
 {
-        struct front_state states[FRONT_STATES_MAX];
+        struct follow_state states[FOLLOW_STATES_MAX];
         const struct api *api = app;
         struct json_writer w;
         size_t count;
 
-        if (api->agent->front == NULL) {
+        if (api->agent->follow == NULL) {
                 http_reply_text(request, 404, "This agent was not started with -follow");
                 return;
         }
-        count = front_states(api->agent->front, states);
+        count = follow_states(api->agent->follow, states);
         json_writer_init(&w, http_request_pretty(request));
         json_writer_begin_object(&w);
         json_writer_put_string(&w, "URL", api->agent->config->follow.url);

@@ -6,7 +6,7 @@
 #include "control/api/request/context.h"
 
 /** On such an agent, refuse what needs a cluster or is not for this peer. returns  true then. */
-bool api_front_refuses(const struct api *api, struct http_request *request);
+bool api_follow_refuses(const struct api *api, struct http_request *request);
 
 /** GET /v1/agent/follow: how old its answers are. */
 void api_agent_follow(struct http_request *request, void *app);

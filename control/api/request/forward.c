@@ -65,7 +65,7 @@ static void encode_request(const struct api *api, const struct http_request *req
                         message.headers[message.header_count++] =
                             (struct relay_header){text_of(passed_on[i]), text_of(value)};
         }
-        if (tokens_remote_secret(api->agent->tokens, secret) == secret)
+        if (acl_remote_secret(api->agent->acl_resolver, secret) == secret)
                 relay_request_add_token(&message, secret);
         else
                 message.target = without_token(message.target.text, &target);
@@ -327,7 +327,7 @@ bool api_is_own_datacenter(const struct api *api, struct http_request *request, 
         return false;
 }
 
-bool api_relay(struct api *api, struct http_request *request)
+bool api_forward(struct api *api, struct http_request *request)
 {
         const char *datacenter = api_wanted_datacenter(request);
         bool is_elsewhere = api_is_elsewhere(api, datacenter);
@@ -336,7 +336,7 @@ bool api_relay(struct api *api, struct http_request *request)
         if ((rules & HERE) || ((rules & HERE_IN_DC) && !is_elsewhere))
                 return false;
         if (api_asks_consul(api, request))
-                return api_upstream(api, request);
+                return api_via_consul(api, request);
         if (api->agent->server == NULL)
                 datacenter = "";
         // The handler refuses an unknown datacenter, after other mistakes in the request.

@@ -12,8 +12,8 @@ struct api;
 struct http_request;
 struct json_writer;
 
-// relay.c: pass a request on to a server if its route says so. returns  whether it was passed on.
-bool api_relay(struct api *api, struct http_request *request);
+// forward.c: pass a request on to a server if its route says so. returns  whether it was passed on.
+bool api_forward(struct api *api, struct http_request *request);
 // Whether it is a datacenter other than this agent's; NULL and "" are not.
 bool api_is_elsewhere(const struct api *api, const char *datacenter);
 // Whether the datacenter that a change's body names is this one, or one that api_propose_for()
@@ -26,14 +26,14 @@ bool api_asks_consul(const struct api *api, const struct http_request *request);
 // The node whose agent the client asked: what ?near=_agent means.
 const char *api_asking_node(const struct api *api, const struct http_request *request);
 
-// upstream.c: answer with the help of Consul's servers. returns  false when the handler is to run,
-// whose commands will go to them.
-bool api_upstream(struct api *api, struct http_request *request);
+// via_consul.c: answer with the help of Consul's servers. returns  false when the handler is to
+// run, whose commands will go to them.
+bool api_via_consul(struct api *api, struct http_request *request);
 // Have them carry out a method, then reply with @take_answer; NULL: without a body.
-void api_order_consul(const struct api *api, struct http_request *request, const char *method,
-                      json_t *take_args, struct json_writer *take_answer);
+void api_write_via_consul(const struct api *api, struct http_request *request, const char *method,
+                          json_t *take_args, struct json_writer *take_answer);
 // Their answer to an executed query as the API shows it; NULL when it cannot be read.
-json_t *api_shape_executed(struct api *api, struct http_request *request, struct pack_slice body);
+json_t *api_render_executed(struct api *api, struct http_request *request, struct pack_slice body);
 
 // translate.c, for translate_wan_addrs: whether the answer of another agent may need WAN addresses;
 // put them into an answer, unless it is a query's whose instances are in this datacenter; and reply

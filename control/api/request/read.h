@@ -1,8 +1,8 @@
 #ifndef LICTOR_REQUEST_READ_H
 #define LICTOR_REQUEST_READ_H
 
-// Reads: answered at once, or with ?index or ?hash when what they show changes (wait.c), and what
-// their other parameters ask for (read.c).
+// Reads: answered at once, or with ?index or ?hash when what they show changes (blocking.c), and
+// what their other parameters ask for (read.c).
 
 #include <uv.h>
 

@@ -42,7 +42,7 @@ void service_tally_add(const struct service_tally *tally);
 void service_counts_report(const struct service_counts *counts,
                            void (*add)(void *arg, const struct metric *metric), void *arg);
 
-// As api_reply_read(), and count the answer (wait.c).
+// As api_reply_read(), and count the answer (blocking.c).
 void api_reply_counted(const struct api_read *read, enum service_endpoint endpoint);
 
 #endif

@@ -99,12 +99,12 @@ static void propose_to_consul(struct api_pending *pending, const char *datacente
                               struct command *command)
 {
         const struct agent *agent = pending->api->agent;
-        struct upstream_route route = {.relay = agent->relay,
-                                       .via = agent->server != NULL ? datacenter : "",
-                                       .datacenter = datacenter,
-                                       .secret = api_secret(pending->api, pending->request)};
+        struct consul_client_route route = {.relay = agent->relay,
+                                            .via = agent->server != NULL ? datacenter : "",
+                                            .datacenter = datacenter,
+                                            .secret = api_secret(pending->api, pending->request)};
 
-        propose_command(upstream_route_proposer(&route), command, on_applied, pending);
+        propose_command(consul_client_route_proposer(&route), command, on_applied, pending);
 }
 
 static void propose(struct api *api, struct http_request *request, const char *datacenter,

@@ -33,12 +33,12 @@ static void fire_at_servers(const struct api *api, struct http_request *request,
         struct byte_buffer name = BYTE_BUFFER_INIT, payload = BYTE_BUFFER_INIT;
 
         member_event_put(event, &name, &payload);
-        api_order_consul(api, request, "Internal.EventFire",
-                         json_pack("{s:o, s:o, s:b}", "Name", json_string_nocheck(event->name),
-                                   "Payload",
-                                   json_stringn_nocheck((const char *)payload.bytes, payload.len),
-                                   "AllowStale", true),
-                         take_answer);
+        api_write_via_consul(
+            api, request, "Internal.EventFire",
+            json_pack("{s:o, s:o, s:b}", "Name", json_string_nocheck(event->name), "Payload",
+                      json_stringn_nocheck((const char *)payload.bytes, payload.len), "AllowStale",
+                      true),
+            take_answer);
         byte_buffer_fini(&name);
         byte_buffer_fini(&payload);
 }

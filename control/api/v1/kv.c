@@ -128,7 +128,7 @@ static bool permits_key(const struct api_read *read)
 
 static bool permits_prefix(const struct api_read *read)
 {
-        return !rights_govern_key_lists(read->api->agent) ||
+        return !acl_govern_key_lists(read->api->agent) ||
                api_require(read->request, ACL_KEY, ACL_LIST, read->name);
 }
 

@@ -66,7 +66,7 @@ static void answer_nodes(struct api *api, struct http_request *request,
 {
         const json_t *dns = json_object_get(plan->definition, "DNS");
         const struct query_source source =
-            remote_query_source(api->agent, plan->definition, found->count > 0);
+            query_failover_source(api->agent, plan->definition, found->count > 0);
         struct json_writer w;
 
         json_writer_init(&w, http_request_pretty(request));
@@ -124,7 +124,7 @@ static bool parse_connect(struct http_request *request, bool *out)
 struct failover {
         struct api *api;
         struct http_request *request;
-        struct remote_query *query;
+        struct query_failover *query;
         bool translate;
 };
 
@@ -132,7 +132,7 @@ static void on_cancel(void *arg)
 {
         struct failover *failover = arg;
 
-        remote_query_cancel(failover->query);
+        query_failover_cancel(failover->query);
         free(failover);
 }
 
@@ -140,7 +140,7 @@ static void on_done(void *arg, json_t *take_answer, unsigned asked)
 {
         struct failover *failover = arg;
         struct http_request *request = failover->request;
-        json_t *body = remote_query_answer(failover->api->agent, take_answer, asked);
+        json_t *body = query_failover_answer(failover->api->agent, take_answer, asked);
 
         http_request_on_cancel(request, NULL, NULL);
         // The other datacenter's index is one of another log.
@@ -156,19 +156,19 @@ static json_t *shape_answer(void *arg, struct pack_slice body)
 {
         const struct failover *failover = arg;
 
-        return api_shape_executed(failover->api, failover->request, body);
+        return api_render_executed(failover->api, failover->request, body);
 }
 
 // returns  whether another datacenter is asked.
 static bool fail_over(struct api *api, struct http_request *request, const struct query_plan *plan,
                       size_t limit)
 {
-        const struct remote_query_wish wish = {.definition = plan->definition,
-                                               .origin = api_asking_node(api, request),
-                                               .connect = plan->connect,
-                                               .token = api_secret(api, request),
-                                               .limit = limit,
-                                               .shape = shape_answer};
+        const struct query_failover_options wish = {.definition = plan->definition,
+                                                    .origin = api_asking_node(api, request),
+                                                    .connect = plan->connect,
+                                                    .token = api_secret(api, request),
+                                                    .limit = limit,
+                                                    .shape = shape_answer};
         struct failover *failover = calloc(1, sizeof(*failover));
 
         if (failover == NULL)
@@ -177,7 +177,7 @@ static bool fail_over(struct api *api, struct http_request *request, const struc
         failover->request = request;
         failover->translate =
             api->agent->config->translate_wan_addresses && http_request_origin(request) == NULL;
-        failover->query = remote_query_start(api->agent, &wish, on_done, failover);
+        failover->query = query_failover_start(api->agent, &wish, on_done, failover);
         if (failover->query == NULL) {
                 free(failover);
                 return false;

@@ -154,7 +154,7 @@ static void saved(uv_work_t *work, int status)
         if (saving->result < 0) {
                 http_reply_text(request, 500, "failed to %s snapshot file: %s",
                                 saving->file.fd < 0 ? "create" : "write",
-                                saving->result == -ENOMEM ? late_archive_error()
+                                saving->result == -ENOMEM ? dlopen_archive_error()
                                                           : strerror(-saving->result));
                 end_saving(saving);
                 return;

@@ -7,19 +7,19 @@
 
 // Answers that are printed as JSON without becoming records first.
 
-void upstream_refuse(struct upstream_reply *reply, struct json_writer *take_json)
+void via_consul_refuse(struct via_consul_reply *reply, struct json_writer *take_json)
 {
         if (take_json != NULL)
                 json_writer_fini(take_json);
         http_reply_text(reply->request, 500, "the server's answer cannot be read");
 }
 
-struct pack_slice upstream_member(struct upstream_reply *reply, const char *name)
+struct pack_slice via_consul_member(struct via_consul_reply *reply, const char *name)
 {
         return wire_member(reply->body, name);
 }
 
-const char *upstream_text(struct arena *arena, struct pack_slice map, const char *name)
+const char *via_consul_text(struct arena *arena, struct pack_slice map, const char *name)
 {
         struct msgpack_reader r = wire_reader_of(wire_member(map, name));
         const char *text;
@@ -38,7 +38,7 @@ static int write_json(struct json_writer *w, const json_t *value)
         return 0;
 }
 
-int upstream_write_value(struct json_writer *w, struct pack_slice value)
+int via_consul_write_value(struct json_writer *w, struct pack_slice value)
 {
         struct msgpack_reader r = pack_reader_of(value);
         json_t *json = NULL;
@@ -50,15 +50,15 @@ int upstream_write_value(struct json_writer *w, struct pack_slice value)
         return ret;
 }
 
-static void print(struct upstream_reply *reply, struct pack_slice value, const char *otherwise)
+static void print(struct via_consul_reply *reply, struct pack_slice value, const char *otherwise)
 {
         struct json_writer w;
 
         json_writer_init(&w, http_request_pretty(reply->request));
         if (value.length == 0)
                 json_writer_raw(&w, otherwise, strlen(otherwise));
-        else if (upstream_write_value(&w, value) < 0) {
-                upstream_refuse(reply, &w);
+        else if (via_consul_write_value(&w, value) < 0) {
+                via_consul_refuse(reply, &w);
                 return;
         }
         http_reply_json(reply->request, 200, &w);
@@ -71,19 +71,19 @@ static struct pack_slice nil_as_nothing(struct pack_slice value)
         return pack_peek(&r) == PACK_IS_NIL ? (struct pack_slice){NULL, 0} : value;
 }
 
-void upstream_print_value(struct upstream_reply *reply)
+void via_consul_print_value(struct via_consul_reply *reply)
 {
         print(reply, reply->body, "null");
 }
 
-void upstream_print_list(struct upstream_reply *reply)
+void via_consul_print_list(struct via_consul_reply *reply)
 {
         print(reply, nil_as_nothing(reply->body), "[]");
 }
 
-void upstream_print_services(struct upstream_reply *reply)
+void via_consul_print_services(struct via_consul_reply *reply)
 {
-        struct pack_slice services = upstream_member(reply, "Services");
+        struct pack_slice services = via_consul_member(reply, "Services");
         struct msgpack_reader r = pack_reader_of(services);
         struct json_writer w;
         uint32_t count = 0;
@@ -91,7 +91,7 @@ void upstream_print_services(struct upstream_reply *reply)
         json_writer_init(&w, http_request_pretty(reply->request));
         json_writer_begin_object(&w);
         if (services.length > 0 && pack_get_map(&r, &count) < 0) {
-                upstream_refuse(reply, &w);
+                via_consul_refuse(reply, &w);
                 return;
         }
         for (; count > 0; count--) {
@@ -100,7 +100,7 @@ void upstream_print_services(struct upstream_reply *reply)
 
                 if (wire_get_text(&r, &reply->arena, &name) < 0 ||
                     wire_get_texts(&r, &reply->arena, &tags) < 0) {
-                        upstream_refuse(reply, &w);
+                        via_consul_refuse(reply, &w);
                         return;
                 }
                 api_put_list(&w, name, &tags);
@@ -109,26 +109,26 @@ void upstream_print_services(struct upstream_reply *reply)
         http_reply_json(reply->request, 200, &w);
 }
 
-void upstream_print_keys(struct upstream_reply *reply)
+void via_consul_print_keys(struct via_consul_reply *reply)
 {
-        struct pack_slice keys = upstream_member(reply, "Keys");
+        struct pack_slice keys = via_consul_member(reply, "Keys");
         struct msgpack_reader r = pack_reader_of(keys);
         uint32_t count = 0;
 
         if (keys.length > 0 && pack_get_array(&r, &count) < 0)
-                upstream_refuse(reply, NULL);
+                via_consul_refuse(reply, NULL);
         else if (count == 0 && reply->name[0] != '\0')
                 http_reply_empty(reply->request, 404);
         else
                 print(reply, keys, "[]");
 }
 
-void upstream_print_queries(struct upstream_reply *reply)
+void via_consul_print_queries(struct via_consul_reply *reply)
 {
-        print(reply, upstream_member(reply, "Queries"), "[]");
+        print(reply, via_consul_member(reply, "Queries"), "[]");
 }
 
-void upstream_print_autopilot(struct upstream_reply *reply)
+void via_consul_print_autopilot(struct via_consul_reply *reply)
 {
         static const char *const durations[] = {"LastContactThreshold", "ServerStabilizationTime"};
         struct msgpack_reader r = pack_reader_of(reply->body);
@@ -138,7 +138,7 @@ void upstream_print_autopilot(struct upstream_reply *reply)
 
         json_writer_init(&w, http_request_pretty(reply->request));
         if (wire_get_json(&r, &settings) < 0 || !json_is_object(settings)) {
-                upstream_refuse(reply, &w);
+                via_consul_refuse(reply, &w);
                 json_decref(settings);
                 return;
         }

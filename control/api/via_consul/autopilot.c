@@ -60,7 +60,7 @@ static void put_value(struct json_writer *w, const char *name, enum form form,
                 json_writer_put_string(w, name, text);
         } else {
                 json_writer_key(w, name);
-                if (value.length == 0 || upstream_write_value(w, value) < 0)
+                if (value.length == 0 || via_consul_write_value(w, value) < 0)
                         json_writer_null(w);
         }
 }
@@ -82,7 +82,8 @@ static void put_columns(struct json_writer *w, struct pack_slice server,
 }
 
 // returns  a reader of the servers.
-static struct msgpack_reader begin_report(const struct upstream_reply *reply, struct json_writer *w)
+static struct msgpack_reader begin_report(const struct via_consul_reply *reply,
+                                          struct json_writer *w)
 {
         json_writer_init(w, http_request_pretty(reply->request));
         json_writer_begin_object(w);
@@ -92,7 +93,7 @@ static struct msgpack_reader begin_report(const struct upstream_reply *reply, st
         return wire_reader_of(wire_member(reply->body, "Servers"));
 }
 
-void upstream_print_server_health(struct upstream_reply *reply)
+void via_consul_print_server_health(struct via_consul_reply *reply)
 {
         struct json_writer w;
         struct msgpack_reader r = begin_report(reply, &w);
@@ -112,7 +113,7 @@ void upstream_print_server_health(struct upstream_reply *reply)
                         wire_is_true(wire_member(reply->body, "Healthy")) ? 200 : 429, &w);
 }
 
-void upstream_print_autopilot_state(struct upstream_reply *reply)
+void via_consul_print_autopilot_state(struct via_consul_reply *reply)
 {
         struct json_writer w;
         struct msgpack_reader r = begin_report(reply, &w);

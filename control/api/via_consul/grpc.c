@@ -127,7 +127,7 @@ static void reply(uv_timer_t *timer)
 
         http_request_on_cancel(request, NULL, NULL);
         if (call->index > 0)
-                upstream_reply_meta(
+                via_consul_reply_meta(
                     request, &(struct consul_meta){.index = call->index, .known_leader = true});
         if (*call->error.text != '\0')
                 api_reply_refusal(request, call->error.text);
@@ -191,7 +191,7 @@ static void start(const struct api *api, struct http_request *request,
         if (timeout_ms > 0)
                 uv_timer_start(&call->timer, reply, timeout_ms, 0);
         http_request_on_cancel(request, release, call);
-        remote_tell_consul_servers(api->agent, "", choose_server, address);
+        rpc_client_tell_consul_servers(api->agent, "", choose_server, address);
         call->link = stream_link_open(&api->agent->loop, api->agent->tls, address);
         if (call->link == NULL ||
             grpc_stream_open_with(stream_link_client(call->link), method->path, message, metadata,
@@ -221,7 +221,7 @@ static void ask(struct api *api, struct http_request *request, const struct unar
         byte_buffer_fini(&message);
 }
 
-bool upstream_grpc(struct api *api, struct http_request *request)
+bool via_consul_grpc(struct api *api, struct http_request *request)
 {
         // The messages name no datacenter: the call would act on the wrong one.
         if (strcasecmp(api_datacenter(api, request), api->agent->config->datacenter) != 0)

@@ -9,7 +9,7 @@
 
 // Answers with rows of the catalog become records, and are printed as an agent's own.
 
-static void reply_rows(struct upstream_reply *reply, struct json_writer *take_json)
+static void reply_rows(struct via_consul_reply *reply, struct json_writer *take_json)
 {
         json_t *value = NULL;
 
@@ -24,8 +24,8 @@ static void reply_rows(struct upstream_reply *reply, struct json_writer *take_js
         api_reply_value(reply->request, value);
 }
 
-int upstream_write_each(struct upstream_reply *reply, struct pack_slice list, upstream_item_fn item,
-                        struct json_writer *w)
+int via_consul_write_each(struct via_consul_reply *reply, struct pack_slice list,
+                          via_consul_item_fn item, struct json_writer *w)
 {
         struct msgpack_reader r = pack_reader_of(list);
         uint32_t count = 0;
@@ -42,29 +42,29 @@ int upstream_write_each(struct upstream_reply *reply, struct pack_slice list, up
         return 0;
 }
 
-static int write_items(struct upstream_reply *reply, struct pack_slice list, upstream_item_fn item,
-                       struct json_writer *w)
+static int write_items(struct via_consul_reply *reply, struct pack_slice list,
+                       via_consul_item_fn item, struct json_writer *w)
 {
         json_writer_begin_array(w);
-        if (upstream_write_each(reply, list, item, w) < 0)
+        if (via_consul_write_each(reply, list, item, w) < 0)
                 return -EBADMSG;
         json_writer_end_array(w);
         return 0;
 }
 
-void upstream_print_items(struct upstream_reply *reply, struct pack_slice list,
-                          upstream_item_fn item)
+void via_consul_print_items(struct via_consul_reply *reply, struct pack_slice list,
+                            via_consul_item_fn item)
 {
         struct json_writer w;
 
         json_writer_init(&w, http_request_pretty(reply->request));
         if (write_items(reply, list, item, &w) < 0)
-                upstream_refuse(reply, &w);
+                via_consul_refuse(reply, &w);
         else
                 reply_rows(reply, &w);
 }
 
-bool upstream_is_empty(struct pack_slice list)
+bool via_consul_is_empty(struct pack_slice list)
 {
         struct msgpack_reader r = pack_reader_of(list);
         uint32_t count;
@@ -73,7 +73,7 @@ bool upstream_is_empty(struct pack_slice list)
 }
 
 // Records have no place for the name of a peer.
-static void write_imported(const struct upstream_reply *reply, struct json_writer *w,
+static void write_imported(const struct via_consul_reply *reply, struct json_writer *w,
                            api_item_fn write, const struct record *record)
 {
         struct json_writer local;
@@ -94,7 +94,7 @@ static void write_imported(const struct upstream_reply *reply, struct json_write
         json_writer_fini(&local);
 }
 
-static int write_record(struct upstream_reply *reply, struct json_writer *w, api_item_fn write,
+static int write_record(struct via_consul_reply *reply, struct json_writer *w, api_item_fn write,
                         const struct record *take_record)
 {
         if (take_record == NULL)
@@ -114,37 +114,38 @@ static const struct record *head_of(const void *record)
 
 // --- Nodes, services and checks.
 
-static int write_node(struct upstream_reply *reply, struct msgpack_reader *r, struct json_writer *w)
+static int write_node(struct via_consul_reply *reply, struct msgpack_reader *r,
+                      struct json_writer *w)
 {
         return write_record(reply, w, api_write_node,
                             head_of(consul_get_node_record(r, &reply->arena)));
 }
 
-static int write_check(struct upstream_reply *reply, struct msgpack_reader *r,
+static int write_check(struct via_consul_reply *reply, struct msgpack_reader *r,
                        struct json_writer *w)
 {
         return write_record(reply, w, api_write_check,
                             head_of(consul_get_check_record(r, &reply->arena)));
 }
 
-static int write_service(struct upstream_reply *reply, struct msgpack_reader *r,
+static int write_service(struct via_consul_reply *reply, struct msgpack_reader *r,
                          struct json_writer *w)
 {
         return write_record(reply, w, api_write_service,
                             head_of(consul_get_service_record(r, "", &reply->arena)));
 }
 
-void upstream_print_nodes(struct upstream_reply *reply)
+void via_consul_print_nodes(struct via_consul_reply *reply)
 {
-        upstream_print_items(reply, upstream_member(reply, "Nodes"), write_node);
+        via_consul_print_items(reply, via_consul_member(reply, "Nodes"), write_node);
 }
 
-void upstream_print_checks(struct upstream_reply *reply)
+void via_consul_print_checks(struct via_consul_reply *reply)
 {
-        upstream_print_items(reply, upstream_member(reply, "HealthChecks"), write_check);
+        via_consul_print_items(reply, via_consul_member(reply, "HealthChecks"), write_check);
 }
 
-static int write_service_node(struct upstream_reply *reply, struct msgpack_reader *r,
+static int write_service_node(struct via_consul_reply *reply, struct msgpack_reader *r,
                               struct json_writer *w)
 {
         struct service_record *service;
@@ -159,16 +160,16 @@ static int write_service_node(struct upstream_reply *reply, struct msgpack_reade
         return 0;
 }
 
-void upstream_print_service_nodes(struct upstream_reply *reply)
+void via_consul_print_service_nodes(struct via_consul_reply *reply)
 {
-        upstream_print_items(reply, upstream_member(reply, "ServiceNodes"), write_service_node);
+        via_consul_print_items(reply, via_consul_member(reply, "ServiceNodes"), write_service_node);
 }
 
 struct packed_instance {
         struct pack_slice node, service, checks;
 };
 
-static int get_instance(struct upstream_reply *reply, struct msgpack_reader *r,
+static int get_instance(struct via_consul_reply *reply, struct msgpack_reader *r,
                         struct packed_instance *out)
 {
         static const struct wire_field fields[] = {
@@ -184,7 +185,7 @@ static int get_instance(struct upstream_reply *reply, struct msgpack_reader *r,
         return 0;
 }
 
-static bool is_passing(struct upstream_reply *reply, struct pack_slice checks)
+static bool is_passing(struct via_consul_reply *reply, struct pack_slice checks)
 {
         struct msgpack_reader r = pack_reader_of(checks);
         struct catalog_check check;
@@ -202,7 +203,7 @@ static bool is_passing(struct upstream_reply *reply, struct pack_slice checks)
         return true;
 }
 
-static int write_instance(struct upstream_reply *reply, struct msgpack_reader *r,
+static int write_instance(struct via_consul_reply *reply, struct msgpack_reader *r,
                           struct json_writer *w)
 {
         struct packed_instance packed;
@@ -228,9 +229,9 @@ static int write_instance(struct upstream_reply *reply, struct msgpack_reader *r
         return 0;
 }
 
-void upstream_print_instances(struct upstream_reply *reply)
+void via_consul_print_instances(struct via_consul_reply *reply)
 {
-        upstream_print_items(reply, upstream_member(reply, "Nodes"), write_instance);
+        via_consul_print_items(reply, via_consul_member(reply, "Nodes"), write_instance);
 }
 
 // --- The services of a node.
@@ -247,13 +248,13 @@ static bool is_nil(struct pack_slice value)
 }
 
 // returns  1, 0 when there is no such node, or -EBADMSG.
-static int get_node_services(struct upstream_reply *reply, struct packed_node_services *out)
+static int get_node_services(struct via_consul_reply *reply, struct packed_node_services *out)
 {
         static const struct wire_field fields[] = {
             WIRE_FIELD(struct packed_node_services, node, "Node", WIRE_VALUE),
             WIRE_FIELD(struct packed_node_services, services, "Services", WIRE_VALUE),
         };
-        struct pack_slice value = upstream_member(reply, "NodeServices");
+        struct pack_slice value = via_consul_member(reply, "NodeServices");
         struct msgpack_reader r = pack_reader_of(value);
 
         *out = (struct packed_node_services){{NULL, 0}, {NULL, 0}};
@@ -264,7 +265,7 @@ static int get_node_services(struct upstream_reply *reply, struct packed_node_se
         return is_nil(out->node) ? 0 : 1;
 }
 
-static int write_service_map(struct upstream_reply *reply, struct pack_slice services,
+static int write_service_map(struct via_consul_reply *reply, struct pack_slice services,
                              struct json_writer *w)
 {
         struct msgpack_reader r = pack_reader_of(services);
@@ -286,7 +287,7 @@ static int write_service_map(struct upstream_reply *reply, struct pack_slice ser
         return 0;
 }
 
-static int write_node_of(struct upstream_reply *reply, struct pack_slice value,
+static int write_node_of(struct via_consul_reply *reply, struct pack_slice value,
                          struct json_writer *w)
 {
         struct msgpack_reader r = pack_reader_of(value);
@@ -295,7 +296,7 @@ static int write_node_of(struct upstream_reply *reply, struct pack_slice value,
         return write_node(reply, &r, w);
 }
 
-void upstream_print_node(struct upstream_reply *reply)
+void via_consul_print_node(struct via_consul_reply *reply)
 {
         struct packed_node_services packed;
         struct json_writer w;
@@ -313,12 +314,12 @@ void upstream_print_node(struct upstream_reply *reply)
                 json_writer_end_object(&w);
         }
         if (ret < 0)
-                upstream_refuse(reply, &w);
+                via_consul_refuse(reply, &w);
         else
                 reply_rows(reply, &w);
 }
 
-void upstream_print_node_services(struct upstream_reply *reply)
+void via_consul_print_node_services(struct via_consul_reply *reply)
 {
         struct packed_node_services packed;
         struct json_writer w;
@@ -341,13 +342,13 @@ void upstream_print_node_services(struct upstream_reply *reply)
         }
         json_writer_end_object(&w);
         if (ret < 0)
-                upstream_refuse(reply, &w);
+                via_consul_refuse(reply, &w);
         else
                 reply_rows(reply, &w);
 }
 
-int upstream_write_node_parts(struct upstream_reply *reply, struct pack_slice dump,
-                              struct json_writer *w)
+int via_consul_write_node_parts(struct via_consul_reply *reply, struct pack_slice dump,
+                                struct json_writer *w)
 {
         json_writer_key(w, "Services");
         if (write_items(reply, wire_member(dump, "Services"), write_service, w) < 0)
@@ -358,28 +359,28 @@ int upstream_write_node_parts(struct upstream_reply *reply, struct pack_slice du
 
 // --- The result of a prepared query.
 
-static void put_text(struct upstream_reply *reply, struct json_writer *w, const char *name)
+static void put_text(struct via_consul_reply *reply, struct json_writer *w, const char *name)
 {
-        json_writer_put_string(w, name, upstream_text(&reply->arena, reply->body, name));
+        json_writer_put_string(w, name, via_consul_text(&reply->arena, reply->body, name));
 }
 
-static int put_value(struct upstream_reply *reply, struct json_writer *w, const char *name)
+static int put_value(struct via_consul_reply *reply, struct json_writer *w, const char *name)
 {
-        struct pack_slice value = upstream_member(reply, name);
+        struct pack_slice value = via_consul_member(reply, name);
 
         json_writer_key(w, name);
         if (value.length > 0)
-                return upstream_write_value(w, value);
+                return via_consul_write_value(w, value);
         json_writer_null(w);
         return 0;
 }
 
-static int write_executed(struct upstream_reply *reply, struct json_writer *w)
+static int write_executed(struct via_consul_reply *reply, struct json_writer *w)
 {
         json_writer_begin_object(w);
         put_text(reply, w, "Service");
         json_writer_key(w, "Nodes");
-        if (write_items(reply, upstream_member(reply, "Nodes"), write_instance, w) < 0 ||
+        if (write_items(reply, via_consul_member(reply, "Nodes"), write_instance, w) < 0 ||
             put_value(reply, w, "DNS") < 0)
                 return -EBADMSG;
         put_text(reply, w, "Datacenter");
@@ -397,21 +398,21 @@ static int write_executed(struct upstream_reply *reply, struct json_writer *w)
         return 0;
 }
 
-void upstream_print_executed(struct upstream_reply *reply)
+void via_consul_print_executed(struct via_consul_reply *reply)
 {
         struct json_writer w;
 
         json_writer_init(&w, http_request_pretty(reply->request));
         if (write_executed(reply, &w) < 0)
-                upstream_refuse(reply, &w);
+                via_consul_refuse(reply, &w);
         else
                 reply_rows(reply, &w);
 }
 
-json_t *api_shape_executed(struct api *api, struct http_request *request, struct pack_slice body)
+json_t *api_render_executed(struct api *api, struct http_request *request, struct pack_slice body)
 {
         struct consul_meta meta;
-        struct upstream_reply reply = {
+        struct via_consul_reply reply = {
             .api = api, .request = request, .body = body, .peer = "", .meta = &meta};
         struct json_writer w;
         json_t *answer = NULL;

@@ -105,7 +105,7 @@ static void on_ended(struct transfer *transfer, int how)
         } else if (*error != '\0') {
                 api_reply_refusal(take_request(transfer), error);
         } else {
-                upstream_reply_meta(transfer->request, &meta);
+                via_consul_reply_meta(transfer->request, &meta);
                 reply_archive(take_request(transfer), &transfer->in, (size_t)(r.end - r.at));
         }
         arena_fini(&arena);
@@ -190,7 +190,7 @@ static void choose_server(void *arg, const char *address)
         snprintf(transfer->address, sizeof(transfer->address), "%s", address);
 }
 
-void upstream_snapshot(const struct api *api, struct http_request *request)
+void via_consul_snapshot(const struct api *api, struct http_request *request)
 {
         struct agent *agent = api->agent;
         const struct dial_security security = {
@@ -219,7 +219,7 @@ void upstream_snapshot(const struct api *api, struct http_request *request)
         http_request_on_cancel(request, end_transfer, transfer);
         put_request(api, request, &transfer->out);
         byte_buffer_append(&transfer->out, archive, len);
-        remote_tell_consul_servers(agent, security.datacenter, choose_server, transfer);
+        rpc_client_tell_consul_servers(agent, security.datacenter, choose_server, transfer);
         transfer->dial =
             dial_start_secure(&agent->loop, transfer->address, &security, on_connected, transfer);
         if (transfer->dial == NULL)

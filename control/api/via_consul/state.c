@@ -5,7 +5,7 @@
 #include "control/api/via_consul/via_consul_internal.h"
 #include "control/wire/consul_codec/records.h"
 
-static int write_kv(struct upstream_reply *reply, struct msgpack_reader *r, struct json_writer *w)
+static int write_kv(struct via_consul_reply *reply, struct msgpack_reader *r, struct json_writer *w)
 {
         struct kv_record *record = consul_get_kv_record(r, &reply->arena);
 
@@ -16,7 +16,7 @@ static int write_kv(struct upstream_reply *reply, struct msgpack_reader *r, stru
         return 0;
 }
 
-static void reply_raw(struct upstream_reply *reply, struct pack_slice list)
+static void reply_raw(struct via_consul_reply *reply, struct pack_slice list)
 {
         struct msgpack_reader r = pack_reader_of(list);
         struct kv_record *record;
@@ -24,28 +24,28 @@ static void reply_raw(struct upstream_reply *reply, struct pack_slice list)
 
         record = pack_get_array(&r, &count) == 0 ? consul_get_kv_record(&r, &reply->arena) : NULL;
         if (record == NULL) {
-                upstream_refuse(reply, NULL);
+                via_consul_refuse(reply, NULL);
                 return;
         }
         api_reply_raw_kv(reply->request, record);
         record_release(&record->head);
 }
 
-void upstream_print_key(struct upstream_reply *reply)
+void via_consul_print_key(struct via_consul_reply *reply)
 {
-        struct pack_slice list = upstream_member(reply, "Entries");
+        struct pack_slice list = via_consul_member(reply, "Entries");
         bool is_raw = http_request_param(reply->request, "raw") != NULL &&
                       http_request_param(reply->request, "recurse") == NULL;
 
-        if (upstream_is_empty(list))
+        if (via_consul_is_empty(list))
                 http_reply_empty(reply->request, 404);
         else if (is_raw)
                 reply_raw(reply, list);
         else
-                upstream_print_items(reply, list, write_kv);
+                via_consul_print_items(reply, list, write_kv);
 }
 
-static int write_session(struct upstream_reply *reply, struct msgpack_reader *r,
+static int write_session(struct via_consul_reply *reply, struct msgpack_reader *r,
                          struct json_writer *w)
 {
         struct session_record *record = consul_get_session_record(r, &reply->arena);
@@ -57,19 +57,19 @@ static int write_session(struct upstream_reply *reply, struct msgpack_reader *r,
         return 0;
 }
 
-void upstream_print_sessions(struct upstream_reply *reply)
+void via_consul_print_sessions(struct via_consul_reply *reply)
 {
-        upstream_print_items(reply, upstream_member(reply, "Sessions"), write_session);
+        via_consul_print_items(reply, via_consul_member(reply, "Sessions"), write_session);
 }
 
-void upstream_print_renewed(struct upstream_reply *reply)
+void via_consul_print_renewed(struct via_consul_reply *reply)
 {
-        struct pack_slice list = upstream_member(reply, "Sessions");
+        struct pack_slice list = via_consul_member(reply, "Sessions");
 
-        if (upstream_is_empty(list))
+        if (via_consul_is_empty(list))
                 http_reply_text(reply->request, 404, "Session id '%.60s' not found", reply->name);
         else
-                upstream_print_items(reply, list, write_session);
+                via_consul_print_items(reply, list, write_session);
 }
 
 struct packed_coordinate {
@@ -77,7 +77,7 @@ struct packed_coordinate {
         struct pack_slice at;
 };
 
-static int write_coordinate(struct upstream_reply *reply, struct msgpack_reader *r,
+static int write_coordinate(struct via_consul_reply *reply, struct msgpack_reader *r,
                             struct json_writer *w)
 {
         static const struct wire_field fields[] = {
@@ -99,17 +99,17 @@ static int write_coordinate(struct upstream_reply *reply, struct msgpack_reader 
         return 0;
 }
 
-void upstream_print_coordinates(struct upstream_reply *reply)
+void via_consul_print_coordinates(struct via_consul_reply *reply)
 {
-        upstream_print_items(reply, upstream_member(reply, "Coordinates"), write_coordinate);
+        via_consul_print_items(reply, via_consul_member(reply, "Coordinates"), write_coordinate);
 }
 
-void upstream_print_coordinate(struct upstream_reply *reply)
+void via_consul_print_coordinate(struct via_consul_reply *reply)
 {
-        struct pack_slice list = upstream_member(reply, "Coordinates");
+        struct pack_slice list = via_consul_member(reply, "Coordinates");
 
-        if (upstream_is_empty(list))
+        if (via_consul_is_empty(list))
                 http_reply_empty(reply->request, 404);
         else
-                upstream_print_items(reply, list, write_coordinate);
+                via_consul_print_items(reply, list, write_coordinate);
 }

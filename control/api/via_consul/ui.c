@@ -8,19 +8,20 @@
 #include "control/state/store/store_write.h"
 #include "control/wire/consul_codec/records.h"
 
-static void finish(struct upstream_reply *reply, struct json_writer *take_json, int ret)
+static void finish(struct via_consul_reply *reply, struct json_writer *take_json, int ret)
 {
         if (ret < 0)
-                upstream_refuse(reply, take_json);
+                via_consul_refuse(reply, take_json);
         else
                 http_reply_json(reply->request, 200, take_json);
 }
 
 // --- Nodes.
 
-static int write_node(struct upstream_reply *reply, struct msgpack_reader *r, struct json_writer *w)
+static int write_node(struct via_consul_reply *reply, struct msgpack_reader *r,
+                      struct json_writer *w)
 {
-        struct upstream_reply parts = {.api = reply->api, .request = reply->request};
+        struct via_consul_reply parts = {.api = reply->api, .request = reply->request};
         struct msgpack_reader again = *r;
         struct catalog_node node;
         struct pack_slice dump;
@@ -29,7 +30,7 @@ static int write_node(struct upstream_reply *reply, struct msgpack_reader *r, st
         if (wire_next_value(r, &dump) < 0 ||
             consul_get_node(&again, &reply->arena, &node, NULL) < 0)
                 return -EBADMSG;
-        parts.peer = upstream_text(&reply->arena, dump, "PeerName");
+        parts.peer = via_consul_text(&reply->arena, dump, "PeerName");
         json_writer_begin_object(w);
         json_writer_put_string(w, "ID", node.id);
         json_writer_put_string(w, "Node", node.name);
@@ -38,30 +39,30 @@ static int write_node(struct upstream_reply *reply, struct msgpack_reader *r, st
         json_writer_put_string(w, "Address", node.address);
         api_put_map(w, "TaggedAddresses", &node.tagged_addresses, true);
         api_put_map(w, "Meta", &node.meta, true);
-        ret = upstream_write_node_parts(&parts, dump, w);
+        ret = via_consul_write_node_parts(&parts, dump, w);
         json_writer_end_object(w);
         arena_fini(&parts.arena);
         return ret;
 }
 
-void upstream_print_ui_nodes(struct upstream_reply *reply)
+void via_consul_print_ui_nodes(struct via_consul_reply *reply)
 {
         struct json_writer w;
         int ret;
 
         json_writer_init(&w, http_request_pretty(reply->request));
         json_writer_begin_array(&w);
-        ret = upstream_write_each(reply, upstream_member(reply, "Dump"), write_node, &w);
+        ret = via_consul_write_each(reply, via_consul_member(reply, "Dump"), write_node, &w);
         if (ret == 0)
-                ret = upstream_write_each(reply, upstream_member(reply, "ImportedDump"), write_node,
-                                          &w);
+                ret = via_consul_write_each(reply, via_consul_member(reply, "ImportedDump"),
+                                            write_node, &w);
         json_writer_end_array(&w);
         finish(reply, &w, ret);
 }
 
-void upstream_print_ui_node(struct upstream_reply *reply)
+void via_consul_print_ui_node(struct via_consul_reply *reply)
 {
-        struct msgpack_reader r = wire_reader_of(upstream_member(reply, "Dump"));
+        struct msgpack_reader r = wire_reader_of(via_consul_member(reply, "Dump"));
         struct json_writer w;
         uint32_t count;
 
@@ -90,8 +91,8 @@ static int load_instance(struct store *store, struct pack_slice instance, struct
 
         r = wire_reader_of(wire_member(instance, "Service"));
         if (ret == 0)
-                ret = load(store, consul_get_service_record(&r, upstream_text(arena, node, "Node"),
-                                                            arena));
+                ret = load(store, consul_get_service_record(
+                                      &r, via_consul_text(arena, node, "Node"), arena));
         r = wire_reader_of(wire_member(instance, "Checks"));
         if (ret == 0)
                 ret = pack_get_array(&r, &count);
@@ -106,7 +107,7 @@ static const char *peek_peer(struct msgpack_reader r, struct arena *arena)
         struct pack_slice instance;
 
         return wire_next_value(&r, &instance) == 0
-                   ? upstream_text(arena, wire_member(instance, "Node"), "PeerName")
+                   ? via_consul_text(arena, wire_member(instance, "Node"), "PeerName")
                    : "";
 }
 
@@ -129,7 +130,7 @@ static int load_peer(struct store *store, struct msgpack_reader *r, const char *
         return ret;
 }
 
-static int write_summaries(struct upstream_reply *reply, struct pack_slice instances,
+static int write_summaries(struct via_consul_reply *reply, struct pack_slice instances,
                            const json_t *edges, struct json_writer *w)
 {
         struct msgpack_reader r = wire_reader_of(instances);
@@ -147,16 +148,16 @@ static int write_summaries(struct upstream_reply *reply, struct pack_slice insta
         return ret;
 }
 
-void upstream_print_ui_services(struct upstream_reply *reply)
+void via_consul_print_ui_services(struct via_consul_reply *reply)
 {
         struct json_writer w;
         int ret;
 
         json_writer_init(&w, http_request_pretty(reply->request));
         json_writer_begin_array(&w);
-        ret = write_summaries(reply, upstream_member(reply, "Nodes"), NULL, &w);
+        ret = write_summaries(reply, via_consul_member(reply, "Nodes"), NULL, &w);
         if (ret == 0)
-                ret = write_summaries(reply, upstream_member(reply, "ImportedNodes"), NULL, &w);
+                ret = write_summaries(reply, via_consul_member(reply, "ImportedNodes"), NULL, &w);
         json_writer_end_array(&w);
         finish(reply, &w, ret);
 }
@@ -171,7 +172,7 @@ static json_t *json_member(struct pack_slice map, const char *name)
         return wire_get_json(&r, &value) == 0 ? value : NULL;
 }
 
-static int write_side(struct upstream_reply *reply, struct pack_slice topology,
+static int write_side(struct via_consul_reply *reply, struct pack_slice topology,
                       const struct ui_side *side, struct json_writer *w)
 {
         json_t *sources = json_member(topology, side->sources), *source;
@@ -195,22 +196,22 @@ static int write_side(struct upstream_reply *reply, struct pack_slice topology,
         return ret;
 }
 
-void upstream_print_ui_topology(struct upstream_reply *reply)
+void via_consul_print_ui_topology(struct via_consul_reply *reply)
 {
-        const struct pack_slice topology = upstream_member(reply, "ServiceTopology");
+        const struct pack_slice topology = via_consul_member(reply, "ServiceTopology");
         struct json_writer w;
         int ret = 0;
 
         json_writer_init(&w, http_request_pretty(reply->request));
         json_writer_begin_object(&w);
         json_writer_put_string(&w, "Protocol",
-                               upstream_text(&reply->arena, topology, "MetricsProtocol"));
+                               via_consul_text(&reply->arena, topology, "MetricsProtocol"));
         json_writer_put_bool(&w, "TransparentProxy",
                              wire_is_true(wire_member(topology, "TransparentProxy")));
         for (size_t i = 0; i < UI_SIDE_COUNT && ret == 0; i++)
                 ret = write_side(reply, topology, &ui_sides[i], &w);
         json_writer_put_bool(&w, "FilteredByACLs",
-                             wire_is_true(upstream_member(reply, "FilteredByACLs")));
+                             wire_is_true(via_consul_member(reply, "FilteredByACLs")));
         json_writer_end_object(&w);
         finish(reply, &w, ret);
 }

@@ -21,8 +21,8 @@
 struct asking {
         struct api *api;
         struct http_request *request;
-        const struct upstream_read *read;
-        struct upstream_call *call;
+        const struct via_consul_read *read;
+        struct consul_client_call *call;
         struct arena arena; // of the query's texts
         struct consul_query query;
         const char *name;
@@ -39,7 +39,7 @@ static void on_cancel(void *arg)
 {
         struct asking *asking = arg;
 
-        upstream_cancel(asking->call);
+        consul_client_cancel(asking->call);
         free_asking(asking);
 }
 
@@ -82,12 +82,12 @@ static const char *param_of(struct asking *asking, const char *key)
 
 static void set_name(struct asking *asking)
 {
-        const struct upstream_read *read = asking->read;
+        const struct via_consul_read *read = asking->read;
         const char *rest = http_request_rest(asking->request);
         size_t len = strlen(rest) - (read->ending != NULL ? strlen(read->ending) : 0);
 
         asking->name = arena_text(&asking->arena, rest, len);
-        if (read->name_offset != UPSTREAM_NO_NAME)
+        if (read->name_offset != VIA_CONSUL_NO_NAME)
                 memcpy((uint8_t *)&asking->query + read->name_offset, &asking->name,
                        sizeof(asking->name));
 }
@@ -135,7 +135,7 @@ static void fill_query(struct asking *asking)
 
 // --- The answer.
 
-void upstream_reply_meta(struct http_request *request, const struct consul_meta *meta)
+void via_consul_reply_meta(struct http_request *request, const struct consul_meta *meta)
 {
         http_reply_header_uint(request, "X-Consul-Index", meta->index > 0 ? meta->index : 1);
         http_reply_header(request, "X-Consul-KnownLeader", meta->known_leader ? "true" : "false");
@@ -166,20 +166,20 @@ static bool is_too_old(const struct asking *asking, const struct consul_meta *me
 
 static void print(struct asking *asking, struct pack_slice body)
 {
-        struct upstream_reply reply = {.api = asking->api,
-                                       .request = asking->request,
-                                       .body = body,
-                                       .arena = ARENA_INIT,
-                                       .name = asking->name,
-                                       .peer = asking->query.peer};
+        struct via_consul_reply reply = {.api = asking->api,
+                                         .request = asking->request,
+                                         .body = body,
+                                         .arena = ARENA_INIT,
+                                         .name = asking->name,
+                                         .peer = asking->query.peer};
         struct consul_meta meta;
 
         if (!asking->read->plain) {
                 if (consul_meta_get(body, &meta) < 0) {
-                        upstream_refuse(&reply, NULL);
+                        via_consul_refuse(&reply, NULL);
                         return;
                 }
-                upstream_reply_meta(asking->request, &meta);
+                via_consul_reply_meta(asking->request, &meta);
                 reply.meta = &meta;
         }
         asking->read->print(&reply);
@@ -209,21 +209,21 @@ static void on_answered(void *arg, const char *error, struct pack_slice body)
 // returns  false without memory.
 static bool start(struct asking *asking)
 {
-        const struct upstream_question question = {
+        const struct consul_client_question question = {
             .method = asking->read->method,
             .repeatable = true,
             .timeout_ms = api_call_timeout_ms(asking->api, asking->request),
             .done = on_answered,
             .arg = asking};
 
-        asking->call = remote_read(asking->api->agent, &asking->query, &question);
+        asking->call = rpc_client_read(asking->api->agent, &asking->query, &question);
         if (asking->call == NULL)
                 return false;
         http_request_on_cancel(asking->request, on_cancel, asking);
         return true;
 }
 
-static void ask(struct api *api, struct http_request *request, const struct upstream_read *read)
+static void ask(struct api *api, struct http_request *request, const struct via_consul_read *read)
 {
         struct asking *asking = malloc(sizeof(*asking));
         uint64_t min_index, wait_ms;
@@ -253,18 +253,18 @@ static void ask(struct api *api, struct http_request *request, const struct upst
         }
 }
 
-bool api_upstream(struct api *api, struct http_request *request)
+bool api_via_consul(struct api *api, struct http_request *request)
 {
-        const struct upstream_read *read = upstream_find(request);
+        const struct via_consul_read *read = via_consul_find(request);
         http_handler handler = api_route_of(request)->handler;
 
         if (read != NULL)
                 ask(api, request, read);
         else if (handler == api_snapshot_save || handler == api_snapshot_restore)
-                upstream_snapshot(api, request);
+                via_consul_snapshot(api, request);
         else if (api_route_of(request)->rules & COMMANDS)
                 return false;
-        else if (!upstream_grpc(api, request))
+        else if (!via_consul_grpc(api, request))
                 http_reply_text(request, 501, "%s", UNSUPPORTED);
         return true;
 }

@@ -12,7 +12,7 @@
 
 struct order {
         struct http_request *request;
-        struct upstream_call *call;
+        struct consul_client_call *call;
         bool is_terse;             // a denial does not name the missing right
         struct json_writer answer; // empty for a reply without a body
 };
@@ -21,7 +21,7 @@ static void on_cancel(void *arg)
 {
         struct order *order = arg;
 
-        upstream_cancel(order->call);
+        consul_client_cancel(order->call);
         json_writer_fini(&order->answer);
         free(order);
 }
@@ -46,19 +46,19 @@ static void on_done(void *arg, const char *error, struct pack_slice body)
         free(order);
 }
 
-void api_order_consul(const struct api *api, struct http_request *request, const char *method,
-                      json_t *take_args, struct json_writer *take_answer)
+void api_write_via_consul(const struct api *api, struct http_request *request, const char *method,
+                          json_t *take_args, struct json_writer *take_answer)
 {
         struct order *order = memory_get_zeroed(1, sizeof(*order));
-        const struct upstream_question question = {
-            .method = method, .timeout_ms = UPSTREAM_ANSWER_MS, .done = on_done, .arg = order};
+        const struct consul_client_question question = {
+            .method = method, .timeout_ms = CONSUL_CLIENT_ANSWER_MS, .done = on_done, .arg = order};
 
         order->request = request;
         order->is_terse = strcmp(method, "Internal.EventFire") == 0;
         if (take_answer != NULL)
                 order->answer = *take_answer;
-        order->call = remote_call_json(api->agent, api_datacenter(api, request),
-                                       api_secret(api, request), take_args, &question);
+        order->call = rpc_client_call_json(api->agent, api_datacenter(api, request),
+                                           api_secret(api, request), take_args, &question);
         if (order->call != NULL)
                 http_request_on_cancel(request, on_cancel, order);
         else

@@ -4,12 +4,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-struct ordered_index *ordered_index_create(void)
+struct btree *btree_create(void)
 {
-        struct ordered_index *ix = memory_get_zeroed(1, sizeof(*ix));
+        struct btree *ix = memory_get_zeroed(1, sizeof(*ix));
 
         ix->memory_bytes = sizeof(*ix);
-        ix->root = ordered_leaf_get(ix);
+        ix->root = btree_leaf_get(ix);
         return ix;
 }
 
@@ -20,7 +20,7 @@ static void free_inner(struct inner *node)
         free(node);
 }
 
-void ordered_index_destroy(struct ordered_index *ix)
+void btree_destroy(struct btree *ix)
 {
         struct inner *stack[DEPTH_MAX];
         uint32_t next[DEPTH_MAX] = {0};
@@ -29,7 +29,7 @@ void ordered_index_destroy(struct ordered_index *ix)
         if (ix == NULL)
                 return;
         assert(ix->newest == NULL);
-        ordered_index_collect(ix, SIZE_MAX);
+        btree_collect(ix, SIZE_MAX);
         if (ix->depth == 0)
                 free(ix->root);
         else
@@ -51,12 +51,12 @@ void ordered_index_destroy(struct ordered_index *ix)
         free(ix);
 }
 
-size_t ordered_index_count(const struct ordered_index *ix)
+size_t btree_count(const struct btree *ix)
 {
         return ix->count;
 }
 
-size_t ordered_index_memory(const struct ordered_index *ix)
+size_t btree_memory(const struct btree *ix)
 {
         return ix->memory_bytes;
 }
@@ -93,15 +93,15 @@ static uint32_t child_slot(const struct inner *node, const uint8_t *probe, size_
         return low;
 }
 
-uint32_t ordered_leaf_slot(const struct leaf *leaf, const uint8_t *probe, size_t probe_len,
-                           enum bound bound)
+uint32_t btree_leaf_slot(const struct leaf *leaf, const uint8_t *probe, size_t probe_len,
+                         enum bound bound)
 {
         uint32_t low = 0;
         uint32_t high = leaf->count;
 
         while (low < high) {
                 uint32_t mid = (low + high) / 2;
-                const struct ordered_entry *e = &leaf->entries[mid];
+                const struct btree_entry *e = &leaf->entries[mid];
 
                 if (compare(e->key, e->key_len, probe, probe_len, bound) >= 0)
                         high = mid;
@@ -111,8 +111,8 @@ uint32_t ordered_leaf_slot(const struct leaf *leaf, const uint8_t *probe, size_t
         return low;
 }
 
-struct leaf *ordered_index_descend(const struct ordered_index *ix, const uint8_t *probe,
-                                   size_t probe_len, enum bound bound, struct path *path)
+struct leaf *btree_descend(const struct btree *ix, const uint8_t *probe, size_t probe_len,
+                           enum bound bound, struct path *path)
 {
         void *node = ix->root;
 
@@ -137,26 +137,26 @@ static bool holds(const struct leaf *leaf, uint32_t slot, const uint8_t *key, si
                                              key, key_len, BOUND_KEY) == 0;
 }
 
-void *ordered_index_get(const struct ordered_index *ix, const uint8_t *key, size_t key_len)
+void *btree_get(const struct btree *ix, const uint8_t *key, size_t key_len)
 {
-        const struct leaf *leaf = ordered_index_descend(ix, key, key_len, BOUND_KEY, NULL);
-        uint32_t slot = ordered_leaf_slot(leaf, key, key_len, BOUND_KEY);
+        const struct leaf *leaf = btree_descend(ix, key, key_len, BOUND_KEY, NULL);
+        uint32_t slot = btree_leaf_slot(leaf, key, key_len, BOUND_KEY);
 
         return holds(leaf, slot, key, key_len) ? leaf->entries[slot].value : NULL;
 }
 
-static struct leaf *own_leaf(struct ordered_index *ix, struct path *path)
+static struct leaf *own_leaf(struct btree *ix, struct path *path)
 {
-        path->leaf = ordered_leaf_own(ix, path, ix->depth ? path->slots[ix->depth - 1] : 0);
+        path->leaf = btree_leaf_own(ix, path, ix->depth ? path->slots[ix->depth - 1] : 0);
         return path->leaf;
 }
 
-void *ordered_index_set(struct ordered_index *ix, const uint8_t *key, size_t key_len, void *value)
+void *btree_set(struct btree *ix, const uint8_t *key, size_t key_len, void *value)
 {
-        struct ordered_entry entry = {key, value, (uint32_t)key_len};
+        struct btree_entry entry = {key, value, (uint32_t)key_len};
         struct path path;
-        struct leaf *leaf = ordered_index_descend(ix, key, key_len, BOUND_KEY, &path);
-        uint32_t slot = ordered_leaf_slot(leaf, key, key_len, BOUND_KEY);
+        struct leaf *leaf = btree_descend(ix, key, key_len, BOUND_KEY, &path);
+        uint32_t slot = btree_leaf_slot(leaf, key, key_len, BOUND_KEY);
 
         assert(value != NULL && key_len <= UINT32_MAX);
         ix->generation++;
@@ -168,20 +168,20 @@ void *ordered_index_set(struct ordered_index *ix, const uint8_t *key, size_t key
                 return old;
         }
         memmove(&leaf->entries[slot + 1], &leaf->entries[slot],
-                (leaf->count - slot) * sizeof(struct ordered_entry));
+                (leaf->count - slot) * sizeof(struct btree_entry));
         leaf->entries[slot] = entry;
         leaf->count++;
         ix->count++;
         if (leaf->count == LEAF_MAX)
-                ordered_index_split(ix, &path, slot);
+                btree_split(ix, &path, slot);
         return NULL;
 }
 
-void *ordered_index_remove(struct ordered_index *ix, const uint8_t *key, size_t key_len)
+void *btree_remove(struct btree *ix, const uint8_t *key, size_t key_len)
 {
         struct path path;
-        struct leaf *leaf = ordered_index_descend(ix, key, key_len, BOUND_KEY, &path);
-        uint32_t slot = ordered_leaf_slot(leaf, key, key_len, BOUND_KEY);
+        struct leaf *leaf = btree_descend(ix, key, key_len, BOUND_KEY, &path);
+        uint32_t slot = btree_leaf_slot(leaf, key, key_len, BOUND_KEY);
         void *old;
 
         if (!holds(leaf, slot, key, key_len))
@@ -190,11 +190,11 @@ void *ordered_index_remove(struct ordered_index *ix, const uint8_t *key, size_t 
         old = leaf->entries[slot].value;
         leaf->count--;
         memmove(&leaf->entries[slot], &leaf->entries[slot + 1],
-                (leaf->count - slot) * sizeof(struct ordered_entry));
+                (leaf->count - slot) * sizeof(struct btree_entry));
         ix->count--;
         ix->generation++;
         if (leaf->count < LEAF_MIN)
-                ordered_index_shrink(ix, &path);
+                btree_shrink(ix, &path);
         return old;
 }
 
@@ -208,40 +208,39 @@ static void settle(const struct leaf *leaf, uint32_t slot, const void **leaf_out
         *slot_out = past ? 0 : slot;
 }
 
-void ordered_index_seek_prefix(const struct ordered_index *ix, const uint8_t *prefix,
-                               size_t prefix_len, struct ordered_cursor *c)
+void btree_seek_prefix(const struct btree *ix, const uint8_t *prefix, size_t prefix_len,
+                       struct btree_cursor *c)
 {
-        const struct leaf *leaf = ordered_index_descend(ix, prefix, prefix_len, BOUND_KEY, NULL);
+        const struct leaf *leaf = btree_descend(ix, prefix, prefix_len, BOUND_KEY, NULL);
         uint32_t end;
 
         c->index = ix;
         c->generation = ix->generation;
-        settle(leaf, ordered_leaf_slot(leaf, prefix, prefix_len, BOUND_KEY), &c->leaf, &c->slot);
+        settle(leaf, btree_leaf_slot(leaf, prefix, prefix_len, BOUND_KEY), &c->leaf, &c->slot);
         // Most ranges are short and end in the same leaf, which saves a second descent.
-        end = ordered_leaf_slot(leaf, prefix, prefix_len, BOUND_PREFIX);
+        end = btree_leaf_slot(leaf, prefix, prefix_len, BOUND_PREFIX);
         if (end == leaf->count && leaf->next != NULL) {
-                leaf = ordered_index_descend(ix, prefix, prefix_len, BOUND_PREFIX, NULL);
-                end = ordered_leaf_slot(leaf, prefix, prefix_len, BOUND_PREFIX);
+                leaf = btree_descend(ix, prefix, prefix_len, BOUND_PREFIX, NULL);
+                end = btree_leaf_slot(leaf, prefix, prefix_len, BOUND_PREFIX);
         }
         settle(leaf, end, &c->end_leaf, &c->end_slot);
 }
 
-void ordered_index_seek(const struct ordered_index *ix, const uint8_t *key, size_t key_len,
-                        struct ordered_cursor *c)
+void btree_seek(const struct btree *ix, const uint8_t *key, size_t key_len, struct btree_cursor *c)
 {
-        const struct leaf *leaf = ordered_index_descend(ix, key, key_len, BOUND_KEY, NULL);
+        const struct leaf *leaf = btree_descend(ix, key, key_len, BOUND_KEY, NULL);
 
         c->index = ix;
         c->generation = ix->generation;
         c->end_leaf = NULL;
         c->end_slot = 0;
-        settle(leaf, ordered_leaf_slot(leaf, key, key_len, BOUND_KEY), &c->leaf, &c->slot);
+        settle(leaf, btree_leaf_slot(leaf, key, key_len, BOUND_KEY), &c->leaf, &c->slot);
 }
 
-void *ordered_cursor_next(struct ordered_cursor *c, const uint8_t **key, size_t *key_len)
+void *btree_cursor_next(struct btree_cursor *c, const uint8_t **key, size_t *key_len)
 {
         const struct leaf *leaf = c->leaf;
-        const struct ordered_entry *e;
+        const struct btree_entry *e;
 
         assert(c->generation == c->index->generation);
         if (leaf == c->end_leaf && c->slot == c->end_slot)

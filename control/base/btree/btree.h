@@ -14,37 +14,37 @@
 #include <stddef.h>
 #include <stdint.h>
 
-struct ordered_index;
+struct btree;
 
-/* An entry for ordered_index_build(); its key is borrowed. */
-struct ordered_entry {
+/* An entry for btree_build(); its key is borrowed. */
+struct btree_entry {
         const uint8_t *key;
         void *value; /* not NULL */
         uint32_t key_len;
 };
 
 /** Compare the keys of two entries. returns  as memcmp(). */
-int ordered_entry_compare(const struct ordered_entry *a, const struct ordered_entry *b);
+int btree_entry_compare(const struct btree_entry *a, const struct btree_entry *b);
 
 /** Sort entries by key; equal keys are allowed. */
-void ordered_entries_sort(struct ordered_entry entries[], size_t count);
+void btree_entries_sort(struct btree_entry entries[], size_t count);
 
 /** Make an index of sorted entries without equal keys, in O(@count). */
-struct ordered_index *ordered_index_build(const struct ordered_entry entries[], size_t count);
+struct btree *btree_build(const struct btree_entry entries[], size_t count);
 
 /** Make an empty index. */
-struct ordered_index *ordered_index_create(void);
+struct btree *btree_create(void);
 /** Free an index, but not the values. */
-void ordered_index_destroy(struct ordered_index *ix);
+void btree_destroy(struct btree *ix);
 
 /** The number of entries. */
-size_t ordered_index_count(const struct ordered_index *ix);
+size_t btree_count(const struct btree *ix);
 
 /** Bytes of the tree, without keys and values. */
-size_t ordered_index_memory(const struct ordered_index *ix);
+size_t btree_memory(const struct btree *ix);
 
 /** returns the value, or NULL. */
-void *ordered_index_get(const struct ordered_index *ix, const uint8_t *key, size_t key_len);
+void *btree_get(const struct btree *ix, const uint8_t *key, size_t key_len);
 
 /**
  * Insert or replace.
@@ -52,14 +52,14 @@ void *ordered_index_get(const struct ordered_index *ix, const uint8_t *key, size
  * @value  not NULL.
  * returns the value that was replaced, or NULL.
  */
-void *ordered_index_set(struct ordered_index *ix, const uint8_t *key, size_t key_len, void *value);
+void *btree_set(struct btree *ix, const uint8_t *key, size_t key_len, void *value);
 
 /** returns the value that was removed, or NULL. @key may point into that value. */
-void *ordered_index_remove(struct ordered_index *ix, const uint8_t *key, size_t key_len);
+void *btree_remove(struct btree *ix, const uint8_t *key, size_t key_len);
 
 /* A range of the index, ended by the next change; nothing to close. */
-struct ordered_cursor {
-        const struct ordered_index *index;
+struct btree_cursor {
+        const struct btree *index;
         const void *leaf;
         const void *end_leaf;
         uint32_t slot;
@@ -68,26 +68,25 @@ struct ordered_cursor {
 };
 
 /** Begin a walk over the keys that begin with @prefix; with 0 bytes over all. */
-void ordered_index_seek_prefix(const struct ordered_index *ix, const uint8_t *prefix,
-                               size_t prefix_len, struct ordered_cursor *c);
+void btree_seek_prefix(const struct btree *ix, const uint8_t *prefix, size_t prefix_len,
+                       struct btree_cursor *c);
 
 /** Begin a walk over the keys from @key on, including it. */
-void ordered_index_seek(const struct ordered_index *ix, const uint8_t *key, size_t key_len,
-                        struct ordered_cursor *c);
+void btree_seek(const struct btree *ix, const uint8_t *key, size_t key_len, struct btree_cursor *c);
 
 /**
  * The next value of the range in ascending order, or NULL at its end.
  * @key, @key_len  the value's key, borrowed as values are; may be NULL.
  */
-void *ordered_cursor_next(struct ordered_cursor *c, const uint8_t **key, size_t *key_len);
+void *btree_cursor_next(struct btree_cursor *c, const uint8_t **key, size_t *key_len);
 
 /*
  * The entries as they were at one moment, while the index changes: leaves are copied on write. The
  * caller keeps the values; keys may be freed.
  */
-struct ordered_frozen;
+struct btree_frozen;
 
-struct ordered_frozen_cursor {
+struct btree_frozen_cursor {
         size_t leaf;
         uint32_t slot;
 };
@@ -97,12 +96,12 @@ struct ordered_frozen_cursor {
  * may be several frozen states. context  the index's thread, as for releasing. returns  to be
  * released before the index is destroyed.
  */
-struct ordered_frozen *ordered_index_freeze(struct ordered_index *ix);
-/** Leaves that only it used become garbage for ordered_index_collect(). NULL is allowed. */
-void ordered_frozen_release(struct ordered_frozen *take_frozen);
+struct btree_frozen *btree_freeze(struct btree *ix);
+/** Leaves that only it used become garbage for btree_collect(). NULL is allowed. */
+void btree_frozen_release(struct btree_frozen *take_frozen);
 
 /** Free up to @limit leaves of garbage. returns  the unused part of @limit. */
-size_t ordered_index_collect(struct ordered_index *ix, size_t limit);
+size_t btree_collect(struct btree *ix, size_t limit);
 
 /**
  * Remove about @limit entries from the end, so that a large index can be freed piece by piece.
@@ -110,16 +109,16 @@ size_t ordered_index_collect(struct ordered_index *ix, size_t limit);
  * @fn      called with each value; may be NULL. Keys are not read.
  * returns  the unused part of @limit, above 0 when the index is empty.
  */
-size_t ordered_index_strip(struct ordered_index *ix, void (*fn)(void *value), size_t limit);
+size_t btree_strip(struct btree *ix, void (*fn)(void *value), size_t limit);
 
 /** The number of entries. context  any thread. */
-size_t ordered_frozen_count(const struct ordered_frozen *f);
+size_t btree_frozen_count(const struct btree_frozen *f);
 
 /**
  * The next value in ascending order of the keys, NULL at the end.
  * @c       all zeroes to begin with.
  * context  any thread, also while the index is changed.
  */
-void *ordered_frozen_next(const struct ordered_frozen *f, struct ordered_frozen_cursor *c);
+void *btree_frozen_next(const struct btree_frozen *f, struct btree_frozen_cursor *c);
 
 #endif

@@ -20,29 +20,28 @@ static size_t part_start(size_t count, size_t parts, size_t i)
         return count / parts * i + (i < count % parts ? i : count % parts);
 }
 
-static void build_leaves(struct ordered_index *ix, const struct ordered_entry entries[],
-                         size_t count, size_t leaf_count, void *leaves[],
-                         struct separator separators[])
+static void build_leaves(struct btree *ix, const struct btree_entry entries[], size_t count,
+                         size_t leaf_count, void *leaves[], struct separator separators[])
 {
         struct leaf *before = NULL;
 
         for (size_t i = 0; i < leaf_count; i++) {
                 size_t start = part_start(count, leaf_count, i);
-                struct leaf *leaf = ordered_leaf_get(ix);
+                struct leaf *leaf = btree_leaf_get(ix);
 
                 leaf->count = (uint32_t)(part_start(count, leaf_count, i + 1) - start);
                 memcpy(leaf->entries, &entries[start], leaf->count * sizeof(entries[0]));
                 if (before != NULL) {
                         before->next = leaf;
                         separators[i - 1] =
-                            ordered_separator_make(ix, &entries[start - 1], &entries[start]);
+                            btree_separator_make(ix, &entries[start - 1], &entries[start]);
                 }
                 leaves[i] = before = leaf;
         }
 }
 
 // Builds one level of inner nodes over `count` nodes and returns it in the same arrays.
-static size_t build_level(struct ordered_index *ix, void *nodes[], struct separator separators[],
+static size_t build_level(struct btree *ix, void *nodes[], struct separator separators[],
                           size_t count)
 {
         size_t parents = parts_of(count, INNER_FILL);
@@ -64,9 +63,9 @@ static size_t build_level(struct ordered_index *ix, void *nodes[], struct separa
         return parents;
 }
 
-struct ordered_index *ordered_index_build(const struct ordered_entry entries[], size_t count)
+struct btree *btree_build(const struct btree_entry entries[], size_t count)
 {
-        struct ordered_index *ix = ordered_index_create();
+        struct btree *ix = btree_create();
         size_t node_count = parts_of(count, LEAF_FILL);
         struct separator *separators;
         void **nodes;
@@ -75,7 +74,7 @@ struct ordered_index *ordered_index_build(const struct ordered_entry entries[], 
                 return ix;
         nodes = memory_get(node_count * sizeof(nodes[0]));
         separators = memory_get(node_count * sizeof(separators[0]));
-        ordered_leaf_free(ix, ix->root);
+        btree_leaf_free(ix, ix->root);
         build_leaves(ix, entries, count, node_count, nodes, separators);
         while (node_count > 1) {
                 node_count = build_level(ix, nodes, separators, node_count);
@@ -92,7 +91,7 @@ struct ordered_index *ordered_index_build(const struct ordered_entry entries[], 
 // keys share a long prefix and are spread over memory.
 struct sort_item {
         uint64_t word;
-        struct ordered_entry entry;
+        struct btree_entry entry;
 };
 
 struct sort_range {
@@ -108,7 +107,7 @@ struct sort_range {
 static void load_words(struct sort_item items[], size_t count, size_t depth)
 {
         for (size_t i = 0; i < count; i++) {
-                const struct ordered_entry *e = &items[i].entry;
+                const struct btree_entry *e = &items[i].entry;
                 uint8_t bytes[8] = {0};
                 size_t left = e->key_len > depth ? e->key_len - depth : 0;
 
@@ -117,7 +116,7 @@ static void load_words(struct sort_item items[], size_t count, size_t depth)
         }
 }
 
-int ordered_entry_compare(const struct ordered_entry *a, const struct ordered_entry *b)
+int btree_entry_compare(const struct btree_entry *a, const struct btree_entry *b)
 {
         size_t shared = a->key_len < b->key_len ? a->key_len : b->key_len;
         int order = shared ? memcmp(a->key, b->key, shared) : 0;
@@ -133,7 +132,7 @@ static void sort_small(struct sort_item items[], size_t count)
 
                 while (at > 0 && (items[at - 1].word > item.word ||
                                   (items[at - 1].word == item.word &&
-                                   ordered_entry_compare(&items[at - 1].entry, &item.entry) > 0))) {
+                                   btree_entry_compare(&items[at - 1].entry, &item.entry) > 0))) {
                         items[at] = items[at - 1];
                         at--;
                 }
@@ -239,12 +238,12 @@ static void sort_items(struct sort_item items[], size_t count)
         }
 }
 
-void ordered_entries_sort(struct ordered_entry entries[], size_t count)
+void btree_entries_sort(struct btree_entry entries[], size_t count)
 {
         struct sort_item *items;
         size_t sorted = 1;
 
-        while (sorted < count && ordered_entry_compare(&entries[sorted - 1], &entries[sorted]) <= 0)
+        while (sorted < count && btree_entry_compare(&entries[sorted - 1], &entries[sorted]) <= 0)
                 sorted++;
         if (sorted >= count)
                 return;

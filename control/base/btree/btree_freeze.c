@@ -9,7 +9,7 @@
 // until that is released. Readers of a frozen state do not follow a leaf's `next`, which may
 // change.
 
-size_t ordered_index_collect(struct ordered_index *ix, size_t limit)
+size_t btree_collect(struct btree *ix, size_t limit)
 {
         while (ix->garbage != NULL && limit > 0) {
                 struct leaf *leaf = ix->garbage;
@@ -21,7 +21,7 @@ size_t ordered_index_collect(struct ordered_index *ix, size_t limit)
         return limit;
 }
 
-static size_t copy_leaves(const struct ordered_index *ix, const struct leaf *out[])
+static size_t copy_leaves(const struct btree *ix, const struct leaf *out[])
 {
         const struct inner *stack[DEPTH_MAX];
         uint32_t next[DEPTH_MAX] = {0};
@@ -50,15 +50,15 @@ static size_t copy_leaves(const struct ordered_index *ix, const struct leaf *out
         }
 }
 
-struct ordered_frozen *ordered_index_freeze(struct ordered_index *ix)
+struct btree_frozen *btree_freeze(struct btree *ix)
 {
-        struct ordered_frozen *f = memory_get(sizeof(*f) + ix->leaf_count * sizeof(f->leaves[0]));
+        struct btree_frozen *f = memory_get(sizeof(*f) + ix->leaf_count * sizeof(f->leaves[0]));
 
-        *f = (struct ordered_frozen){.index = ix,
-                                     .older = ix->newest,
-                                     .version = ix->version++,
-                                     .entry_count = ix->count,
-                                     .leaf_count = ix->leaf_count};
+        *f = (struct btree_frozen){.index = ix,
+                                   .older = ix->newest,
+                                   .version = ix->version++,
+                                   .entry_count = ix->count,
+                                   .leaf_count = ix->leaf_count};
         if (f->older != NULL)
                 f->older->newer = f;
         ix->newest = f;
@@ -66,9 +66,9 @@ struct ordered_frozen *ordered_index_freeze(struct ordered_index *ix)
         return f;
 }
 
-void ordered_frozen_release(struct ordered_frozen *f)
+void btree_frozen_release(struct btree_frozen *f)
 {
-        struct ordered_frozen *older;
+        struct btree_frozen *older;
 
         if (f == NULL)
                 return;
@@ -93,12 +93,12 @@ void ordered_frozen_release(struct ordered_frozen *f)
         free(f);
 }
 
-size_t ordered_frozen_count(const struct ordered_frozen *f)
+size_t btree_frozen_count(const struct btree_frozen *f)
 {
         return f->entry_count;
 }
 
-void *ordered_frozen_next(const struct ordered_frozen *f, struct ordered_frozen_cursor *c)
+void *btree_frozen_next(const struct btree_frozen *f, struct btree_frozen_cursor *c)
 {
         while (c->leaf < f->leaf_count) {
                 const struct leaf *leaf = f->leaves[c->leaf];
@@ -111,14 +111,14 @@ void *ordered_frozen_next(const struct ordered_frozen *f, struct ordered_frozen_
         return NULL;
 }
 
-static bool is_shared(const struct ordered_index *ix, const struct leaf *leaf)
+static bool is_shared(const struct btree *ix, const struct leaf *leaf)
 {
         return ix->newest != NULL && leaf->version <= ix->newest->version;
 }
 
-void ordered_leaf_free(struct ordered_index *ix, struct leaf *leaf)
+void btree_leaf_free(struct btree *ix, struct leaf *leaf)
 {
-        struct ordered_frozen *f = ix->newest;
+        struct btree_frozen *f = ix->newest;
 
         ix->memory_bytes -= sizeof(*leaf);
         ix->leaf_count--;
@@ -132,7 +132,7 @@ void ordered_leaf_free(struct ordered_index *ix, struct leaf *leaf)
         f->retired = leaf;
 }
 
-struct leaf *ordered_leaf_get(struct ordered_index *ix)
+struct leaf *btree_leaf_get(struct btree *ix)
 {
         struct leaf *leaf = memory_get(sizeof(*leaf));
 
@@ -145,8 +145,7 @@ struct leaf *ordered_leaf_get(struct ordered_index *ix)
 }
 
 // The leaf before a slot of the path's lowest inner node, or NULL.
-static struct leaf *leaf_before(const struct ordered_index *ix, const struct path *path,
-                                uint32_t slot)
+static struct leaf *leaf_before(const struct btree *ix, const struct path *path, uint32_t slot)
 {
         uint32_t level = ix->depth - 1;
         void *node;
@@ -166,14 +165,14 @@ static struct leaf *leaf_before(const struct ordered_index *ix, const struct pat
         return node;
 }
 
-struct leaf *ordered_leaf_own(struct ordered_index *ix, const struct path *path, uint32_t slot)
+struct leaf *btree_leaf_own(struct btree *ix, const struct path *path, uint32_t slot)
 {
         struct leaf *leaf = ix->depth ? path->inners[ix->depth - 1]->children[slot] : ix->root;
         struct leaf *copy, *before;
 
         if (!is_shared(ix, leaf))
                 return leaf;
-        copy = ordered_leaf_get(ix);
+        copy = btree_leaf_get(ix);
         copy->next = leaf->next;
         copy->count = leaf->count;
         memcpy(copy->entries, leaf->entries, leaf->count * sizeof(leaf->entries[0]));
@@ -185,6 +184,6 @@ struct leaf *ordered_leaf_own(struct ordered_index *ix, const struct path *path,
                         before->next = copy;
                 path->inners[ix->depth - 1]->children[slot] = copy;
         }
-        ordered_leaf_free(ix, leaf);
+        btree_leaf_free(ix, leaf);
         return copy;
 }

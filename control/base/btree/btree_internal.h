@@ -21,7 +21,7 @@ struct leaf {
         struct leaf *next;
         uint32_t count;
         uint32_t version; /* of the index when the leaf was made */
-        struct ordered_entry entries[LEAF_MAX];
+        struct btree_entry entries[LEAF_MAX];
 };
 
 struct separator {
@@ -35,7 +35,7 @@ struct inner {
         struct separator separators[INNER_MAX - 1];
 };
 
-struct ordered_index {
+struct btree {
         void *root;     /* a leaf when depth is 0 */
         uint32_t depth; /* of inner nodes above the leaves */
         size_t count;   /* of entries */
@@ -43,13 +43,13 @@ struct ordered_index {
         size_t memory_bytes;
         uint64_t generation; /* moves with every change */
         uint32_t version;    /* moves with every freeze */
-        struct ordered_frozen *newest;
+        struct btree_frozen *newest;
         struct leaf *garbage; /* retired leaves that no frozen state uses */
 };
 
-struct ordered_frozen {
-        struct ordered_index *index;
-        struct ordered_frozen *older, *newer;
+struct btree_frozen {
+        struct btree *index;
+        struct btree_frozen *older, *newer;
         struct leaf *retired, *last_retired; /* leaves kept for this state and older ones */
         size_t entry_count;
         size_t leaf_count;
@@ -70,31 +70,31 @@ enum bound {
 };
 
 /** The leaf whose range of keys contains the bound. @path  may be NULL. */
-struct leaf *ordered_index_descend(const struct ordered_index *ix, const uint8_t *probe,
-                                   size_t probe_len, enum bound bound, struct path *path);
+struct leaf *btree_descend(const struct btree *ix, const uint8_t *probe, size_t probe_len,
+                           enum bound bound, struct path *path);
 
 /** The first slot at or after the bound; the leaf's count when there is none. */
-uint32_t ordered_leaf_slot(const struct leaf *leaf, const uint8_t *probe, size_t probe_len,
-                           enum bound bound);
+uint32_t btree_leaf_slot(const struct leaf *leaf, const uint8_t *probe, size_t probe_len,
+                         enum bound bound);
 
 /** Make an empty leaf; give one up, which frozen states may still use. */
-struct leaf *ordered_leaf_get(struct ordered_index *ix);
-void ordered_leaf_free(struct ordered_index *ix, struct leaf *leaf);
+struct leaf *btree_leaf_get(struct btree *ix);
+void btree_leaf_free(struct btree *ix, struct leaf *leaf);
 
 /**
  * Make a leaf writable: a shared one is replaced by a copy.
  * @slot    in the path's lowest inner node; without one the root is the leaf.
  */
-struct leaf *ordered_leaf_own(struct ordered_index *ix, const struct path *path, uint32_t slot);
+struct leaf *btree_leaf_own(struct btree *ix, const struct path *path, uint32_t slot);
 
 /** The shortest separator of two neighbours: above the left key, not above the right one. */
-struct separator ordered_separator_make(struct ordered_index *ix, const struct ordered_entry *left,
-                                        const struct ordered_entry *right);
+struct separator btree_separator_make(struct btree *ix, const struct btree_entry *left,
+                                      const struct btree_entry *right);
 
 /** Split the path's leaf, which is full. @slot  of the last insertion. */
-void ordered_index_split(struct ordered_index *ix, struct path *path, uint32_t slot);
+void btree_split(struct btree *ix, struct path *path, uint32_t slot);
 
 /** Refill or merge the path's leaf if it has become too small. */
-void ordered_index_shrink(struct ordered_index *ix, struct path *path);
+void btree_shrink(struct btree *ix, struct path *path);
 
 #endif

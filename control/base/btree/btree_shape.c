@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-struct separator ordered_separator_make(struct ordered_index *ix, const struct ordered_entry *left,
-                                        const struct ordered_entry *right)
+struct separator btree_separator_make(struct btree *ix, const struct btree_entry *left,
+                                      const struct btree_entry *right)
 {
         uint32_t shared = 0;
         struct separator s;
@@ -21,13 +21,13 @@ struct separator ordered_separator_make(struct ordered_index *ix, const struct o
         return s;
 }
 
-static void drop_separator(struct ordered_index *ix, struct separator *s)
+static void drop_separator(struct btree *ix, struct separator *s)
 {
         ix->memory_bytes -= s->key_len;
         free(s->key);
 }
 
-static void grow_root(struct ordered_index *ix, struct separator s, void *right)
+static void grow_root(struct btree *ix, struct separator s, void *right)
 {
         struct inner *root = memory_get_zeroed(1, sizeof(*root));
 
@@ -53,7 +53,7 @@ static void insert_child(struct inner *node, uint32_t slot, struct separator s, 
 }
 
 // Splits a full inner node; the separator between the halves moves to the parent.
-static struct inner *split_inner(struct ordered_index *ix, struct inner *node, uint32_t keep,
+static struct inner *split_inner(struct btree *ix, struct inner *node, uint32_t keep,
                                  struct separator *middle)
 {
         struct inner *right = memory_get_zeroed(1, sizeof(*right));
@@ -68,7 +68,7 @@ static struct inner *split_inner(struct ordered_index *ix, struct inner *node, u
         return right;
 }
 
-static void insert_up(struct ordered_index *ix, struct path *path, struct separator s, void *right)
+static void insert_up(struct btree *ix, struct path *path, struct separator s, void *right)
 {
         for (uint32_t level = ix->depth; level-- > 0;) {
                 struct inner *node = path->inners[level];
@@ -84,24 +84,24 @@ static void insert_up(struct ordered_index *ix, struct path *path, struct separa
         grow_root(ix, s, right);
 }
 
-void ordered_index_split(struct ordered_index *ix, struct path *path, uint32_t slot)
+void btree_split(struct btree *ix, struct path *path, uint32_t slot)
 {
         struct leaf *leaf = path->leaf;
-        struct leaf *right = ordered_leaf_get(ix);
+        struct leaf *right = btree_leaf_get(ix);
         uint32_t keep = LEAF_MAX / 2;
 
         if (slot == LEAF_MAX - 1 && leaf->next == NULL)
                 keep = LEAF_MAX - 1;
         right->count = leaf->count - keep;
-        memcpy(right->entries, &leaf->entries[keep], right->count * sizeof(struct ordered_entry));
+        memcpy(right->entries, &leaf->entries[keep], right->count * sizeof(struct btree_entry));
         leaf->count = keep;
         right->next = leaf->next;
         leaf->next = right;
-        insert_up(ix, path,
-                  ordered_separator_make(ix, &leaf->entries[keep - 1], &right->entries[0]), right);
+        insert_up(ix, path, btree_separator_make(ix, &leaf->entries[keep - 1], &right->entries[0]),
+                  right);
 }
 
-static void remove_child(struct ordered_index *ix, struct inner *node, uint32_t slot)
+static void remove_child(struct btree *ix, struct inner *node, uint32_t slot)
 {
         drop_separator(ix, &node->separators[slot]);
         memmove(&node->separators[slot], &node->separators[slot + 1],
@@ -112,43 +112,43 @@ static void remove_child(struct ordered_index *ix, struct inner *node, uint32_t 
 }
 
 // Merges the leaves on both sides of a separator, or balances them.
-static void level_leaves(struct ordered_index *ix, const struct path *path, uint32_t slot)
+static void level_leaves(struct btree *ix, const struct path *path, uint32_t slot)
 {
         struct inner *parent = path->inners[ix->depth - 1];
-        struct leaf *left = ordered_leaf_own(ix, path, slot);
+        struct leaf *left = btree_leaf_own(ix, path, slot);
         struct leaf *right = parent->children[slot + 1];
         uint32_t total = left->count + right->count;
         uint32_t keep = total / 2;
 
         if (total < LEAF_MAX) {
                 memcpy(&left->entries[left->count], right->entries,
-                       right->count * sizeof(struct ordered_entry));
+                       right->count * sizeof(struct btree_entry));
                 left->count = total;
                 left->next = right->next;
-                ordered_leaf_free(ix, right);
+                btree_leaf_free(ix, right);
                 remove_child(ix, parent, slot);
                 return;
         }
-        right = ordered_leaf_own(ix, path, slot + 1);
+        right = btree_leaf_own(ix, path, slot + 1);
         if (left->count < keep) {
                 uint32_t moved = keep - left->count;
 
                 memcpy(&left->entries[left->count], right->entries,
-                       moved * sizeof(struct ordered_entry));
+                       moved * sizeof(struct btree_entry));
                 memmove(right->entries, &right->entries[moved],
-                        (right->count - moved) * sizeof(struct ordered_entry));
+                        (right->count - moved) * sizeof(struct btree_entry));
         } else {
                 uint32_t moved = left->count - keep;
 
                 memmove(&right->entries[moved], right->entries,
-                        right->count * sizeof(struct ordered_entry));
-                memcpy(right->entries, &left->entries[keep], moved * sizeof(struct ordered_entry));
+                        right->count * sizeof(struct btree_entry));
+                memcpy(right->entries, &left->entries[keep], moved * sizeof(struct btree_entry));
         }
         left->count = keep;
         right->count = total - keep;
         drop_separator(ix, &parent->separators[slot]);
         parent->separators[slot] =
-            ordered_separator_make(ix, &left->entries[keep - 1], &right->entries[0]);
+            btree_separator_make(ix, &left->entries[keep - 1], &right->entries[0]);
 }
 
 static void rotate_from_right(struct inner *parent, uint32_t slot)
@@ -179,7 +179,7 @@ static void rotate_from_left(struct inner *parent, uint32_t slot)
         parent->separators[slot] = left->separators[left->count - 1];
 }
 
-static void level_inners(struct ordered_index *ix, struct inner *parent, uint32_t slot)
+static void level_inners(struct btree *ix, struct inner *parent, uint32_t slot)
 {
         struct inner *left = parent->children[slot];
         struct inner *right = parent->children[slot + 1];
@@ -205,7 +205,7 @@ static void level_inners(struct ordered_index *ix, struct inner *parent, uint32_
         remove_child(ix, parent, slot);
 }
 
-void ordered_index_shrink(struct ordered_index *ix, struct path *path)
+void btree_shrink(struct btree *ix, struct path *path)
 {
         for (uint32_t level = ix->depth; level-- > 0;) {
                 struct inner *parent = path->inners[level];

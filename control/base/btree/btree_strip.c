@@ -2,7 +2,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
-static struct leaf *last_leaf(const struct ordered_index *ix, struct inner *way[])
+static struct leaf *last_leaf(const struct btree *ix, struct inner *way[])
 {
         void *node = ix->root;
 
@@ -14,7 +14,7 @@ static struct leaf *last_leaf(const struct ordered_index *ix, struct inner *way[
 }
 
 // Drops the last child of the lowest inner node, and inner nodes that have no other.
-static void drop_last(struct ordered_index *ix, struct inner *const way[])
+static void drop_last(struct btree *ix, struct inner *const way[])
 {
         for (uint32_t level = ix->depth; level-- > 0;) {
                 struct inner *inner = way[level];
@@ -26,16 +26,16 @@ static void drop_last(struct ordered_index *ix, struct inner *const way[])
                 free(inner);
         }
         ix->depth = 0;
-        ix->root = ordered_leaf_get(ix);
+        ix->root = btree_leaf_get(ix);
 }
 
-size_t ordered_index_strip(struct ordered_index *ix, void (*fn)(void *value), size_t limit)
+size_t btree_strip(struct btree *ix, void (*fn)(void *value), size_t limit)
 {
         struct inner *way[DEPTH_MAX];
 
         assert(ix->newest == NULL);
         ix->generation++;
-        limit = ordered_index_collect(ix, limit);
+        limit = btree_collect(ix, limit);
         while (ix->count > 0 && limit > 0) {
                 struct leaf *leaf = last_leaf(ix, way);
                 uint32_t count = leaf->count;
@@ -47,7 +47,7 @@ size_t ordered_index_strip(struct ordered_index *ix, void (*fn)(void *value), si
                 if (ix->depth == 0) {
                         leaf->count = 0;
                 } else {
-                        ordered_leaf_free(ix, leaf);
+                        btree_leaf_free(ix, leaf);
                         drop_last(ix, way);
                 }
         }

@@ -3,19 +3,19 @@
 
 #include <stdlib.h>
 
-void deadlines_fini(struct deadlines *heap)
+void timer_heap_fini(struct timer_heap *heap)
 {
         free(heap->heap);
-        *heap = (struct deadlines){0};
+        *heap = (struct timer_heap){0};
 }
 
-static void place(struct deadlines *heap, size_t position, struct deadline *deadline)
+static void place(struct timer_heap *heap, size_t position, struct deadline *deadline)
 {
         heap->heap[position] = deadline;
         deadline->slot = position + 1;
 }
 
-static void sift_up(struct deadlines *heap, size_t position)
+static void sift_up(struct timer_heap *heap, size_t position)
 {
         struct deadline *deadline = heap->heap[position];
 
@@ -30,7 +30,7 @@ static void sift_up(struct deadlines *heap, size_t position)
         place(heap, position, deadline);
 }
 
-static void sift_down(struct deadlines *heap, size_t position)
+static void sift_down(struct timer_heap *heap, size_t position)
 {
         struct deadline *deadline = heap->heap[position];
 
@@ -50,7 +50,7 @@ static void sift_down(struct deadlines *heap, size_t position)
         place(heap, position, deadline);
 }
 
-void deadlines_set(struct deadlines *heap, struct deadline *deadline, uint64_t at_ms)
+void timer_heap_set(struct timer_heap *heap, struct deadline *deadline, uint64_t at_ms)
 {
         if (deadline->slot == 0) {
                 ARRAY_RESERVE(heap->heap, heap->count, heap->capacity);
@@ -61,7 +61,7 @@ void deadlines_set(struct deadlines *heap, struct deadline *deadline, uint64_t a
         sift_down(heap, deadline->slot - 1);
 }
 
-void deadlines_clear(struct deadlines *heap, struct deadline *deadline)
+void timer_heap_clear(struct timer_heap *heap, struct deadline *deadline)
 {
         size_t position = deadline->slot - 1;
         struct deadline *last;
@@ -77,7 +77,7 @@ void deadlines_clear(struct deadlines *heap, struct deadline *deadline)
         sift_down(heap, last->slot - 1);
 }
 
-struct deadline *deadlines_first(const struct deadlines *heap)
+struct deadline *timer_heap_first(const struct timer_heap *heap)
 {
         return heap->count > 0 ? heap->heap[0] : NULL;
 }

@@ -14,22 +14,22 @@ struct deadline {
         size_t slot; // position + 1; 0: not in the heap
 };
 
-struct deadlines {
+struct timer_heap {
         struct deadline **heap;
         size_t count;
         size_t capacity;
 };
 
 /** Free the heap's own memory. */
-void deadlines_fini(struct deadlines *heap);
+void timer_heap_fini(struct timer_heap *heap);
 
 /** Set or move a deadline. */
-void deadlines_set(struct deadlines *heap, struct deadline *deadline, uint64_t at_ms);
+void timer_heap_set(struct timer_heap *heap, struct deadline *deadline, uint64_t at_ms);
 
 /** Remove a deadline; one that is not set is ignored. */
-void deadlines_clear(struct deadlines *heap, struct deadline *deadline);
+void timer_heap_clear(struct timer_heap *heap, struct deadline *deadline);
 
 /** The deadline that is due next; NULL when none is set. */
-struct deadline *deadlines_first(const struct deadlines *heap);
+struct deadline *timer_heap_first(const struct timer_heap *heap);
 
 #endif

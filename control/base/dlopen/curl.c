@@ -11,42 +11,42 @@
 #undef curl_easy_getinfo
 #undef curl_multi_setopt
 
-LATE_LIBRARY(lib, late_curl_error, LATE_CURL, LATE_CURL_PACKAGE)
+DLOPEN_LIBRARY(lib, dlopen_curl_error, DLOPEN_CURL, DLOPEN_CURL_PACKAGE)
 
-LATE(lib, curl_global_init, CURLE_FAILED_INIT)
-LATE_VOID(lib, curl_global_cleanup)
-LATE_VOID(lib, curl_free)
+DLOPEN(lib, curl_global_init, CURLE_FAILED_INIT)
+DLOPEN_VOID(lib, curl_global_cleanup)
+DLOPEN_VOID(lib, curl_free)
 
-LATE(lib, curl_easy_init, NULL)
-LATE_VOID(lib, curl_easy_cleanup)
-LATE_VOID(lib, curl_easy_reset)
-LATE(lib, curl_easy_perform, CURLE_FAILED_INIT)
-LATE(lib, curl_easy_header, CURLHE_MISSING)
-LATE(lib, curl_easy_strerror, "the library is not installed")
+DLOPEN(lib, curl_easy_init, NULL)
+DLOPEN_VOID(lib, curl_easy_cleanup)
+DLOPEN_VOID(lib, curl_easy_reset)
+DLOPEN(lib, curl_easy_perform, CURLE_FAILED_INIT)
+DLOPEN(lib, curl_easy_header, CURLHE_MISSING)
+DLOPEN(lib, curl_easy_strerror, "the library is not installed")
 
-LATE(lib, curl_multi_init, NULL)
-LATE(lib, curl_multi_cleanup, CURLM_INTERNAL_ERROR)
-LATE(lib, curl_multi_add_handle, CURLM_INTERNAL_ERROR)
-LATE(lib, curl_multi_remove_handle, CURLM_INTERNAL_ERROR)
-LATE(lib, curl_multi_assign, CURLM_INTERNAL_ERROR)
-LATE(lib, curl_multi_perform, CURLM_INTERNAL_ERROR)
-LATE(lib, curl_multi_poll, CURLM_INTERNAL_ERROR)
-LATE(lib, curl_multi_socket_action, CURLM_INTERNAL_ERROR)
-LATE(lib, curl_multi_info_read, NULL)
+DLOPEN(lib, curl_multi_init, NULL)
+DLOPEN(lib, curl_multi_cleanup, CURLM_INTERNAL_ERROR)
+DLOPEN(lib, curl_multi_add_handle, CURLM_INTERNAL_ERROR)
+DLOPEN(lib, curl_multi_remove_handle, CURLM_INTERNAL_ERROR)
+DLOPEN(lib, curl_multi_assign, CURLM_INTERNAL_ERROR)
+DLOPEN(lib, curl_multi_perform, CURLM_INTERNAL_ERROR)
+DLOPEN(lib, curl_multi_poll, CURLM_INTERNAL_ERROR)
+DLOPEN(lib, curl_multi_socket_action, CURLM_INTERNAL_ERROR)
+DLOPEN(lib, curl_multi_info_read, NULL)
 
-LATE(lib, curl_slist_append, NULL)
-LATE_VOID(lib, curl_slist_free_all)
+DLOPEN(lib, curl_slist_append, NULL)
+DLOPEN_VOID(lib, curl_slist_free_all)
 
-LATE(lib, curl_url, NULL)
-LATE_VOID(lib, curl_url_cleanup)
-LATE(lib, curl_url_get, CURLUE_OUT_OF_MEMORY)
-LATE(lib, curl_url_set, CURLUE_OUT_OF_MEMORY)
+DLOPEN(lib, curl_url, NULL)
+DLOPEN_VOID(lib, curl_url_cleanup)
+DLOPEN(lib, curl_url_get, CURLUE_OUT_OF_MEMORY)
+DLOPEN(lib, curl_url_set, CURLUE_OUT_OF_MEMORY)
 
 // The class of an option's number, in steps of 10000, tells the type of its value.
 CURLcode curl_easy_setopt(CURL *easy, CURLoption option, ...)
 {
         static void *found;
-        typeof(curl_easy_setopt) *set = late_find_once(&lib, "curl_easy_setopt", &found);
+        typeof(curl_easy_setopt) *set = dlopen_find_once(&lib, "curl_easy_setopt", &found);
         CURLcode ret = CURLE_FAILED_INIT;
         va_list value;
 
@@ -64,7 +64,7 @@ CURLcode curl_easy_setopt(CURL *easy, CURLoption option, ...)
 CURLMcode curl_multi_setopt(CURLM *multi, CURLMoption option, ...)
 {
         static void *found;
-        typeof(curl_multi_setopt) *set = late_find_once(&lib, "curl_multi_setopt", &found);
+        typeof(curl_multi_setopt) *set = dlopen_find_once(&lib, "curl_multi_setopt", &found);
         CURLMcode ret = CURLM_INTERNAL_ERROR;
         va_list value;
 
@@ -83,7 +83,7 @@ CURLMcode curl_multi_setopt(CURLM *multi, CURLMoption option, ...)
 CURLcode curl_easy_getinfo(CURL *easy, CURLINFO info, ...)
 {
         static void *found;
-        typeof(curl_easy_getinfo) *get = late_find_once(&lib, "curl_easy_getinfo", &found);
+        typeof(curl_easy_getinfo) *get = dlopen_find_once(&lib, "curl_easy_getinfo", &found);
         CURLcode ret = CURLE_FAILED_INIT;
         va_list to;
 

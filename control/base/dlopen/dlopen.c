@@ -6,7 +6,7 @@
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 
-void *late_find(struct late_library *library, const char *name)
+void *dlopen_find(struct dlopen_library *library, const char *name)
 {
         void *found = NULL;
 
@@ -25,18 +25,18 @@ void *late_find(struct late_library *library, const char *name)
         return found;
 }
 
-void *late_find_once(struct late_library *library, const char *name, void **found)
+void *dlopen_find_once(struct dlopen_library *library, const char *name, void **found)
 {
         void *address = __atomic_load_n(found, __ATOMIC_ACQUIRE);
 
         if (address == NULL) {
-                address = late_find(library, name);
+                address = dlopen_find(library, name);
                 __atomic_store_n(found, address, __ATOMIC_RELEASE);
         }
         return address;
 }
 
-bool late_is_missing(const struct late_library *library)
+bool dlopen_is_missing(const struct dlopen_library *library)
 {
         return __atomic_load_n(&library->told, __ATOMIC_RELAXED);
 }

@@ -14,7 +14,7 @@
 #include <stddef.h>
 
 /* A library; static, as it is never unloaded. */
-struct late_library {
+struct dlopen_library {
         const char *soname;
         const char *package; /* what to install when it is missing */
         void *handle;
@@ -25,29 +25,29 @@ struct late_library {
  * Load a library, if it is not yet, and look a function up. The first failure is reported on
  * stderr. returns  its address, or NULL. context  any thread.
  */
-void *late_find(struct late_library *library, const char *name);
+void *dlopen_find(struct dlopen_library *library, const char *name);
 
 /** The same, but only while *found is NULL; the address is kept there. context  any thread. */
-void *late_find_once(struct late_library *library, const char *name, void **found);
+void *dlopen_find_once(struct dlopen_library *library, const char *name, void **found);
 
 /** Whether a lookup in the library has failed. context  any thread. */
-bool late_is_missing(const struct late_library *library);
+bool dlopen_is_missing(const struct dlopen_library *library);
 
 /**
  * Why a library could not make a handle: it is missing, and which package has it; or else "out of
  * memory". returns  constant text. context  any thread.
  */
-const char *late_archive_error(void);
-const char *late_cares_error(void);
-const char *late_curl_error(void);
+const char *dlopen_archive_error(void);
+const char *dlopen_cares_error(void);
+const char *dlopen_curl_error(void);
 
 /** Define a library, and the function above that belongs to it. */
-#define LATE_LIBRARY(library, error, soname, package)                                              \
-        static struct late_library library = {soname, package, NULL, false};                       \
+#define DLOPEN_LIBRARY(library, error, soname, package)                                            \
+        static struct dlopen_library library = {soname, package, NULL, false};                     \
         const char *error(void)                                                                    \
         {                                                                                          \
-                return late_is_missing(&(library)) ? "cannot load " soname "; install " package    \
-                                                   : "out of memory";                              \
+                return dlopen_is_missing(&(library)) ? "cannot load " soname "; install " package  \
+                                                     : "out of memory";                            \
         }
 
 // A function's name cannot stand in parentheses here.
@@ -56,24 +56,26 @@ const char *late_curl_error(void);
  * Define a function of a library that calls the library's own, looked up with the first call.
  * @failure  its result when the library is missing.
  */
-#define LATE(library, name, failure)                                                               \
+#define DLOPEN(library, name, failure)                                                             \
         PROTOTYPE_##name                                                                           \
         {                                                                                          \
-                static void *late_found;                                                           \
-                typeof(name) *late_function = late_find_once(&(library), #name, &late_found);      \
+                static void *dlopen_found;                                                         \
+                typeof(name) *dlopen_function =                                                    \
+                    dlopen_find_once(&(library), #name, &dlopen_found);                            \
                                                                                                    \
-                return late_function == NULL ? (failure) : late_function ARGUMENTS_##name;         \
+                return dlopen_function == NULL ? (failure) : dlopen_function ARGUMENTS_##name;     \
         }
 
 /** The same for a function without a result. */
-#define LATE_VOID(library, name)                                                                   \
+#define DLOPEN_VOID(library, name)                                                                 \
         PROTOTYPE_##name                                                                           \
         {                                                                                          \
-                static void *late_found;                                                           \
-                typeof(name) *late_function = late_find_once(&(library), #name, &late_found);      \
+                static void *dlopen_found;                                                         \
+                typeof(name) *dlopen_function =                                                    \
+                    dlopen_find_once(&(library), #name, &dlopen_found);                            \
                                                                                                    \
-                if (late_function != NULL)                                                         \
-                        late_function ARGUMENTS_##name;                                            \
+                if (dlopen_function != NULL)                                                       \
+                        dlopen_function ARGUMENTS_##name;                                          \
         }
 // NOLINTEND(bugprone-macro-parentheses)
 

@@ -2,17 +2,17 @@
 
 #include "control/base/dlopen/dlopen.h"
 
-const char *late_archive_error(void)
+const char *dlopen_archive_error(void)
 {
         return "out of memory";
 }
 
-const char *late_cares_error(void)
+const char *dlopen_cares_error(void)
 {
         return "out of memory";
 }
 
-const char *late_curl_error(void)
+const char *dlopen_curl_error(void)
 {
         return "out of memory";
 }

@@ -6,18 +6,18 @@
 #include "control/base/dlopen/dlopen.h"
 #include "systemd_prototypes.h"
 
-static struct late_library lib = {LATE_SYSTEMD, LATE_SYSTEMD_PACKAGE, NULL, false};
+static struct dlopen_library lib = {DLOPEN_SYSTEMD, DLOPEN_SYSTEMD_PACKAGE, NULL, false};
 
-LATE(lib, sd_booted, 0)
-LATE(lib, sd_bus_open_system, -ENOSYS)
-LATE(lib, sd_bus_close_unref, NULL)
-LATE(lib, sd_bus_get_fd, -ENOSYS)
-LATE(lib, sd_bus_get_events, -ENOSYS)
-LATE(lib, sd_bus_process, -ENOSYS)
-LATE(lib, sd_bus_message_get_error, NULL)
-LATE(lib, sd_bus_message_readv, -ENOSYS)
-LATE(lib, sd_bus_path_encode, -ENOSYS)
-LATE(lib, sd_bus_call_method_asyncv, -ENOSYS)
+DLOPEN(lib, sd_booted, 0)
+DLOPEN(lib, sd_bus_open_system, -ENOSYS)
+DLOPEN(lib, sd_bus_close_unref, NULL)
+DLOPEN(lib, sd_bus_get_fd, -ENOSYS)
+DLOPEN(lib, sd_bus_get_events, -ENOSYS)
+DLOPEN(lib, sd_bus_process, -ENOSYS)
+DLOPEN(lib, sd_bus_message_get_error, NULL)
+DLOPEN(lib, sd_bus_message_readv, -ENOSYS)
+DLOPEN(lib, sd_bus_path_encode, -ENOSYS)
+DLOPEN(lib, sd_bus_call_method_asyncv, -ENOSYS)
 
 int sd_bus_message_read(sd_bus_message *message, const char *types, ...)
 {

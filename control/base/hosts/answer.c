@@ -3,10 +3,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-struct name_answer *name_answer_copy(const struct name_answer *answer, uint16_t port)
+struct host_answer *host_answer_copy(const struct host_answer *answer, uint16_t port)
 {
         size_t size = sizeof(*answer) + answer->count * sizeof(answer->addresses[0]);
-        struct name_answer *copy = malloc(size);
+        struct host_answer *copy = malloc(size);
 
         if (copy == NULL)
                 return NULL;
@@ -20,7 +20,7 @@ struct name_answer *name_answer_copy(const struct name_answer *answer, uint16_t 
         return copy;
 }
 
-void name_answer_alternate(struct name_answer *answer)
+void host_answer_alternate(struct host_answer *answer)
 {
         union name_address *addresses = answer->addresses, other;
 

@@ -7,7 +7,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define NAME_ADDRESSES_MAX 64u // of one name; further ones are left out
+#define HOST_ADDRESSES_MAX 64u // of one name; further ones are left out
 
 union name_address {
         struct sockaddr any;
@@ -15,7 +15,7 @@ union name_address {
         struct sockaddr_in6 six;
 };
 
-struct name_answer {
+struct host_answer {
         int error; // 0 or a negative errno
         uint32_t count;
         union name_address addresses[]; // in the order in which they are to be tried
@@ -26,12 +26,12 @@ struct name_answer {
  * @port    for its addresses.
  * returns  memory to be freed, or NULL without.
  */
-struct name_answer *name_answer_copy(const struct name_answer *answer, uint16_t port);
+struct host_answer *host_answer_copy(const struct host_answer *answer, uint16_t port);
 
 /**
  * Put addresses of IPv4 and IPv6 in turns, beginning with the first one's family, each family in
  * the order it has: when one family's network is down, the second attempt succeeds.
  */
-void name_answer_alternate(struct name_answer *answer);
+void host_answer_alternate(struct host_answer *answer);
 
 #endif

@@ -4,34 +4,34 @@
 #include <string.h>
 #include <xxhash.h>
 
-struct names_entry {
+struct hosts_entry {
         uint64_t until_ms;
-        struct name_answer *answer;
+        struct host_answer *answer;
         char name[];
 };
 
 static size_t set_of(const char *name)
 {
-        return XXH3_64bits(name, strlen(name)) & (NAMES_CACHE_SETS - 1);
+        return XXH3_64bits(name, strlen(name)) & (HOSTS_CACHE_SETS - 1);
 }
 
-static void free_entry(struct names_entry *entry)
+static void free_entry(struct hosts_entry *entry)
 {
         if (entry != NULL)
                 free(entry->answer);
         free(entry);
 }
 
-static struct names_entry *make_entry(const char *name, const struct name_answer *answer,
+static struct hosts_entry *make_entry(const char *name, const struct host_answer *answer,
                                       uint64_t until_ms)
 {
         size_t size = strlen(name) + 1;
-        struct names_entry *entry = malloc(sizeof(*entry) + size);
+        struct hosts_entry *entry = malloc(sizeof(*entry) + size);
 
         if (entry == NULL)
                 return NULL;
         entry->until_ms = until_ms;
-        entry->answer = name_answer_copy(answer, 0);
+        entry->answer = host_answer_copy(answer, 0);
         memcpy(entry->name, name, size);
         if (entry->answer != NULL)
                 return entry;
@@ -39,12 +39,12 @@ static struct names_entry *make_entry(const char *name, const struct name_answer
         return NULL;
 }
 
-void names_cache_put(struct names_cache *cache, const char *name, const struct name_answer *answer,
+void hosts_cache_put(struct hosts_cache *cache, const char *name, const struct host_answer *answer,
                      uint64_t until_ms)
 {
-        struct names_entry **set = cache->sets[set_of(name)], **place = &set[0];
+        struct hosts_entry **set = cache->sets[set_of(name)], **place = &set[0];
 
-        for (size_t i = 0; i < NAMES_CACHE_WAYS; i++) {
+        for (size_t i = 0; i < HOSTS_CACHE_WAYS; i++) {
                 if (set[i] != NULL && strcmp(set[i]->name, name) == 0) {
                         place = &set[i];
                         break;
@@ -56,22 +56,22 @@ void names_cache_put(struct names_cache *cache, const char *name, const struct n
         *place = make_entry(name, answer, until_ms);
 }
 
-const struct name_answer *names_cache_find(const struct names_cache *cache, const char *name,
+const struct host_answer *hosts_cache_find(const struct hosts_cache *cache, const char *name,
                                            uint64_t now_ms)
 {
-        struct names_entry *const *set = cache->sets[set_of(name)];
+        struct hosts_entry *const *set = cache->sets[set_of(name)];
 
-        for (size_t i = 0; i < NAMES_CACHE_WAYS; i++) {
+        for (size_t i = 0; i < HOSTS_CACHE_WAYS; i++) {
                 if (set[i] != NULL && set[i]->until_ms > now_ms && strcmp(set[i]->name, name) == 0)
                         return set[i]->answer;
         }
         return NULL;
 }
 
-void names_cache_clear(struct names_cache *cache)
+void hosts_cache_clear(struct hosts_cache *cache)
 {
-        for (size_t i = 0; i < NAMES_CACHE_SETS; i++) {
-                for (size_t j = 0; j < NAMES_CACHE_WAYS; j++) {
+        for (size_t i = 0; i < HOSTS_CACHE_SETS; i++) {
+                for (size_t j = 0; j < HOSTS_CACHE_WAYS; j++) {
                         free_entry(cache->sets[i][j]);
                         cache->sets[i][j] = NULL;
                 }

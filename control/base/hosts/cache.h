@@ -8,14 +8,14 @@
 
 #include "control/base/hosts/answer.h"
 
-#define NAMES_CACHE_SETS 128u // a power of two
-#define NAMES_CACHE_WAYS 4u
+#define HOSTS_CACHE_SETS 128u // a power of two
+#define HOSTS_CACHE_WAYS 4u
 
-struct names_entry;
+struct hosts_entry;
 
 // Begins zeroed.
-struct names_cache {
-        struct names_entry *sets[NAMES_CACHE_SETS][NAMES_CACHE_WAYS];
+struct hosts_cache {
+        struct hosts_entry *sets[HOSTS_CACHE_SETS][HOSTS_CACHE_WAYS];
 };
 
 /**
@@ -23,14 +23,14 @@ struct names_cache {
  * @name      compared byte by byte.
  * @until_ms  when it expires.
  */
-void names_cache_put(struct names_cache *cache, const char *name, const struct name_answer *answer,
+void hosts_cache_put(struct hosts_cache *cache, const char *name, const struct host_answer *answer,
                      uint64_t until_ms);
 
 /** returns  an answer borrowed until the cache is changed, or NULL. */
-const struct name_answer *names_cache_find(const struct names_cache *cache, const char *name,
+const struct host_answer *hosts_cache_find(const struct hosts_cache *cache, const char *name,
                                            uint64_t now_ms);
 
 /** Forget everything and free its memory. */
-void names_cache_clear(struct names_cache *cache);
+void hosts_cache_clear(struct hosts_cache *cache);
 
 #endif

@@ -10,13 +10,13 @@
 #define NEGATIVE_MS 3000u    // how long a name without addresses is not asked for again
 #define FILE_MS     3600000u // how long a name in /etc/hosts holds unless the file changes
 
-static const char *const files[RESOLVER_FILES] = {"/etc/resolv.conf", "/etc/hosts",
-                                                  "/etc/nsswitch.conf"};
+static const char *const files[CARES_FILES] = {"/etc/resolv.conf", "/etc/hosts",
+                                               "/etc/nsswitch.conf"};
 
 // A socket of c-ares that libuv polls.
-struct resolver_socket {
+struct cares_socket {
         uv_poll_t poll;
-        struct resolver_socket *next;
+        struct cares_socket *next;
         ares_socket_t socket;
 };
 
@@ -42,7 +42,7 @@ static int error_of(int status)
 
 /* Take the addresses found, which c-ares has sorted as RFC 6724 says. returns  for how many seconds
  * they hold. */
-static uint64_t read_addresses(const struct ares_addrinfo *found, struct name_answer *answer)
+static uint64_t read_addresses(const struct ares_addrinfo *found, struct host_answer *answer)
 {
         int ttl_s = INT_MAX;
 
@@ -50,28 +50,28 @@ static uint64_t read_addresses(const struct ares_addrinfo *found, struct name_an
              alias = alias->next)
                 ttl_s = alias->ttl < ttl_s ? alias->ttl : ttl_s;
         for (const struct ares_addrinfo_node *node = found->nodes;
-             node != NULL && answer->count < NAME_ADDRESSES_MAX; node = node->ai_next) {
+             node != NULL && answer->count < HOST_ADDRESSES_MAX; node = node->ai_next) {
                 memcpy(&answer->addresses[answer->count++], node->ai_addr, node->ai_addrlen);
                 ttl_s = node->ai_ttl < ttl_s ? node->ai_ttl : ttl_s;
         }
-        name_answer_alternate(answer);
+        host_answer_alternate(answer);
         return ttl_s > 0 ? (uint64_t)ttl_s : 0;
 }
 
 static void on_answer(void *arg, int status, int timeouts, struct ares_addrinfo *found)
 {
-        struct resolver_query *query = arg;
+        struct cares_query *query = arg;
         union {
-                struct name_answer answer;
-                uint8_t room[sizeof(struct name_answer) +
-                             NAME_ADDRESSES_MAX * sizeof(union name_address)];
+                struct host_answer answer;
+                uint8_t room[sizeof(struct host_answer) +
+                             HOST_ADDRESSES_MAX * sizeof(union name_address)];
         } of = {.answer = {.error = error_of(status)}};
         uint64_t kept_ms = 0;
 
         (void)timeouts;
         // The settings have changed: ask again by the new ones.
-        if (status == ARES_EDESTRUCTION && !query->resolver->is_closing) {
-                resolver_ask(query->resolver, query);
+        if (status == ARES_EDESTRUCTION && !query->cares->is_closing) {
+                cares_ask(query->cares, query);
                 return;
         }
         if (found != NULL) {
@@ -79,7 +79,7 @@ static void on_answer(void *arg, int status, int timeouts, struct ares_addrinfo 
                 ares_freeaddrinfo(found);
                 if (of.answer.count == 0)
                         of.answer.error = -ENOENT;
-                else if (query->resolver->is_asking)
+                else if (query->cares->is_asking)
                         kept_ms = FILE_MS;
         }
         if (of.answer.error == -ENOENT)
@@ -87,27 +87,27 @@ static void on_answer(void *arg, int status, int timeouts, struct ares_addrinfo 
         query->answered(query, &of.answer, kept_ms);
 }
 
-void resolver_ask(struct resolver *resolver, struct resolver_query *query)
+void cares_ask(struct cares *cares, struct cares_query *query)
 {
         static const struct ares_addrinfo_hints hints = {.ai_family = AF_UNSPEC};
-        static const struct name_answer no_resolver = {.error = -ENOMEM};
+        static const struct host_answer no_resolver = {.error = -ENOMEM};
 
-        query->resolver = resolver;
-        if (resolver->channel == NULL) {
+        query->cares = cares;
+        if (cares->channel == NULL) {
                 query->answered(query, &no_resolver, 0);
                 return;
         }
-        resolver->is_asking = true;
-        ares_getaddrinfo(resolver->channel, query->name, NULL, &hints, on_answer, query);
-        resolver->is_asking = false;
+        cares->is_asking = true;
+        ares_getaddrinfo(cares->channel, query->name, NULL, &hints, on_answer, query);
+        cares->is_asking = false;
 }
 
 static void on_socket(uv_poll_t *poll, int status, int events)
 {
-        struct resolver *resolver = poll->data;
-        ares_socket_t socket = ((struct resolver_socket *)poll)->socket;
+        struct cares *cares = poll->data;
+        ares_socket_t socket = ((struct cares_socket *)poll)->socket;
 
-        ares_process_fd(resolver->channel,
+        ares_process_fd(cares->channel,
                         status < 0 || (events & UV_READABLE) ? socket : ARES_SOCKET_BAD,
                         status < 0 || (events & UV_WRITABLE) ? socket : ARES_SOCKET_BAD);
 }
@@ -119,8 +119,8 @@ static void free_socket(uv_handle_t *handle)
 
 static void watch_socket(void *arg, ares_socket_t socket, int readable, int writable)
 {
-        struct resolver *resolver = arg;
-        struct resolver_socket **link = &resolver->sockets, *watch;
+        struct cares *cares = arg;
+        struct cares_socket **link = &cares->sockets, *watch;
 
         while (*link != NULL && (*link)->socket != socket)
                 link = &(*link)->next;
@@ -135,12 +135,11 @@ static void watch_socket(void *arg, ares_socket_t socket, int readable, int writ
         if (watch == NULL) {
                 watch = calloc(1, sizeof(*watch));
                 // Queries on a socket that cannot be polled time out.
-                if (watch == NULL ||
-                    uv_poll_init_socket(resolver->loop, &watch->poll, socket) < 0) {
+                if (watch == NULL || uv_poll_init_socket(cares->loop, &watch->poll, socket) < 0) {
                         free(watch);
                         return;
                 }
-                watch->poll.data = resolver;
+                watch->poll.data = cares;
                 watch->socket = socket;
                 *link = watch;
         }
@@ -150,10 +149,9 @@ static void watch_socket(void *arg, ares_socket_t socket, int readable, int writ
 
 /* c-ares doubles the time for each attempt and does not read resolv.conf's timeout and attempts:
  * share out what they allow in all. */
-static ares_channel open_channel(struct resolver *resolver)
+static ares_channel open_channel(struct cares *cares)
 {
-        struct ares_options options = {.sock_state_cb = watch_socket,
-                                       .sock_state_cb_data = resolver};
+        struct ares_options options = {.sock_state_cb = watch_socket, .sock_state_cb_data = cares};
         struct __res_state system = {0};
         int which = ARES_OPT_SOCK_STATE_CB;
         ares_channel channel = NULL;
@@ -168,13 +166,13 @@ static ares_channel open_channel(struct resolver *resolver)
         return ares_init_options(&channel, &options, which) == ARES_SUCCESS ? channel : NULL;
 }
 
-bool resolver_follow(struct resolver *resolver)
+bool cares_follow(struct cares *cares)
 {
-        int64_t seen[RESOLVER_FILES][4] = {0};
-        ares_channel old = resolver->channel;
+        int64_t seen[CARES_FILES][4] = {0};
+        ares_channel old = cares->channel;
         struct stat file;
 
-        for (size_t i = 0; i < RESOLVER_FILES; i++) {
+        for (size_t i = 0; i < CARES_FILES; i++) {
                 if (stat(files[i], &file) < 0)
                         continue;
                 seen[i][0] = (int64_t)file.st_ino;
@@ -183,26 +181,26 @@ bool resolver_follow(struct resolver *resolver)
                 // Several changes may have the same time.
                 seen[i][3] = file.st_size;
         }
-        if (resolver->is_closing ||
-            (old != NULL && memcmp(seen, resolver->files_seen, sizeof(seen)) == 0))
+        if (cares->is_closing ||
+            (old != NULL && memcmp(seen, cares->files_seen, sizeof(seen)) == 0))
                 return false;
-        memcpy(resolver->files_seen, seen, sizeof(seen));
-        resolver->channel = open_channel(resolver);
+        memcpy(cares->files_seen, seen, sizeof(seen));
+        cares->channel = open_channel(cares);
         if (old != NULL)
                 ares_destroy(old);
         return true;
 }
 
-void resolver_tick(struct resolver *resolver)
+void cares_tick(struct cares *cares)
 {
-        if (resolver->channel != NULL)
-                ares_process_fd(resolver->channel, ARES_SOCKET_BAD, ARES_SOCKET_BAD);
+        if (cares->channel != NULL)
+                ares_process_fd(cares->channel, ARES_SOCKET_BAD, ARES_SOCKET_BAD);
 }
 
-void resolver_close(struct resolver *resolver)
+void cares_close(struct cares *cares)
 {
-        resolver->is_closing = true;
-        if (resolver->channel != NULL)
-                ares_destroy(resolver->channel);
-        resolver->channel = NULL;
+        cares->is_closing = true;
+        if (cares->channel != NULL)
+                ares_destroy(cares->channel);
+        cares->channel = NULL;
 }

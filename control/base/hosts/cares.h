@@ -10,47 +10,47 @@
 
 #include "control/base/hosts/answer.h"
 
-#define RESOLVER_FILES 3u // with settings
+#define CARES_FILES 3u // with settings
 
-struct resolver_query;
+struct cares_query;
 
 /**
  * A query has ended.
  * @answer   borrowed until return.
  * @kept_ms  for how long it holds.
  */
-typedef void (*resolver_answered_fn)(struct resolver_query *query, const struct name_answer *answer,
-                                     uint64_t kept_ms);
+typedef void (*cares_answered_fn)(struct cares_query *query, const struct host_answer *answer,
+                                  uint64_t kept_ms);
 
 // Kept by the caller until it is answered.
-struct resolver_query {
+struct cares_query {
         const char *name;
-        resolver_answered_fn answered;
-        struct resolver *resolver; // set by resolver_ask()
+        cares_answered_fn answered;
+        struct cares *cares; // set by cares_ask()
 };
 
-struct resolver_socket;
+struct cares_socket;
 
 // Begins zeroed but for the loop.
-struct resolver {
+struct cares {
         uv_loop_t *loop;
         ares_channel channel; // NULL until there is something to resolve
-        int64_t files_seen[RESOLVER_FILES][4];
-        struct resolver_socket *sockets;
+        int64_t files_seen[CARES_FILES][4];
+        struct cares_socket *sockets;
         bool is_asking; // answers that come now come from a file
         bool is_closing;
 };
 
 /** Read the system's settings if they are new. returns whether older answers are void. */
-bool resolver_follow(struct resolver *resolver);
+bool cares_follow(struct cares *cares);
 
 /** Resolve a name to all its addresses. It may be answered before return. */
-void resolver_ask(struct resolver *resolver, struct resolver_query *query);
+void cares_ask(struct cares *cares, struct cares_query *query);
 
 /** Notice time-outs; to be called a few times a second while there are queries. */
-void resolver_tick(struct resolver *resolver);
+void cares_tick(struct cares *cares);
 
 /** End all queries with -ECANCELED. */
-void resolver_close(struct resolver *resolver);
+void cares_close(struct cares *cares);
 
 #endif

@@ -18,11 +18,11 @@
 #define BUCKET_COUNT  256u // a power of two
 #define TICK_MS       250u // how often time-outs are looked for
 
-struct name_lookup {
-        struct name_lookup *next, **link; // in a question's list, or the list of those to be told
-        name_found_fn found;
+struct host_lookup {
+        struct host_lookup *next, **link; // in a question's list, or the list of those to be told
+        host_found_fn found;
         void *arg;
-        struct name_answer *answer; // NULL while it is waited for, or without memory
+        struct host_answer *answer; // NULL while it is waited for, or without memory
         uint64_t until_ms;
         uint16_t port;
 };
@@ -30,23 +30,23 @@ struct name_lookup {
 // A name that is being resolved, for all who look it up. It goes on when they have given up, as its
 // answer is kept.
 struct question {
-        struct resolver_query query; // first, to be found by it
+        struct cares_query query; // first, to be found by it
         struct question *next;
-        struct names *names;
-        struct name_lookup *lookups;
+        struct hosts *hosts;
+        struct host_lookup *lookups;
         char name[];
 };
 
-struct names {
+struct hosts {
         uv_timer_t timer; // runs while there are questions or look-ups to be told
-        struct resolver resolver;
+        struct cares cares;
         struct question *questions[BUCKET_COUNT];
         unsigned question_count;
-        struct name_lookup *ended; // to be told from the timer
-        struct names_cache cache;
+        struct host_lookup *ended; // to be told from the timer
+        struct hosts_cache cache;
 };
 
-static void link_lookup(struct name_lookup **list, struct name_lookup *lookup)
+static void link_lookup(struct host_lookup **list, struct host_lookup *lookup)
 {
         lookup->next = *list;
         lookup->link = list;
@@ -55,7 +55,7 @@ static void link_lookup(struct name_lookup **list, struct name_lookup *lookup)
         *list = lookup;
 }
 
-static void unlink_lookup(struct name_lookup *lookup)
+static void unlink_lookup(struct host_lookup *lookup)
 {
         *lookup->link = lookup->next;
         if (lookup->next != NULL)
@@ -65,25 +65,25 @@ static void unlink_lookup(struct name_lookup *lookup)
 static void on_timer(uv_timer_t *timer);
 
 // A look-up that is in no list has got its answer.
-static void end_lookup(struct names *names, struct name_lookup *lookup,
-                       const struct name_answer *answer)
+static void end_lookup(struct hosts *hosts, struct host_lookup *lookup,
+                       const struct host_answer *answer)
 {
-        lookup->answer = name_answer_copy(answer, lookup->port);
-        link_lookup(&names->ended, lookup);
-        uv_timer_start(&names->timer, on_timer, 0, TICK_MS);
+        lookup->answer = host_answer_copy(answer, lookup->port);
+        link_lookup(&hosts->ended, lookup);
+        uv_timer_start(&hosts->timer, on_timer, 0, TICK_MS);
 }
 
-static void tell_ended(struct names *names)
+static void tell_ended(struct hosts *hosts)
 {
-        static const struct name_answer no_memory = {.error = -ENOMEM};
-        struct name_lookup *batch = names->ended;
+        static const struct host_answer no_memory = {.error = -ENOMEM};
+        struct host_lookup *batch = hosts->ended;
 
         // Those that end while others are told have the loop's next turn.
-        names->ended = NULL;
+        hosts->ended = NULL;
         if (batch != NULL)
                 batch->link = &batch;
         while (batch != NULL) {
-                struct name_lookup *lookup = batch;
+                struct host_lookup *lookup = batch;
 
                 batch = lookup->next;
                 if (batch != NULL)
@@ -94,50 +94,49 @@ static void tell_ended(struct names *names)
         }
 }
 
-static struct question **bucket_of(struct names *names, const char *name)
+static struct question **bucket_of(struct hosts *hosts, const char *name)
 {
-        return &names->questions[XXH3_64bits(name, strlen(name)) & (BUCKET_COUNT - 1)];
+        return &hosts->questions[XXH3_64bits(name, strlen(name)) & (BUCKET_COUNT - 1)];
 }
 
-static void on_answer(struct resolver_query *query, const struct name_answer *answer,
-                      uint64_t kept_ms)
+static void on_answer(struct cares_query *query, const struct host_answer *answer, uint64_t kept_ms)
 {
         struct question *question = (struct question *)query;
-        struct names *names = question->names;
-        struct question **link = bucket_of(names, question->name);
+        struct hosts *hosts = question->hosts;
+        struct question **link = bucket_of(hosts, question->name);
 
         if (kept_ms > 0)
-                names_cache_put(&names->cache, question->name, answer,
-                                uv_now(names->timer.loop) + kept_ms);
+                hosts_cache_put(&hosts->cache, question->name, answer,
+                                uv_now(hosts->timer.loop) + kept_ms);
         while (*link != question)
                 link = &(*link)->next;
         *link = question->next;
-        names->question_count--;
+        hosts->question_count--;
         while (question->lookups != NULL) {
-                struct name_lookup *lookup = question->lookups;
+                struct host_lookup *lookup = question->lookups;
 
                 unlink_lookup(lookup);
-                end_lookup(names, lookup, answer);
+                end_lookup(hosts, lookup, answer);
         }
         free(question);
 }
 
-static void expire_lookups(struct names *names)
+static void expire_lookups(struct hosts *hosts)
 {
-        static const struct name_answer timed_out = {.error = -ETIMEDOUT};
-        uint64_t now_ms = uv_now(names->timer.loop);
+        static const struct host_answer timed_out = {.error = -ETIMEDOUT};
+        uint64_t now_ms = uv_now(hosts->timer.loop);
 
         for (size_t i = 0; i < BUCKET_COUNT; i++) {
-                for (struct question *question = names->questions[i]; question != NULL;
+                for (struct question *question = hosts->questions[i]; question != NULL;
                      question = question->next) {
-                        struct name_lookup *lookup = question->lookups, *next;
+                        struct host_lookup *lookup = question->lookups, *next;
 
                         for (; lookup != NULL; lookup = next) {
                                 next = lookup->next;
                                 if (lookup->until_ms > now_ms)
                                         continue;
                                 unlink_lookup(lookup);
-                                end_lookup(names, lookup, &timed_out);
+                                end_lookup(hosts, lookup, &timed_out);
                         }
                 }
         }
@@ -145,21 +144,21 @@ static void expire_lookups(struct names *names)
 
 static void on_timer(uv_timer_t *timer)
 {
-        struct names *names = timer->data;
+        struct hosts *hosts = timer->data;
 
-        if (names->question_count > 0) {
-                resolver_tick(&names->resolver);
-                expire_lookups(names);
+        if (hosts->question_count > 0) {
+                cares_tick(&hosts->cares);
+                expire_lookups(hosts);
         }
-        tell_ended(names);
-        if (names->question_count == 0 && names->ended == NULL)
+        tell_ended(hosts);
+        if (hosts->question_count == 0 && hosts->ended == NULL)
                 uv_timer_stop(timer);
 }
 
-static void ask(struct names *names, const char *name, struct name_lookup *lookup)
+static void ask(struct hosts *hosts, const char *name, struct host_lookup *lookup)
 {
-        static const struct name_answer busy = {.error = -EBUSY}, no_memory = {.error = -ENOMEM};
-        struct question **bucket = bucket_of(names, name), *question = *bucket;
+        static const struct host_answer busy = {.error = -EBUSY}, no_memory = {.error = -ENOMEM};
+        struct question **bucket = bucket_of(hosts, name), *question = *bucket;
         size_t size = strlen(name) + 1;
 
         while (question != NULL && strcmp(question->name, name) != 0)
@@ -168,25 +167,25 @@ static void ask(struct names *names, const char *name, struct name_lookup *looku
                 link_lookup(&question->lookups, lookup);
                 return;
         }
-        if (names->question_count >= QUESTIONS_MAX) {
-                end_lookup(names, lookup, &busy);
+        if (hosts->question_count >= QUESTIONS_MAX) {
+                end_lookup(hosts, lookup, &busy);
                 return;
         }
         question = malloc(sizeof(*question) + size);
         if (question == NULL) {
-                end_lookup(names, lookup, &no_memory);
+                end_lookup(hosts, lookup, &no_memory);
                 return;
         }
         *question = (struct question){.query = {.name = question->name, .answered = on_answer},
                                       .next = *bucket,
-                                      .names = names};
+                                      .hosts = hosts};
         memcpy(question->name, name, size);
         *bucket = question;
-        names->question_count++;
+        hosts->question_count++;
         link_lookup(&question->lookups, lookup);
-        if (!uv_is_active((uv_handle_t *)&names->timer))
-                uv_timer_start(&names->timer, on_timer, TICK_MS, TICK_MS);
-        resolver_ask(&names->resolver, &question->query);
+        if (!uv_is_active((uv_handle_t *)&hosts->timer))
+                uv_timer_start(&hosts->timer, on_timer, TICK_MS, TICK_MS);
+        cares_ask(&hosts->cares, &question->query);
 }
 
 /* In lower case; all names below localhost are localhost (RFC 6761). returns  false for what cannot
@@ -206,53 +205,53 @@ static bool read_name(const char *host, char out[NAME_MAX_LEN + 1])
         return true;
 }
 
-static struct name_lookup *make_lookup(uint64_t until_ms, uint16_t port, name_found_fn found,
+static struct host_lookup *make_lookup(uint64_t until_ms, uint16_t port, host_found_fn found,
                                        void *arg)
 {
-        struct name_lookup *lookup = malloc(sizeof(*lookup));
+        struct host_lookup *lookup = malloc(sizeof(*lookup));
 
         if (lookup != NULL)
-                *lookup = (struct name_lookup){
+                *lookup = (struct host_lookup){
                     .found = found, .arg = arg, .until_ms = until_ms, .port = port};
         return lookup;
 }
 
-struct name_lookup *names_find(struct names *names, const char *host, uint16_t port,
-                               uint64_t timeout_ms, name_found_fn found, void *arg)
+struct host_lookup *hosts_find(struct hosts *hosts, const char *host, uint16_t port,
+                               uint64_t timeout_ms, host_found_fn found, void *arg)
 {
-        static const struct name_answer no_name = {.error = -ENOENT};
-        uint64_t now_ms = uv_now(names->timer.loop);
-        struct name_lookup *lookup =
+        static const struct host_answer no_name = {.error = -ENOENT};
+        uint64_t now_ms = uv_now(hosts->timer.loop);
+        struct host_lookup *lookup =
             make_lookup(timeout_ms > 0 ? now_ms + timeout_ms : UINT64_MAX, port, found, arg);
-        const struct name_answer *known;
+        const struct host_answer *known;
         char name[NAME_MAX_LEN + 1];
         union {
-                struct name_answer answer;
-                uint8_t room[sizeof(struct name_answer) + sizeof(union name_address)];
+                struct host_answer answer;
+                uint8_t room[sizeof(struct host_answer) + sizeof(union name_address)];
         } literal = {.answer = {.count = 1}};
 
         if (lookup == NULL)
                 return NULL;
         if (uv_ip4_addr(host, 0, &literal.answer.addresses[0].four) == 0 ||
             uv_ip6_addr(host, 0, &literal.answer.addresses[0].six) == 0) {
-                end_lookup(names, lookup, &literal.answer);
+                end_lookup(hosts, lookup, &literal.answer);
                 return lookup;
         }
         if (!read_name(host, name)) {
-                end_lookup(names, lookup, &no_name);
+                end_lookup(hosts, lookup, &no_name);
                 return lookup;
         }
-        if (resolver_follow(&names->resolver))
-                names_cache_clear(&names->cache);
-        known = names_cache_find(&names->cache, name, now_ms);
+        if (cares_follow(&hosts->cares))
+                hosts_cache_clear(&hosts->cache);
+        known = hosts_cache_find(&hosts->cache, name, now_ms);
         if (known != NULL)
-                end_lookup(names, lookup, known);
+                end_lookup(hosts, lookup, known);
         else
-                ask(names, name, lookup);
+                ask(hosts, name, lookup);
         return lookup;
 }
 
-void names_cancel(struct name_lookup *take_lookup)
+void hosts_cancel(struct host_lookup *take_lookup)
 {
         if (take_lookup == NULL)
                 return;
@@ -261,47 +260,47 @@ void names_cancel(struct name_lookup *take_lookup)
         free(take_lookup);
 }
 
-int names_create(uv_loop_t *loop, struct names **out)
+int hosts_create(uv_loop_t *loop, struct hosts **out)
 {
-        struct names *names = calloc(1, sizeof(*names));
-        int ret = names != NULL ? uv_timer_init(loop, &names->timer) : -ENOMEM;
+        struct hosts *hosts = calloc(1, sizeof(*hosts));
+        int ret = hosts != NULL ? uv_timer_init(loop, &hosts->timer) : -ENOMEM;
 
         if (ret < 0) {
-                free(names);
+                free(hosts);
                 return ret;
         }
-        names->resolver.loop = loop;
-        names->timer.data = names;
-        *out = names;
+        hosts->cares.loop = loop;
+        hosts->timer.data = hosts;
+        *out = hosts;
         return 0;
 }
 
-static void free_names(uv_handle_t *handle)
+static void free_hosts(uv_handle_t *handle)
 {
         free(handle->data);
 }
 
-void names_destroy(struct names *take_names)
+void hosts_destroy(struct hosts *take_hosts)
 {
-        struct names *names = take_names;
+        struct hosts *hosts = take_hosts;
 
-        if (names == NULL)
+        if (hosts == NULL)
                 return;
-        resolver_close(&names->resolver);
-        while (names->ended != NULL)
-                tell_ended(names);
-        names_cache_clear(&names->cache);
-        uv_close((uv_handle_t *)&names->timer, free_names);
+        cares_close(&hosts->cares);
+        while (hosts->ended != NULL)
+                tell_ended(hosts);
+        hosts_cache_clear(&hosts->cache);
+        uv_close((uv_handle_t *)&hosts->timer, free_hosts);
 }
 
-const char *names_failure(const char *host, int error, char out[NAMES_FAILURE_MAX])
+const char *hosts_failure(const char *host, int error, char out[HOSTS_FAILURE_MAX])
 {
         const char *why = error == -ENOENT      ? "no such host"
                           : error == -ETIMEDOUT ? "i/o timeout"
                           : error == -EBUSY     ? "too many other names are being looked up"
-                          : error == -ENOMEM    ? late_cares_error()
+                          : error == -ENOMEM    ? dlopen_cares_error()
                                                 : "server misbehaving";
 
-        snprintf(out, NAMES_FAILURE_MAX, "lookup %.*s: %s", (int)NAME_MAX_LEN, host, why);
+        snprintf(out, HOSTS_FAILURE_MAX, "lookup %.*s: %s", (int)NAME_MAX_LEN, host, why);
         return out;
 }

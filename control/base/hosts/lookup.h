@@ -14,24 +14,24 @@
 
 #include "control/base/hosts/answer.h"
 
-#define NAMES_FAILURE_MAX 320 // of names_failure()'s text
+#define HOSTS_FAILURE_MAX 320 // of hosts_failure()'s text
 
-struct names;
-struct name_lookup;
+struct hosts;
+struct host_lookup;
 
 /**
  * A look-up has ended and is gone.
  * @answer  borrowed until return. Its error is -ENOENT for a name without addresses, -ETIMEDOUT,
- *          -EBUSY when too many other names are being looked up, -ECANCELED from names_destroy(),
+ *          -EBUSY when too many other names are being looked up, -ECANCELED from hosts_destroy(),
  *          or another one.
  */
-typedef void (*name_found_fn)(void *arg, const struct name_answer *answer);
+typedef void (*host_found_fn)(void *arg, const struct host_answer *answer);
 
 /** returns  0 or a negative errno. */
-int names_create(uv_loop_t *loop, struct names **out);
+int hosts_create(uv_loop_t *loop, struct hosts **out);
 
 /** Ends the look-ups that are left. Memory goes with the loop's next turns. NULL is allowed. */
-void names_destroy(struct names *take_names);
+void hosts_destroy(struct hosts *take_hosts);
 
 /**
  * Look a host up.
@@ -41,13 +41,13 @@ void names_destroy(struct names *take_names);
  * @found       called once, never before return.
  * returns      NULL without memory; @found is not called then.
  */
-struct name_lookup *names_find(struct names *names, const char *host, uint16_t port,
-                               uint64_t timeout_ms, name_found_fn found, void *arg);
+struct host_lookup *hosts_find(struct hosts *hosts, const char *host, uint16_t port,
+                               uint64_t timeout_ms, host_found_fn found, void *arg);
 
 /** Give a look-up up; @found is not called. NULL is allowed. */
-void names_cancel(struct name_lookup *take_lookup);
+void hosts_cancel(struct host_lookup *take_lookup);
 
 /** Write "lookup HOST: no such host", as Go's resolver words an answer's error. returns out. */
-const char *names_failure(const char *host, int error, char out[NAMES_FAILURE_MAX]);
+const char *hosts_failure(const char *host, int error, char out[HOSTS_FAILURE_MAX]);
 
 #endif

@@ -50,25 +50,25 @@ bool log_is_wanted(const struct log *log, enum log_level level)
         return wanted;
 }
 
-// Lines of the outlets, whose threads may outlive the log.
-enum { STREAM, LOG_FILE, SYSLOG, ERRORS, OUTLET_COUNT };
+// Lines of the queues, whose threads may outlive the log.
+enum { STREAM, LOG_FILE, SYSLOG, ERRORS, QUEUE_COUNT };
 
-struct log_outlets {
-        struct log_destination destinations[OUTLET_COUNT];
-        struct log_outlet *outlets[OUTLET_COUNT]; // NULL where nothing is to be written
+struct log_queues {
+        struct log_destination destinations[QUEUE_COUNT];
+        struct log_queue *queues[QUEUE_COUNT]; // NULL where nothing is to be written
 };
 
 static void put(const struct log *log, const struct log_entry *entry)
 {
         struct log_destination all = {log->json, log->stream, log->file, log->syslog};
 
-        if (log->outlets == NULL) {
+        if (log->queues == NULL) {
                 log_destination_write(&all, entry);
                 return;
         }
         for (unsigned i = 0; i < ERRORS; i++) {
-                if (log->outlets->outlets[i] != NULL)
-                        log_outlet_put(log->outlets->outlets[i], entry);
+                if (log->queues->queues[i] != NULL)
+                        log_queue_put(log->queues->queues[i], entry);
         }
 }
 
@@ -114,15 +114,15 @@ void log_print(const struct log *log, bool error, const char *text)
         const struct log_entry entry = {.level = LOG_LEVEL_INFO, .message = text};
         struct log_destination direct = {.stream = error ? stderr : log->stream};
 
-        if (log->outlets != NULL)
-                log_outlet_put(log->outlets->outlets[error ? ERRORS : STREAM], &entry);
+        if (log->queues != NULL)
+                log_queue_put(log->queues->queues[error ? ERRORS : STREAM], &entry);
         else
                 log_destination_write(&direct, &entry);
 }
 
 int log_start(struct log *log)
 {
-        struct log_outlets *all = calloc(1, sizeof(*all));
+        struct log_queues *all = calloc(1, sizeof(*all));
         int ret = 0;
 
         if (all == NULL)
@@ -131,14 +131,14 @@ int log_start(struct log *log)
         all->destinations[LOG_FILE].file = log->file;
         all->destinations[SYSLOG].syslog = log->syslog;
         all->destinations[ERRORS].stream = stderr;
-        for (unsigned i = 0; i < OUTLET_COUNT && ret == 0; i++) {
+        for (unsigned i = 0; i < QUEUE_COUNT && ret == 0; i++) {
                 all->destinations[i].json = log->json;
                 if ((i == LOG_FILE && log->file == NULL) || (i == SYSLOG && !log->syslog))
                         continue;
-                ret = log_outlet_create(log_destination_write, &all->destinations[i], WAITING_MAX,
-                                        &all->outlets[i]);
+                ret = log_queue_create(log_destination_write, &all->destinations[i], WAITING_MAX,
+                                       &all->queues[i]);
         }
-        log->outlets = all;
+        log->queues = all;
         if (ret < 0)
                 log_stop(log, 0);
         return ret;
@@ -162,9 +162,9 @@ void log_flush(const struct log *log, unsigned wait_ms)
 {
         const struct timespec deadline = time_after(wait_ms);
 
-        for (unsigned i = 0; log->outlets != NULL && i < OUTLET_COUNT; i++) {
-                if (log->outlets->outlets[i] != NULL)
-                        log_outlet_flush(log->outlets->outlets[i], &deadline);
+        for (unsigned i = 0; log->queues != NULL && i < QUEUE_COUNT; i++) {
+                if (log->queues->queues[i] != NULL)
+                        log_queue_flush(log->queues->queues[i], &deadline);
         }
 }
 
@@ -173,29 +173,29 @@ void log_stop(struct log *log, unsigned wait_ms)
         const struct timespec deadline = time_after(wait_ms);
         bool all_ended = true;
 
-        if (log->outlets == NULL)
+        if (log->queues == NULL)
                 return;
-        for (unsigned i = 0; i < OUTLET_COUNT; i++) {
-                struct log_outlet *outlet = log->outlets->outlets[i];
+        for (unsigned i = 0; i < QUEUE_COUNT; i++) {
+                struct log_queue *queue = log->queues->queues[i];
 
-                if (outlet == NULL || log_outlet_end(outlet, &deadline))
+                if (queue == NULL || log_queue_end(queue, &deadline))
                         continue;
                 all_ended = false;
                 if (i == LOG_FILE)
                         log->file = NULL;
         }
         if (all_ended)
-                free(log->outlets);
-        log->outlets = NULL;
+                free(log->queues);
+        log->queues = NULL;
 }
 
 uint64_t log_dropped(const struct log *log)
 {
         uint64_t count = 0;
 
-        for (unsigned i = 0; log->outlets != NULL && i < OUTLET_COUNT; i++) {
-                if (log->outlets->outlets[i] != NULL)
-                        count += log_outlet_dropped(log->outlets->outlets[i]);
+        for (unsigned i = 0; log->queues != NULL && i < QUEUE_COUNT; i++) {
+                if (log->queues->queues[i] != NULL)
+                        count += log_queue_dropped(log->queues->queues[i]);
         }
         return count;
 }

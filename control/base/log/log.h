@@ -22,7 +22,7 @@ enum log_level {
 };
 
 struct log_file;
-struct log_outlets;
+struct log_queues;
 
 /* A listener that gets lines for a while, with a level and a format of its own. */
 struct log_sink {
@@ -41,7 +41,7 @@ struct log {
         struct log_file *file; /* borrowed; gets the same lines; may be NULL */
         bool syslog;           /* write to syslog, too, opened by log_syslog_open() */
         struct log_sink *sinks;
-        struct log_outlets *outlets; /* the log's; NULL: callers wait for what they write */
+        struct log_queues *queues; /* the log's; NULL: callers wait for what they write */
 };
 
 /**

@@ -16,7 +16,7 @@ struct log_destination {
 /**
  * Write an entry, waiting as long as it takes. What cannot be written is lost: the log must not
  * stop the agent.
- * @destination  a struct log_destination, to fit log_outlet_write_fn.
+ * @destination  a struct log_destination, to fit log_queue_write_fn.
  */
 void log_destination_write(void *destination, const struct log_entry *entry);
 

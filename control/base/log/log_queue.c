@@ -14,7 +14,7 @@ struct waiting {
         char texts[]; // module and message
 };
 
-struct log_outlet {
+struct log_queue {
         pthread_t thread;
         pthread_mutex_t mutex; // never held while writing
         pthread_cond_t changed;
@@ -23,7 +23,7 @@ struct log_outlet {
         size_t size, size_max; // what waits and what is being written
         uint64_t dropped, dropped_total;
         bool is_dropping, is_ending, has_ended;
-        log_outlet_write_fn write;
+        log_queue_write_fn write;
         void *arg;
 };
 
@@ -46,15 +46,15 @@ static struct waiting *copy_entry(const struct log_entry *entry)
         return copy;
 }
 
-static void append(struct log_outlet *outlet, struct waiting *take_entry)
+static void append(struct log_queue *queue, struct waiting *take_entry)
 {
-        *outlet->last = take_entry;
-        outlet->last = &take_entry->next;
-        outlet->size += take_entry->size;
+        *queue->last = take_entry;
+        queue->last = &take_entry->next;
+        queue->size += take_entry->size;
 }
 
 // All entries that wait are older than those dropped, so the end of the queue is their place.
-static void tell_dropped(struct log_outlet *outlet)
+static void tell_dropped(struct log_queue *queue)
 {
         char text[128];
         struct log_entry entry = {.level = LOG_LEVEL_WARN, .module = "agent", .message = text};
@@ -62,152 +62,151 @@ static void tell_dropped(struct log_outlet *outlet)
 
         clock_gettime(CLOCK_REALTIME, &entry.time);
         snprintf(text, sizeof(text), "Log lines were dropped, as they were not taken: lines=%llu",
-                 (unsigned long long)outlet->dropped);
+                 (unsigned long long)queue->dropped);
         copy = copy_entry(&entry);
         if (copy == NULL)
                 return;
-        append(outlet, copy);
-        outlet->dropped = 0;
-        outlet->is_dropping = false;
+        append(queue, copy);
+        queue->dropped = 0;
+        queue->is_dropping = false;
 }
 
-static void write_first(struct log_outlet *outlet)
+static void write_first(struct log_queue *queue)
 {
-        struct waiting *first = outlet->first;
+        struct waiting *first = queue->first;
 
-        outlet->first = first->next;
-        if (outlet->first == NULL)
-                outlet->last = &outlet->first;
-        pthread_mutex_unlock(&outlet->mutex);
-        outlet->write(outlet->arg, &first->entry);
-        pthread_mutex_lock(&outlet->mutex);
-        outlet->size -= first->size;
+        queue->first = first->next;
+        if (queue->first == NULL)
+                queue->last = &queue->first;
+        pthread_mutex_unlock(&queue->mutex);
+        queue->write(queue->arg, &first->entry);
+        pthread_mutex_lock(&queue->mutex);
+        queue->size -= first->size;
         free(first);
 }
 
 static void *run(void *arg)
 {
-        struct log_outlet *outlet = arg;
+        struct log_queue *queue = arg;
 
-        pthread_mutex_lock(&outlet->mutex);
+        pthread_mutex_lock(&queue->mutex);
         for (;;) {
-                if (outlet->is_dropping && outlet->size <= outlet->size_max / 2)
-                        tell_dropped(outlet);
-                if (outlet->first != NULL) {
-                        write_first(outlet);
+                if (queue->is_dropping && queue->size <= queue->size_max / 2)
+                        tell_dropped(queue);
+                if (queue->first != NULL) {
+                        write_first(queue);
                         continue;
                 }
-                pthread_cond_broadcast(&outlet->idle);
-                if (outlet->is_ending)
+                pthread_cond_broadcast(&queue->idle);
+                if (queue->is_ending)
                         break;
-                pthread_cond_wait(&outlet->changed, &outlet->mutex);
+                pthread_cond_wait(&queue->changed, &queue->mutex);
         }
-        outlet->has_ended = true;
-        pthread_mutex_unlock(&outlet->mutex);
+        queue->has_ended = true;
+        pthread_mutex_unlock(&queue->mutex);
         return NULL;
 }
 
 // Signals are the loop's, and a closed pipe must not end the process.
-static int start_thread(struct log_outlet *outlet)
+static int start_thread(struct log_queue *queue)
 {
         sigset_t all, before;
         int ret;
 
         sigfillset(&all);
         pthread_sigmask(SIG_SETMASK, &all, &before);
-        ret = pthread_create(&outlet->thread, NULL, run, outlet);
+        ret = pthread_create(&queue->thread, NULL, run, queue);
         pthread_sigmask(SIG_SETMASK, &before, NULL);
         return -ret;
 }
 
-static void free_outlet(struct log_outlet *outlet)
+static void free_queue(struct log_queue *queue)
 {
-        pthread_cond_destroy(&outlet->idle);
-        pthread_cond_destroy(&outlet->changed);
-        pthread_mutex_destroy(&outlet->mutex);
-        free(outlet);
+        pthread_cond_destroy(&queue->idle);
+        pthread_cond_destroy(&queue->changed);
+        pthread_mutex_destroy(&queue->mutex);
+        free(queue);
 }
 
-int log_outlet_create(log_outlet_write_fn write, void *arg, size_t bytes_max,
-                      struct log_outlet **out)
+int log_queue_create(log_queue_write_fn write, void *arg, size_t bytes_max, struct log_queue **out)
 {
-        struct log_outlet *outlet = calloc(1, sizeof(*outlet));
+        struct log_queue *queue = calloc(1, sizeof(*queue));
         pthread_condattr_t monotonic;
         int ret;
 
-        if (outlet == NULL)
+        if (queue == NULL)
                 return -ENOMEM;
-        outlet->last = &outlet->first;
-        outlet->size_max = bytes_max;
-        outlet->write = write;
-        outlet->arg = arg;
-        pthread_mutex_init(&outlet->mutex, NULL);
-        pthread_cond_init(&outlet->changed, NULL);
+        queue->last = &queue->first;
+        queue->size_max = bytes_max;
+        queue->write = write;
+        queue->arg = arg;
+        pthread_mutex_init(&queue->mutex, NULL);
+        pthread_cond_init(&queue->changed, NULL);
         pthread_condattr_init(&monotonic);
         pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
-        pthread_cond_init(&outlet->idle, &monotonic);
+        pthread_cond_init(&queue->idle, &monotonic);
         pthread_condattr_destroy(&monotonic);
-        ret = start_thread(outlet);
+        ret = start_thread(queue);
         if (ret < 0)
-                free_outlet(outlet);
+                free_queue(queue);
         else
-                *out = outlet;
+                *out = queue;
         return ret;
 }
 
-void log_outlet_put(struct log_outlet *outlet, const struct log_entry *entry)
+void log_queue_put(struct log_queue *queue, const struct log_entry *entry)
 {
         struct waiting *copy = copy_entry(entry);
 
-        pthread_mutex_lock(&outlet->mutex);
-        if (copy == NULL || outlet->is_dropping || outlet->size + copy->size > outlet->size_max) {
+        pthread_mutex_lock(&queue->mutex);
+        if (copy == NULL || queue->is_dropping || queue->size + copy->size > queue->size_max) {
                 free(copy);
-                outlet->is_dropping = true;
-                outlet->dropped++;
-                outlet->dropped_total++;
+                queue->is_dropping = true;
+                queue->dropped++;
+                queue->dropped_total++;
         } else {
-                append(outlet, copy);
+                append(queue, copy);
         }
-        pthread_cond_signal(&outlet->changed);
-        pthread_mutex_unlock(&outlet->mutex);
+        pthread_cond_signal(&queue->changed);
+        pthread_mutex_unlock(&queue->mutex);
 }
 
-void log_outlet_flush(struct log_outlet *outlet, const struct timespec *deadline)
+void log_queue_flush(struct log_queue *queue, const struct timespec *deadline)
 {
-        pthread_mutex_lock(&outlet->mutex);
-        while (outlet->size > 0 &&
-               pthread_cond_timedwait(&outlet->idle, &outlet->mutex, deadline) == 0)
+        pthread_mutex_lock(&queue->mutex);
+        while (queue->size > 0 &&
+               pthread_cond_timedwait(&queue->idle, &queue->mutex, deadline) == 0)
                 ;
-        pthread_mutex_unlock(&outlet->mutex);
+        pthread_mutex_unlock(&queue->mutex);
 }
 
-uint64_t log_outlet_dropped(struct log_outlet *outlet)
+uint64_t log_queue_dropped(struct log_queue *queue)
 {
         uint64_t count;
 
-        pthread_mutex_lock(&outlet->mutex);
-        count = outlet->dropped_total;
-        pthread_mutex_unlock(&outlet->mutex);
+        pthread_mutex_lock(&queue->mutex);
+        count = queue->dropped_total;
+        pthread_mutex_unlock(&queue->mutex);
         return count;
 }
 
-bool log_outlet_end(struct log_outlet *take_outlet, const struct timespec *deadline)
+bool log_queue_end(struct log_queue *take_queue, const struct timespec *deadline)
 {
         bool has_ended;
 
-        pthread_mutex_lock(&take_outlet->mutex);
-        take_outlet->is_ending = true;
-        pthread_cond_signal(&take_outlet->changed);
-        while (!take_outlet->has_ended &&
-               pthread_cond_timedwait(&take_outlet->idle, &take_outlet->mutex, deadline) == 0)
+        pthread_mutex_lock(&take_queue->mutex);
+        take_queue->is_ending = true;
+        pthread_cond_signal(&take_queue->changed);
+        while (!take_queue->has_ended &&
+               pthread_cond_timedwait(&take_queue->idle, &take_queue->mutex, deadline) == 0)
                 ;
-        has_ended = take_outlet->has_ended;
-        pthread_mutex_unlock(&take_outlet->mutex);
+        has_ended = take_queue->has_ended;
+        pthread_mutex_unlock(&take_queue->mutex);
         if (!has_ended) {
-                pthread_detach(take_outlet->thread);
+                pthread_detach(take_queue->thread);
                 return false;
         }
-        pthread_join(take_outlet->thread, NULL);
-        free_outlet(take_outlet);
+        pthread_join(take_queue->thread, NULL);
+        free_queue(take_queue);
         return true;
 }

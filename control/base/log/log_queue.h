@@ -14,34 +14,33 @@
 
 #include "control/base/log/log_entry.h"
 
-struct log_outlet;
+struct log_queue;
 
-/** Writes one entry on the outlet's thread; may take as long as it likes. */
-typedef void (*log_outlet_write_fn)(void *arg, const struct log_entry *entry);
+/** Writes one entry on the queue's thread; may take as long as it likes. */
+typedef void (*log_queue_write_fn)(void *arg, const struct log_entry *entry);
 
 /**
- * Begin an outlet.
- * @arg        for @write; must outlive the outlet.
+ * Begin a queue.
+ * @arg        for @write; must outlive the queue.
  * @bytes_max  of entries that wait.
  * returns     0 or a negative errno.
  */
-int log_outlet_create(log_outlet_write_fn write, void *arg, size_t bytes_max,
-                      struct log_outlet **out);
+int log_queue_create(log_queue_write_fn write, void *arg, size_t bytes_max, struct log_queue **out);
 
 /** Add an entry, which is copied. Never waits for the writing. */
-void log_outlet_put(struct log_outlet *outlet, const struct log_entry *entry);
+void log_queue_put(struct log_queue *queue, const struct log_entry *entry);
 
 /** Wait until all was written, at most until a time of CLOCK_MONOTONIC. */
-void log_outlet_flush(struct log_outlet *outlet, const struct timespec *deadline);
+void log_queue_flush(struct log_queue *queue, const struct timespec *deadline);
 
 /** The entries dropped so far. */
-uint64_t log_outlet_dropped(struct log_outlet *outlet);
+uint64_t log_queue_dropped(struct log_queue *queue);
 
 /**
  * Write what can be written until a time of CLOCK_MONOTONIC, and end.
- * returns  whether the thread has ended. If not, it hangs in a write: the outlet and @arg are its
+ * returns  whether the thread has ended. If not, it hangs in a write: the queue and @arg are its
  *          own until the process ends.
  */
-bool log_outlet_end(struct log_outlet *take_outlet, const struct timespec *deadline);
+bool log_queue_end(struct log_queue *take_queue, const struct timespec *deadline);
 
 #endif

@@ -22,7 +22,7 @@ static const char *user_text(uid_t id, char out[USER_SIZE])
         return out;
 }
 
-int access_explain(const char *path, int error_code, char *error, size_t error_size)
+int file_access_explain(const char *path, int error_code, char *error, size_t error_size)
 {
         char owner[USER_SIZE], self[USER_SIZE];
         struct stat st;
@@ -57,7 +57,7 @@ static int check_entry(const FTSENT *entry)
         }
 }
 
-int access_check(const char *path, char *error, size_t error_size)
+int file_access_check(const char *path, char *error, size_t error_size)
 {
         char *paths[] = {(char *)path, NULL};
         FTS *walk = fts_open(paths, FTS_LOGICAL | FTS_NOCHDIR, NULL);
@@ -65,11 +65,11 @@ int access_check(const char *path, char *error, size_t error_size)
         int ret = 0;
 
         if (walk == NULL)
-                return access_explain(path, -errno, error, error_size);
+                return file_access_explain(path, -errno, error, error_size);
         while (ret == 0 && (entry = fts_read(walk)) != NULL) {
                 ret = check_entry(entry);
                 if (ret < 0)
-                        access_explain(entry->fts_path, ret, error, error_size);
+                        file_access_explain(entry->fts_path, ret, error, error_size);
         }
         fts_close(walk);
         return ret;

@@ -15,9 +15,9 @@
  * @error   on failure one line that names the first one that cannot, and its owner.
  * returns  0 or a negative errno.
  */
-int access_check(const char *path, char *error, size_t error_size);
+int file_access_check(const char *path, char *error, size_t error_size);
 
 /** Say that a path cannot be used, why, and whose it is. returns  error_code. */
-int access_explain(const char *path, int error_code, char *error, size_t error_size);
+int file_access_explain(const char *path, int error_code, char *error, size_t error_size);
 
 #endif

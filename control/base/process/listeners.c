@@ -8,13 +8,13 @@ static int offer(const uv_handle_t *handle)
         const int ret = uv_fileno(handle, &fd);
 
         if (ret == 0)
-                heritage_offer_socket(fd);
+                fd_store_offer_socket(fd);
         return ret;
 }
 
 int listener_bind_tcp(uv_tcp_t *tcp, const struct sockaddr *address, unsigned flags)
 {
-        const int fd = heritage_take_socket(SOCK_STREAM, address);
+        const int fd = fd_store_take_socket(SOCK_STREAM, address);
         const int ret = fd >= 0 ? uv_tcp_open(tcp, fd) : uv_tcp_bind(tcp, address, flags);
 
         return ret < 0 ? ret : offer((uv_handle_t *)tcp);
@@ -22,7 +22,7 @@ int listener_bind_tcp(uv_tcp_t *tcp, const struct sockaddr *address, unsigned fl
 
 int listener_bind_udp(uv_udp_t *udp, const struct sockaddr *address, unsigned flags)
 {
-        const int fd = heritage_take_socket(SOCK_DGRAM, address);
+        const int fd = fd_store_take_socket(SOCK_DGRAM, address);
         const int ret = fd >= 0 ? uv_udp_open(udp, fd) : uv_udp_bind(udp, address, flags);
 
         // uv_udp_open() sets this, which would let other programs bind the port.

@@ -107,7 +107,7 @@ static void print_hint(const struct log *log, const struct config_ports *ports, 
 static int run_agent(const struct agent_options *options, const struct config_report *report)
 {
         const struct config_ports ports = options->config->ports;
-        const bool awaits_settings = enroll_configures(options->config);
+        const bool awaits_settings = auto_config_configures(options->config);
         struct agent *agent = calloc(1, sizeof(*agent));
         char error[1024] = "out of memory";
         int status = 1;

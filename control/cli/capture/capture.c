@@ -281,7 +281,7 @@ static void close_output(struct session *s)
                         s->server_port, s->server_port, s->path);
 }
 
-static void receive(struct session *s, struct calls *calls, const char *path)
+static void receive(struct session *s, struct http_multi *calls, const char *path)
 {
         const struct client_call call = {.method = "GET",
                                          .path = path,
@@ -291,7 +291,7 @@ static void receive(struct session *s, struct calls *calls, const char *path)
         struct pending pending = {0};
 
         terminal_catch_signals();
-        calls_begin(calls, &s->client, &call, &pending);
+        http_multi_begin(calls, &s->client, &call, &pending);
         while (!pending.done && !is_over(s))
                 terminal_poll(calls);
         if (!is_over(s)) {
@@ -304,7 +304,7 @@ static void receive(struct session *s, struct calls *calls, const char *path)
                                       false, &pending.reply) == 0)
                         fail_stream(s);
         }
-        calls_forget(calls, &pending);
+        http_multi_forget(calls, &pending);
         if (s->out.file != NULL)
                 close_output(s);
 }
@@ -312,7 +312,7 @@ static void receive(struct session *s, struct calls *calls, const char *path)
 static int run(struct session *s)
 {
         char *filter = client_escape((const char *)s->filter.bytes), *path;
-        struct calls *calls = calls_create();
+        struct http_multi *calls = http_multi_create();
 
         if (filter == NULL || calls == NULL ||
             asprintf(&path, "/v1/lictor/capture?filter=%s&sample=%" PRIu64, filter, s->one_in) <
@@ -324,7 +324,7 @@ static int run(struct session *s)
                 free(path);
         }
         if (calls != NULL)
-                calls_destroy(calls);
+                http_multi_destroy(calls);
         free(filter);
         return s->has_failed;
 }

@@ -62,13 +62,13 @@ void terminal_release(void)
         is_taken = false;
 }
 
-void terminal_poll(struct calls *calls)
+void terminal_poll(struct http_multi *calls)
 {
         const int keyboard = is_taken ? STDIN_FILENO : -1;
         bool has_key = false;
         char key;
 
-        calls_poll(calls, &keyboard, &has_key, 1, POLL_MS);
+        http_multi_poll(calls, &keyboard, &has_key, 1, POLL_MS);
         if (has_key && (read(STDIN_FILENO, &key, 1) != 1 || key == 'q'))
                 wants_end = 1;
 }

@@ -17,7 +17,7 @@ bool terminal_take(void);
 void terminal_release(void);
 
 /** Let requests go on for up to 100 ms. On a terminal that was taken, "q" asks for the end. */
-void terminal_poll(struct calls *calls);
+void terminal_poll(struct http_multi *calls);
 
 /** Copy a text, with '?' for all but printable ASCII. NULL is "". returns  out. */
 const char *terminal_safe(const char *text, char *out, size_t size);

@@ -22,7 +22,7 @@ struct top {
         int64_t interval_ns;
         uint64_t limit;
         bool is_once, is_json, is_live;
-        struct calls *calls;
+        struct http_multi *calls;
         long status;    // of the last request
         bool is_denied; // the survey: asking again would only fill the agent's log
         char problem[PROBLEM_SIZE], no_survey[PROBLEM_SIZE];
@@ -81,7 +81,7 @@ static json_t *ask(struct top *top, const char *path, char problem[PROBLEM_SIZE]
         json_t *answer = NULL;
         char body[PROBLEM_SIZE - 32];
 
-        calls_begin(top->calls, &top->client, &call, &pending);
+        http_multi_begin(top->calls, &top->client, &call, &pending);
         while (!pending.done && !terminal_wants_end())
                 terminal_poll(top->calls);
         top->status = pending.done && pending.result == 0 ? pending.reply.status : 0;
@@ -92,7 +92,7 @@ static json_t *ask(struct top *top, const char *path, char problem[PROBLEM_SIZE]
         else if (answer == NULL)
                 snprintf(problem, PROBLEM_SIZE, "%s (%ld)",
                          terminal_safe(pending.reply.body, body, sizeof(body)), top->status);
-        calls_forget(top->calls, &pending);
+        http_multi_forget(top->calls, &pending);
         return answer;
 }
 
@@ -191,7 +191,7 @@ int command_top(int argc, char *const argv[])
                 return outcome != FLAGS_HELP;
         if (rest < argc)
                 return client_too_many(0, argc - rest);
-        top.calls = calls_create();
+        top.calls = http_multi_create();
         if (top.calls == NULL) {
                 fputs("Error: out of memory\n", stderr);
                 return 1;
@@ -200,6 +200,6 @@ int command_top(int argc, char *const argv[])
         status = run(&top);
         terminal_release();
         json_decref(top.report);
-        calls_destroy(top.calls);
+        http_multi_destroy(top.calls);
         return status;
 }

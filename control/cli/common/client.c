@@ -7,16 +7,16 @@
 int client_send(const struct client_options *options, const struct client_call *call,
                 struct client_reply *reply, char *error, size_t error_size)
 {
-        struct exchange x;
-        int ret = exchange_open(&x, options, call, reply, error, error_size);
+        struct cli_request x;
+        int ret = cli_request_open(&x, options, call, reply, error, error_size);
 
         if (ret == 0)
-                ret = exchange_result(&x, curl_easy_perform(x.curl), error, error_size);
+                ret = cli_request_result(&x, curl_easy_perform(x.curl), error, error_size);
         if (ret < 0) {
                 free(reply->body);
                 reply->body = NULL;
         }
-        exchange_close(&x);
+        cli_request_close(&x);
         return ret;
 }
 

@@ -7,35 +7,35 @@
 
 #include "control/cli/common/http_request.h"
 
-struct calls {
+struct http_multi {
         CURLM *multi;
 };
 
 // A request under way and where its result goes; libcurl's private pointer is to the exchange.
 struct flight {
-        struct exchange exchange;
+        struct cli_request exchange;
         struct pending *pending;
 };
 
-struct calls *calls_create(void)
+struct http_multi *http_multi_create(void)
 {
-        struct calls *calls = calloc(1, sizeof(*calls));
+        struct http_multi *http_multi = calloc(1, sizeof(*http_multi));
 
-        if (calls != NULL)
-                calls->multi = curl_multi_init();
-        if (calls != NULL && calls->multi == NULL) {
-                free(calls);
-                calls = NULL;
+        if (http_multi != NULL)
+                http_multi->multi = curl_multi_init();
+        if (http_multi != NULL && http_multi->multi == NULL) {
+                free(http_multi);
+                http_multi = NULL;
         }
-        return calls;
+        return http_multi;
 }
 
-void calls_destroy(struct calls *take_calls)
+void http_multi_destroy(struct http_multi *take_http_multi)
 {
-        if (take_calls == NULL)
+        if (take_http_multi == NULL)
                 return;
-        curl_multi_cleanup(take_calls->multi);
-        free(take_calls);
+        curl_multi_cleanup(take_http_multi->multi);
+        free(take_http_multi);
 }
 
 static void finish(struct pending *pending, int result)
@@ -46,7 +46,7 @@ static void finish(struct pending *pending, int result)
         pending->result = result;
         pending->exchange = NULL;
         if (flight != NULL)
-                exchange_close(&flight->exchange);
+                cli_request_close(&flight->exchange);
         free(flight);
         if (result < 0) {
                 free(pending->reply.body);
@@ -54,8 +54,8 @@ static void finish(struct pending *pending, int result)
         }
 }
 
-void calls_begin(struct calls *calls, const struct client_options *options,
-                 const struct client_call *call, struct pending *pending)
+void http_multi_begin(struct http_multi *http_multi, const struct client_options *options,
+                      const struct client_call *call, struct pending *pending)
 {
         struct flight *flight = calloc(1, sizeof(*flight));
         int ret = -ENOMEM;
@@ -64,32 +64,32 @@ void calls_begin(struct calls *calls, const struct client_options *options,
         if (flight != NULL) {
                 pending->exchange = &flight->exchange;
                 flight->pending = pending;
-                ret = exchange_open(&flight->exchange, options, call, &pending->reply,
-                                    pending->error, sizeof(pending->error));
+                ret = cli_request_open(&flight->exchange, options, call, &pending->reply,
+                                       pending->error, sizeof(pending->error));
         }
-        if (ret == 0 && curl_multi_add_handle(calls->multi, flight->exchange.curl) != CURLM_OK)
+        if (ret == 0 && curl_multi_add_handle(http_multi->multi, flight->exchange.curl) != CURLM_OK)
                 ret = -ENOMEM;
         if (ret < 0)
                 finish(pending, ret);
 }
 
-void calls_forget(struct calls *calls, struct pending *pending)
+void http_multi_forget(struct http_multi *http_multi, struct pending *pending)
 {
         if (pending->exchange != NULL) {
-                curl_multi_remove_handle(calls->multi, pending->exchange->curl);
+                curl_multi_remove_handle(http_multi->multi, pending->exchange->curl);
                 finish(pending, -ECANCELED);
         }
         free(pending->reply.body);
         *pending = (struct pending){0};
 }
 
-static bool take_finished(struct calls *calls)
+static bool take_finished(struct http_multi *http_multi)
 {
         CURLMsg *message;
         int left;
         bool any = false;
 
-        while ((message = curl_multi_info_read(calls->multi, &left)) != NULL) {
+        while ((message = curl_multi_info_read(http_multi->multi, &left)) != NULL) {
                 CURLcode code = message->data.result;
                 CURL *curl = message->easy_handle;
                 struct flight *flight;
@@ -100,37 +100,37 @@ static bool take_finished(struct calls *calls)
                         continue;
                 curl_easy_getinfo(curl, CURLINFO_PRIVATE, (char **)&flight);
                 pending = flight->pending;
-                ret = exchange_result(&flight->exchange, code, pending->error,
-                                      sizeof(pending->error));
-                curl_multi_remove_handle(calls->multi, curl);
+                ret = cli_request_result(&flight->exchange, code, pending->error,
+                                         sizeof(pending->error));
+                curl_multi_remove_handle(http_multi->multi, curl);
                 finish(pending, ret);
                 any = true;
         }
         return any;
 }
 
-void calls_poll(struct calls *calls, const int fds[], bool readable[], unsigned count,
-                int timeout_ms)
+void http_multi_poll(struct http_multi *http_multi, const int fds[], bool readable[],
+                     unsigned count, int timeout_ms)
 {
-        struct curl_waitfd watched[CALLS_FDS_MAX];
+        struct curl_waitfd watched[HTTP_MULTI_FDS_MAX];
         unsigned used = 0;
         int running;
 
-        assert(count <= CALLS_FDS_MAX);
+        assert(count <= HTTP_MULTI_FDS_MAX);
         for (unsigned i = 0; i < count; i++) {
                 readable[i] = false;
                 if (fds[i] >= 0)
                         watched[used++] =
                             (struct curl_waitfd){.fd = fds[i], .events = CURL_WAIT_POLLIN};
         }
-        curl_multi_perform(calls->multi, &running);
-        if (take_finished(calls))
+        curl_multi_perform(http_multi->multi, &running);
+        if (take_finished(http_multi))
                 timeout_ms = 0;
-        curl_multi_poll(calls->multi, watched, used, timeout_ms, NULL);
+        curl_multi_poll(http_multi->multi, watched, used, timeout_ms, NULL);
         for (unsigned i = 0, k = 0; i < count; i++) {
                 if (fds[i] >= 0)
                         readable[i] = watched[k++].revents != 0;
         }
-        curl_multi_perform(calls->multi, &running);
-        take_finished(calls);
+        curl_multi_perform(http_multi->multi, &running);
+        take_finished(http_multi);
 }

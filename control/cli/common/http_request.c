@@ -33,7 +33,7 @@ static int keep_socket(void *arg, curl_socket_t socket, curlsocktype purpose)
 
 static size_t collect(char *data, size_t size, size_t count, void *arg)
 {
-        const struct exchange *x = arg;
+        const struct cli_request *x = arg;
         struct client_reply *reply = x->reply;
         long status = 0;
         char *body;
@@ -53,7 +53,7 @@ static size_t collect(char *data, size_t size, size_t count, void *arg)
 
 static size_t take_header(char *data, size_t size, size_t count, void *arg)
 {
-        const struct exchange *x = arg;
+        const struct cli_request *x = arg;
         const struct {
                 const char *name;
                 uint64_t *to;
@@ -131,7 +131,7 @@ static char *full_path(const struct client_options *options, const char *path)
 }
 
 // The certificate has another name than the address: ask for that name, at that address.
-static int rename_host(struct exchange *x, const char *name, const char *path)
+static int rename_host(struct cli_request *x, const char *name, const char *path)
 {
         const char *host = x->target + strlen("tcp ");
         char *route = NULL, *url = NULL;
@@ -152,7 +152,7 @@ static int rename_host(struct exchange *x, const char *name, const char *path)
         return ret;
 }
 
-static int set_target(struct exchange *x, const struct client_options *options, const char *path)
+static int set_target(struct cli_request *x, const struct client_options *options, const char *path)
 {
         const char *address = setting(options->http_addr, "HTTP_ADDR"), *scheme = "http";
         const char *name = setting(options->tls_server_name, "TLS_SERVER_NAME");
@@ -210,7 +210,7 @@ static int read_token(const char *path, char out[static 256])
         return ret;
 }
 
-static int make_headers(struct exchange *x, const struct client_options *options, char *error,
+static int make_headers(struct cli_request *x, const struct client_options *options, char *error,
                         size_t error_size)
 {
         const char *path = setting(options->token_file, "HTTP_TOKEN_FILE");
@@ -254,7 +254,7 @@ static int check_purpose(void *curl, char *peer, char *own, int peer_port, int o
         return tls_peer_is_for_servers(tls->internals) ? CURL_PREREQFUNC_OK : CURL_PREREQFUNC_ABORT;
 }
 
-static int set_tls(struct exchange *x, const struct client_options *options, char *error,
+static int set_tls(struct cli_request *x, const struct client_options *options, char *error,
                    size_t error_size)
 {
         CURL *curl = x->curl;
@@ -287,9 +287,9 @@ static int set_tls(struct exchange *x, const struct client_options *options, cha
                 curl_easy_setopt(curl, rows[i].option, rows[i].value);
         }
         // OpenSSL finds a folder's files only if they are named by their hashes.
-        if (rows[1].value != NULL && !backend_is_gnutls(curl)) {
-                x->authorities = trust_of_folder(rows[1].value, rows[0].value);
-                if (x->authorities == NULL || backend_verify_by(curl, x->authorities, NULL) < 0)
+        if (rows[1].value != NULL && !tls_backend_is_gnutls(curl)) {
+                x->authorities = trust_store_of_folder(rows[1].value, rows[0].value);
+                if (x->authorities == NULL || tls_backend_verify_by(curl, x->authorities, NULL) < 0)
                         return -ENOMEM;
         }
         if (!environment_flag("HTTP_SSL_VERIFY", true)) {
@@ -305,7 +305,7 @@ static int set_tls(struct exchange *x, const struct client_options *options, cha
 static int tell_progress(void *arg, curl_off_t to_receive, curl_off_t received, curl_off_t to_send,
                          curl_off_t sent)
 {
-        const struct exchange *x = arg;
+        const struct cli_request *x = arg;
 
         x->call.on_progress(x->call.on_progress_arg, (uint64_t)sent, (uint64_t)to_send,
                             (uint64_t)received,
@@ -313,7 +313,7 @@ static int tell_progress(void *arg, curl_off_t to_receive, curl_off_t received, 
         return 0;
 }
 
-static void set_request(struct exchange *x)
+static void set_request(struct cli_request *x)
 {
         const struct client_call *call = &x->call;
         const char *login = environment_get("HTTP_AUTH");
@@ -343,15 +343,15 @@ static void set_request(struct exchange *x)
         curl_easy_setopt(curl, CURLOPT_PRIVATE, x);
 }
 
-int exchange_open(struct exchange *x, const struct client_options *options,
-                  const struct client_call *call, struct client_reply *reply, char *error,
-                  size_t error_size)
+int cli_request_open(struct cli_request *x, const struct client_options *options,
+                     const struct client_call *call, struct client_reply *reply, char *error,
+                     size_t error_size)
 {
         int ret;
 
-        *x = (struct exchange){.curl = curl_easy_init(), .call = *call, .reply = reply};
+        *x = (struct cli_request){.curl = curl_easy_init(), .call = *call, .reply = reply};
         *reply = (struct client_reply){.body = calloc(1, 1)};
-        snprintf(error, error_size, "%s", late_curl_error());
+        snprintf(error, error_size, "%s", dlopen_curl_error());
         if (x->curl == NULL || reply->body == NULL)
                 return -ENOMEM;
         ret = make_headers(x, options, error, error_size);
@@ -365,7 +365,7 @@ int exchange_open(struct exchange *x, const struct client_options *options,
 }
 
 // Describes a failure in Go's words: scripts look for "connection refused".
-static void describe_failure(const struct exchange *x, CURLcode code, char *out, size_t size)
+static void describe_failure(const struct cli_request *x, CURLcode code, char *out, size_t size)
 {
         long os_error = 0;
 
@@ -374,7 +374,7 @@ static void describe_failure(const struct exchange *x, CURLcode code, char *out,
                 snprintf(out, size, "dial %s: connect: connection refused", x->target);
         else if (code == CURLE_COULDNT_CONNECT && os_error != 0)
                 snprintf(out, size, "dial %s: connect: %s", x->target, why_unread((int)-os_error));
-        else if (code == CURLE_ABORTED_BY_CALLBACK || backend_refused_purpose(x->reason))
+        else if (code == CURLE_ABORTED_BY_CALLBACK || tls_backend_refused_purpose(x->reason))
                 snprintf(out, size,
                          "tls: failed to verify certificate: x509: certificate specifies an "
                          "incompatible key usage");
@@ -384,7 +384,7 @@ static void describe_failure(const struct exchange *x, CURLcode code, char *out,
 }
 
 // Commands that run for long write their errors to a log.
-static void hide_login(const struct exchange *x, char *text)
+static void hide_login(const struct cli_request *x, char *text)
 {
         const char *login = x->target + strlen("tcp "), *end = strrchr(x->target, '@');
 
@@ -396,7 +396,7 @@ static void hide_login(const struct exchange *x, char *text)
         }
 }
 
-int exchange_result(struct exchange *x, CURLcode code, char *error, size_t error_size)
+int cli_request_result(struct cli_request *x, CURLcode code, char *error, size_t error_size)
 {
         char reason[CURL_ERROR_SIZE + sizeof(x->target)], method[16];
 
@@ -412,12 +412,12 @@ int exchange_result(struct exchange *x, CURLcode code, char *error, size_t error
         return -ECOMM;
 }
 
-void exchange_close(struct exchange *x)
+void cli_request_close(struct cli_request *x)
 {
         curl_slist_free_all(x->headers);
         curl_easy_cleanup(x->curl);
         curl_slist_free_all(x->connect_to);
-        trust_release(x->authorities);
+        trust_store_release(x->authorities);
         free(x->url);
-        *x = (struct exchange){0};
+        *x = (struct cli_request){0};
 }

@@ -12,7 +12,7 @@ void progress_begin(struct progress *progress, const char *doing, const char *wa
         *progress = (struct progress){.shown = isatty(STDERR_FILENO) == 1,
                                       .doing = doing,
                                       .waiting = waiting,
-                                      .began_ms = holder_now_ms()};
+                                      .began_ms = cli_session_now_ms()};
 }
 
 static const char *size_text(uint64_t bytes, char out[32])
@@ -46,7 +46,7 @@ static void write_line(const struct progress *progress)
 
 void progress_tell(struct progress *progress, uint64_t done, uint64_t total)
 {
-        uint64_t now_ms = progress->shown ? holder_now_ms() : 0;
+        uint64_t now_ms = progress->shown ? cli_session_now_ms() : 0;
 
         progress->done = done;
         progress->total = total;

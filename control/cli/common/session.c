@@ -17,7 +17,7 @@
 #define RETRY_MS          1000
 #define REQUEST_TIMEOUT_S 30
 
-uint64_t holder_now_ms(void)
+uint64_t cli_session_now_ms(void)
 {
         struct timespec now;
 
@@ -26,18 +26,19 @@ uint64_t holder_now_ms(void)
         return (uint64_t)now.tv_sec * 1000u + (uint64_t)now.tv_nsec / 1000000u;
 }
 
-int holder_open(struct holder *h, const struct client_options *client, unsigned retries_max)
+int cli_session_open(struct cli_session *h, const struct client_options *client,
+                     unsigned retries_max)
 {
         sigset_t signals;
 
-        *h = (struct holder){.client = client, .signal_fd = -1, .retries_max = retries_max};
+        *h = (struct cli_session){.client = client, .signal_fd = -1, .retries_max = retries_max};
         sigemptyset(&signals);
         sigaddset(&signals, SIGINT);
         sigaddset(&signals, SIGTERM);
-        h->calls = calls_create();
+        h->http_multi = http_multi_create();
         snprintf(h->error, sizeof(h->error), "%s",
-                 h->calls == NULL ? late_curl_error() : "cannot watch signals");
-        if (h->calls == NULL || sigprocmask(SIG_BLOCK, &signals, NULL) < 0)
+                 h->http_multi == NULL ? dlopen_curl_error() : "cannot watch signals");
+        if (h->http_multi == NULL || sigprocmask(SIG_BLOCK, &signals, NULL) < 0)
                 return -ENOMEM;
         h->signal_fd = signalfd(-1, &signals, SFD_CLOEXEC | SFD_NONBLOCK);
         if (h->signal_fd < 0)
@@ -46,24 +47,25 @@ int holder_open(struct holder *h, const struct client_options *client, unsigned 
         return 0;
 }
 
-bool holder_is_valid(const struct holder *h)
+bool cli_session_is_valid(const struct cli_session *h)
 {
-        return h->session[0] != '\0' && !h->session_gone && holder_now_ms() < h->valid_until_ms;
+        return h->session[0] != '\0' && !h->session_gone &&
+               cli_session_now_ms() < h->valid_until_ms;
 }
 
-static void begin_renewal(struct holder *h)
+static void begin_renewal(struct cli_session *h)
 {
         struct client_call call = {.method = "PUT", .timeout_s = TTL_MS / 1000};
         char path[128];
 
         snprintf(path, sizeof(path), "/v1/session/renew/%s", h->session);
         call.path = path;
-        h->renew_sent_ms = holder_now_ms();
+        h->renew_sent_ms = cli_session_now_ms();
         h->renew_at_ms = UINT64_MAX;
-        calls_begin(h->calls, h->client, &call, &h->renew);
+        http_multi_begin(h->http_multi, h->client, &call, &h->renew);
 }
 
-static void end_renewal(struct holder *h)
+static void end_renewal(struct cli_session *h)
 {
         if (h->renew.result == 0 && h->renew.reply.status == 200) {
                 // The server counts from the renewal's arrival, which was later.
@@ -71,16 +73,16 @@ static void end_renewal(struct holder *h)
                 h->renew_at_ms = h->renew_sent_ms + RENEW_PERIOD_MS;
         } else {
                 h->session_gone = h->renew.result == 0 && h->renew.reply.status == 404;
-                h->renew_at_ms = holder_now_ms() + RETRY_MS;
+                h->renew_at_ms = cli_session_now_ms() + RETRY_MS;
         }
-        calls_forget(h->calls, &h->renew);
+        http_multi_forget(h->http_multi, &h->renew);
 }
 
-bool holder_turn(struct holder *h, int fd, uint64_t until_ms)
+bool cli_session_turn(struct cli_session *h, int fd, uint64_t until_ms)
 {
         const int fds[] = {h->signal_fd, fd};
         bool readable[2];
-        uint64_t now = holder_now_ms();
+        uint64_t now = cli_session_now_ms();
         bool alive = h->session[0] != '\0' && !h->session_gone;
         struct signalfd_siginfo info;
 
@@ -92,7 +94,8 @@ bool holder_turn(struct holder *h, int fd, uint64_t until_ms)
                 until_ms = h->valid_until_ms;
         if (until_ms > now + 60000)
                 until_ms = now + 60000;
-        calls_poll(h->calls, fds, readable, 2, until_ms > now ? (int)(until_ms - now) : 0);
+        http_multi_poll(h->http_multi, fds, readable, 2,
+                        until_ms > now ? (int)(until_ms - now) : 0);
         while (readable[0] && read(h->signal_fd, &info, sizeof(info)) == sizeof(info))
                 h->interrupted = true;
         if (h->renew.done)
@@ -100,7 +103,7 @@ bool holder_turn(struct holder *h, int fd, uint64_t until_ms)
         return readable[1];
 }
 
-int holder_judge(struct holder *h, const struct pending *pending)
+int cli_session_judge(struct cli_session *h, const struct pending *pending)
 {
         const struct client_reply *reply = &pending->reply;
 
@@ -115,41 +118,42 @@ int holder_judge(struct holder *h, const struct pending *pending)
         return reply->status >= 500 || reply->status == 429 ? -EAGAIN : -EPROTO;
 }
 
-int holder_ask(struct holder *h, const struct client_call *call, struct pending *pending)
+int cli_session_ask(struct cli_session *h, const struct client_call *call, struct pending *pending)
 {
         struct client_call timed = *call;
 
         if (timed.timeout_s == 0)
                 timed.timeout_s = REQUEST_TIMEOUT_S;
-        calls_begin(h->calls, h->client, &timed, pending);
+        http_multi_begin(h->http_multi, h->client, &timed, pending);
         while (!pending->done && !h->interrupted)
-                holder_turn(h, -1, UINT64_MAX);
-        return pending->done ? holder_judge(h, pending) : -EINTR;
+                cli_session_turn(h, -1, UINT64_MAX);
+        return pending->done ? cli_session_judge(h, pending) : -EINTR;
 }
 
-int holder_pause(struct holder *h, unsigned pause_ms)
+int cli_session_pause(struct cli_session *h, unsigned pause_ms)
 {
-        uint64_t until_ms = holder_now_ms() + pause_ms;
+        uint64_t until_ms = cli_session_now_ms() + pause_ms;
 
-        while (holder_now_ms() < until_ms && !h->interrupted)
-                holder_turn(h, -1, until_ms);
+        while (cli_session_now_ms() < until_ms && !h->interrupted)
+                cli_session_turn(h, -1, until_ms);
         return h->interrupted ? -EINTR : 0;
 }
 
-int holder_ask_again(struct holder *h, const struct client_call *call, struct pending *pending)
+int cli_session_ask_again(struct cli_session *h, const struct client_call *call,
+                          struct pending *pending)
 {
-        int ret = holder_ask(h, call, pending);
+        int ret = cli_session_ask(h, call, pending);
 
         for (unsigned i = 0; ret == -EAGAIN && i < h->retries_max; i++) {
-                calls_forget(h->calls, pending);
-                ret = holder_pause(h, RETRY_MS);
+                http_multi_forget(h->http_multi, pending);
+                ret = cli_session_pause(h, RETRY_MS);
                 if (ret == 0)
-                        ret = holder_ask(h, call, pending);
+                        ret = cli_session_ask(h, call, pending);
         }
         return ret;
 }
 
-int holder_create_session(struct holder *h, const char *name, const char *behavior)
+int cli_session_create_session(struct cli_session *h, const char *name, const char *behavior)
 {
         json_t *wanted =
                    json_pack("{s:s, s:s, s:s}", "Name", name, "TTL", "15s", "Behavior", behavior),
@@ -157,14 +161,14 @@ int holder_create_session(struct holder *h, const char *name, const char *behavi
         char *body = json_dumps(wanted, JSON_COMPACT);
         struct client_call call = {.method = "PUT", .path = "/v1/session/create", .body = body};
         struct pending pending = {0};
-        uint64_t sent_ms = holder_now_ms();
+        uint64_t sent_ms = cli_session_now_ms();
         const char *id;
         int ret = -ENOMEM;
 
         snprintf(h->error, sizeof(h->error), "out of memory");
         if (body != NULL) {
                 call.body_length = strlen(body);
-                ret = holder_ask(h, &call, &pending);
+                ret = cli_session_ask(h, &call, &pending);
         }
         if (ret == 0) {
                 answer = json_loadb(pending.reply.body, pending.reply.length, 0, NULL);
@@ -179,20 +183,20 @@ int holder_create_session(struct holder *h, const char *name, const char *behavi
                 }
                 json_decref(answer);
         }
-        calls_forget(h->calls, &pending);
+        http_multi_forget(h->http_multi, &pending);
         free(body);
         json_decref(wanted);
         return ret;
 }
 
-void holder_close(struct holder *h)
+void cli_session_close(struct cli_session *h)
 {
         struct client_call call = {.method = "PUT", .timeout_s = 5};
         char path[128], error[512];
         struct client_reply reply;
 
-        if (h->calls != NULL)
-                calls_forget(h->calls, &h->renew);
+        if (h->http_multi != NULL)
+                http_multi_forget(h->http_multi, &h->renew);
         if (h->session[0] != '\0' && !h->session_gone) {
                 // The session would expire by itself, so a failure is not reported.
                 snprintf(path, sizeof(path), "/v1/session/destroy/%s", h->session);
@@ -200,7 +204,7 @@ void holder_close(struct holder *h)
                 if (client_send(h->client, &call, &reply, error, sizeof(error)) == 0)
                         free(reply.body);
         }
-        calls_destroy(h->calls);
+        http_multi_destroy(h->http_multi);
         if (h->signal_fd >= 0)
                 close(h->signal_fd);
 }

@@ -11,9 +11,9 @@
 
 #include "control/cli/common/http_multi.h"
 
-struct holder {
+struct cli_session {
         const struct client_options *client;
-        struct calls *calls;
+        struct http_multi *http_multi;
         int signal_fd;           /* SIGINT and SIGTERM */
         bool interrupted;        /* one of them came */
         char session[64];        /* "" for none */
@@ -26,19 +26,20 @@ struct holder {
 };
 
 /** Milliseconds on a clock that never jumps. */
-uint64_t holder_now_ms(void);
+uint64_t cli_session_now_ms(void);
 
 /** SIGINT and SIGTERM are taken from here on. returns 0 or a negative errno with h->error. */
-int holder_open(struct holder *h, const struct client_options *client, unsigned retries_max);
+int cli_session_open(struct cli_session *h, const struct client_options *client,
+                     unsigned retries_max);
 /** Ends the session, too, if it can be reached. */
-void holder_close(struct holder *h);
+void cli_session_close(struct cli_session *h);
 
 /** Create the session. @behavior  release or delete, of the keys it locks. returns 0, or a negative
  * errno with h->error. */
-int holder_create_session(struct holder *h, const char *name, const char *behavior);
+int cli_session_create_session(struct cli_session *h, const char *name, const char *behavior);
 
 /** Whether the session is certainly there. */
-bool holder_is_valid(const struct holder *h);
+bool cli_session_is_valid(const struct cli_session *h);
 
 /**
  * Wait until something happens, or until_ms: a request is done, fd readable, a signal came, the
@@ -46,7 +47,7 @@ bool holder_is_valid(const struct holder *h);
  * @fd      -1 for none.
  * returns  whether it is readable.
  */
-bool holder_turn(struct holder *h, int fd, uint64_t until_ms);
+bool cli_session_turn(struct cli_session *h, int fd, uint64_t until_ms);
 
 /**
  * Make a request and wait for it.
@@ -54,15 +55,16 @@ bool holder_turn(struct holder *h, int fd, uint64_t until_ms);
  * returns   0 for an answer of 200 or 404; -EINTR when interrupted; -EAGAIN with h->error for what
  *           may pass: no connection, no leader; another negative errno with h->error.
  */
-int holder_ask(struct holder *h, const struct client_call *call, struct pending *pending);
+int cli_session_ask(struct cli_session *h, const struct client_call *call, struct pending *pending);
 
 /** The same, asking again after a second, h->retries_max times, while it may pass. */
-int holder_ask_again(struct holder *h, const struct client_call *call, struct pending *pending);
+int cli_session_ask_again(struct cli_session *h, const struct client_call *call,
+                          struct pending *pending);
 
-/** The result of a request that is done. returns  as holder_ask(). */
-int holder_judge(struct holder *h, const struct pending *pending);
+/** The result of a request that is done. returns  as cli_session_ask(). */
+int cli_session_judge(struct cli_session *h, const struct pending *pending);
 
 /** Wait that long, or until a signal. returns 0 or -EINTR. */
-int holder_pause(struct holder *h, unsigned pause_ms);
+int cli_session_pause(struct cli_session *h, unsigned pause_ms);
 
 #endif

@@ -221,19 +221,19 @@ int proxy_run(struct proxy *proxy)
         if (uv_loop_init(&proxy->loop) < 0)
                 return 1;
         proxy->exit_status = 1;
-        proxy->calls = calls_create();
+        proxy->calls = http_multi_create();
         proxy->handshaker = tls_handshaker_create(&proxy->loop, 0);
         if (proxy->calls != NULL && proxy->handshaker != NULL &&
-            names_create(&proxy->loop, &proxy->names) == 0) {
+            hosts_create(&proxy->loop, &proxy->hosts) == 0) {
                 start(proxy);
                 while (proxy->exit_status < 0)
                         proxy_turn(proxy);
                 stop(proxy);
         }
-        names_destroy(proxy->names);
+        hosts_destroy(proxy->hosts);
         tls_handshaker_close(proxy->handshaker);
         if (proxy->calls != NULL)
-                calls_destroy(proxy->calls);
+                http_multi_destroy(proxy->calls);
         uv_run(&proxy->loop, UV_RUN_DEFAULT);
         uv_loop_close(&proxy->loop);
         return proxy->exit_status;

@@ -58,8 +58,8 @@ struct proxy {
         json_t *registration; // for -register; may be NULL
 
         uv_loop_t loop;
-        struct calls *calls;
-        struct names *names;
+        struct http_multi *calls;
+        struct hosts *hosts;
         struct tls_handshaker *handshaker;
         struct tls_credentials *credentials; // NULL until roots and leaf have come
         struct follow follows[FOLLOW_COUNT];
@@ -109,7 +109,7 @@ struct tunnel {
         unsigned attempts;
         struct tunnel_end accepted, dialed;
         struct proxy_request request;
-        struct name_lookup *lookup;
+        struct host_lookup *lookup;
         uv_connect_t connect;
         uv_timer_t deadline;
         unsigned handle_count; // not closed yet

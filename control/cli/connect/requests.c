@@ -32,7 +32,7 @@ void proxy_forget(struct proxy *proxy, struct proxy_request *request)
         if (request->done == NULL)
                 return;
         TAILQ_REMOVE(&proxy->requests, request, entry);
-        calls_forget(proxy->calls, &request->pending);
+        http_multi_forget(proxy->calls, &request->pending);
         json_decref(request->path);
         free(request->body);
         request->body = NULL;
@@ -49,7 +49,7 @@ static void send_request(struct proxy *proxy, struct proxy_request *request)
             .timeout_s = REQUEST_TIMEOUT_S};
 
         request->is_sent = true;
-        calls_begin(proxy->calls, &proxy->client, &call, &request->pending);
+        http_multi_begin(proxy->calls, &proxy->client, &call, &request->pending);
 }
 
 // Sends what may be sent. returns  a request that has ended, or NULL.
@@ -96,8 +96,8 @@ void proxy_turn(struct proxy *proxy)
         bool is_readable;
 
         if (advance(proxy) == NULL)
-                calls_poll(proxy->calls, &fd, &is_readable, 1,
-                           timeout_ms < 0 ? IDLE_MS : timeout_ms);
+                http_multi_poll(proxy->calls, &fd, &is_readable, 1,
+                                timeout_ms < 0 ? IDLE_MS : timeout_ms);
         uv_update_time(&proxy->loop);
         while ((ended = advance(proxy)) != NULL)
                 report(proxy, ended);

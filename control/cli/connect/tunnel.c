@@ -74,7 +74,7 @@ static void close_end(struct tunnel_end *end)
 
 static void hang_up(struct tunnel *tunnel)
 {
-        names_cancel(tunnel->lookup);
+        hosts_cancel(tunnel->lookup);
         tunnel->lookup = NULL;
         close_end(&tunnel->dialed);
 }
@@ -139,12 +139,12 @@ static json_t *peer_service(const struct tunnel_end *end, struct spiffe_id *id)
         size_t len;
         const uint8_t *der =
             tls_session_peer_certificate(tls_stream_session(&end->socket.stream), &len);
-        json_t *names = der != NULL ? pki_inspect_names(der, len) : NULL, *uri = NULL;
+        json_t *hosts = der != NULL ? pki_inspect_names(der, len) : NULL, *uri = NULL;
         struct store_error error;
 
-        if (ca_requested_identity(names, id, &error) == 0 && id->kind == SPIFFE_SERVICE)
-                uri = json_incref(json_array_get(json_object_get(names, "URIs"), 0));
-        json_decref(names);
+        if (ca_requested_identity(hosts, id, &error) == 0 && id->kind == SPIFFE_SERVICE)
+                uri = json_incref(json_array_get(json_object_get(hosts, "URIs"), 0));
+        json_decref(hosts);
         return uri;
 }
 
@@ -194,7 +194,7 @@ static void on_connected(uv_connect_t *request, int status)
                 secure(&tunnel->dialed, on_upstream_secured);
 }
 
-static void on_resolved(void *arg, const struct name_answer *answer)
+static void on_resolved(void *arg, const struct host_answer *answer)
 {
         struct tunnel *tunnel = arg;
         uint32_t i = 0;
@@ -220,7 +220,7 @@ static void dial(struct tunnel *tunnel, const char *path, const char *host, json
         }
         if (port > 0 && port <= UINT16_MAX)
                 tunnel->lookup =
-                    names_find(tunnel->proxy->names, *host != '\0' ? host : "127.0.0.1",
+                    hosts_find(tunnel->proxy->hosts, *host != '\0' ? host : "127.0.0.1",
                                (uint16_t)port, 0, on_resolved, tunnel);
         if (tunnel->lookup == NULL)
                 fail(tunnel, "no port to connect to");

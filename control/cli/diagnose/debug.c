@@ -232,23 +232,23 @@ static void tell(const char *what, unsigned number)
 }
 
 // Waits until then, or for an interrupt, while the log streams. returns whether there was one.
-static bool pass_time(struct calls *calls, int signals, uint64_t until_ms)
+static bool pass_time(struct http_multi *calls, int signals, uint64_t until_ms)
 {
-        for (uint64_t now = holder_now_ms(); now < until_ms; now = holder_now_ms()) {
+        for (uint64_t now = cli_session_now_ms(); now < until_ms; now = cli_session_now_ms()) {
                 bool interrupted;
 
-                calls_poll(calls, &signals, &interrupted, 1, (int)(until_ms - now));
+                http_multi_poll(calls, &signals, &interrupted, 1, (int)(until_ms - now));
                 if (interrupted)
                         return true;
         }
         return false;
 }
 
-static void run_intervals(const struct capture *capture, struct calls *calls, int signals,
+static void run_intervals(const struct capture *capture, struct http_multi *calls, int signals,
                           FILE *metrics)
 {
         const struct options *options = capture->options;
-        uint64_t began_ms = holder_now_ms();
+        uint64_t began_ms = cli_session_now_ms();
         uint64_t interval_ms = (uint64_t)options->interval_ns / 1000000;
         uint64_t end_ms = began_ms + (uint64_t)options->duration_ns / 1000000;
         bool interrupted = false;
@@ -289,7 +289,7 @@ static void capture_dynamic(struct capture *capture)
                                          .timeout_s = options->duration_ns / SECOND_NS + 60,
                                          .on_body = append,
                                          .on_body_arg = log};
-        struct calls *calls = calls_create();
+        struct http_multi *calls = http_multi_create();
         struct pending pending = {0};
         int signals = open_signals();
 
@@ -297,15 +297,15 @@ static void capture_dynamic(struct capture *capture)
                 if (log != NULL) {
                         // Line by line, so that it can be followed and outlives a killed command.
                         setvbuf(log, NULL, _IOLBF, BUFSIZ);
-                        calls_begin(calls, &options->client, &call, &pending);
+                        http_multi_begin(calls, &options->client, &call, &pending);
                 }
                 run_intervals(capture, calls, signals, metrics);
                 if (pending.done && pending.result < 0)
                         fprintf(stderr, "==> Error encountered during collection: %s\n",
                                 pending.error);
-                calls_forget(calls, &pending);
+                http_multi_forget(calls, &pending);
         }
-        calls_destroy(calls);
+        http_multi_destroy(calls);
         if (signals >= 0)
                 close(signals);
         if (metrics != NULL)

@@ -92,7 +92,7 @@ int debug_archive_write(const char *folder, const char *const names[], size_t co
 
         snprintf(path, sizeof(path), "%s.tar.gz", folder);
         snprintf(aside, sizeof(aside), "%s.tar.gz.tmp", folder);
-        snprintf(error, error_size, "%s", late_archive_error());
+        snprintf(error, error_size, "%s", dlopen_archive_error());
         if (archive == NULL)
                 return ret;
         archive_write_add_filter_gzip(archive);

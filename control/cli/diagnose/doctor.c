@@ -70,8 +70,8 @@ static json_t *examine_settings(const struct options *options)
         if (config_build(&parsed.input, &config, &problems) == 0)
                 facts = doctor_facts_create(config, &parsed.input);
         if (facts != NULL) {
-                doctor_examine(facts);
-                report = doctor_judge(facts);
+                doctor_gather_facts(facts);
+                report = doctor_apply_rules(facts);
         }
         if (report == NULL)
                 fprintf(stderr, "Error reading the settings: %s\n",

@@ -87,7 +87,7 @@ const struct flag_set exec_flag_set = {
 
 struct run {
         const struct options *options;
-        struct holder holder;
+        struct cli_session cli_session;
         struct exec_results results;
         char folder[256]; // PREFIX/SESSION/
 };
@@ -109,16 +109,17 @@ static int put(struct run *run, char *take_path, json_t *take_body)
         struct pending pending = {0};
         int ret = -ENOMEM;
 
-        snprintf(run->holder.error, sizeof(run->holder.error), "out of memory");
+        snprintf(run->cli_session.error, sizeof(run->cli_session.error), "out of memory");
         if (take_path != NULL && body != NULL) {
                 call.body_length = strlen(body);
-                ret = holder_ask(&run->holder, &call, &pending);
+                ret = cli_session_ask(&run->cli_session, &call, &pending);
         }
         if (ret == 0 && strncmp(pending.reply.body, "false", 5) == 0) {
-                snprintf(run->holder.error, sizeof(run->holder.error), "the key is locked");
+                snprintf(run->cli_session.error, sizeof(run->cli_session.error),
+                         "the key is locked");
                 ret = -EEXIST;
         }
-        calls_forget(run->holder.calls, &pending);
+        http_multi_forget(run->cli_session.http_multi, &pending);
         free(take_path);
         free(body);
         json_decref(take_body);
@@ -181,14 +182,14 @@ static char *event_path(const struct options *options)
 static int collect(struct run *run)
 {
         uint64_t wait_ms = (uint64_t)run->options->wait_ns / 1000000u, index = 0;
-        uint64_t last_ms = holder_now_ms();
+        uint64_t last_ms = cli_session_now_ms();
 
         for (;;) {
                 struct exec_results *results = &run->results;
                 // A node that has begun gets twice the time to end.
                 bool busy = results->acknowledged > results->finished;
                 uint64_t until_ms = last_ms + (busy ? 2 * wait_ms : wait_ms);
-                uint64_t now = holder_now_ms();
+                uint64_t now = cli_session_now_ms();
                 struct client_call call = {.method = "GET"};
                 struct pending pending = {0};
                 char query[96], *path;
@@ -201,16 +202,16 @@ static int collect(struct run *run)
                          (unsigned long long)index, (unsigned long long)(until_ms - now));
                 path = make_path("/v1/kv/", run->folder, query);
                 call.path = path != NULL ? path : "";
-                ret = holder_ask(&run->holder, &call, &pending);
+                ret = cli_session_ask(&run->cli_session, &call, &pending);
                 free(path);
                 if (ret == 0 && pending.reply.status == 200) {
                         pairs = wide_json_load(pending.reply.body, pending.reply.length);
                         if (exec_results_take(results, pairs))
-                                last_ms = holder_now_ms();
+                                last_ms = cli_session_now_ms();
                         json_decref(pairs);
                 }
                 index = pending.reply.index;
-                calls_forget(run->holder.calls, &pending);
+                http_multi_forget(run->cli_session.http_multi, &pending);
                 if (ret < 0)
                         return ret;
         }
@@ -223,7 +224,8 @@ static void clean_up(struct run *run)
         struct client_reply reply = {0};
 
         if (path != NULL)
-                client_ask(run->holder.client, &call, "Failed to remove the command", true, &reply);
+                client_ask(run->cli_session.client, &call, "Failed to remove the command", true,
+                           &reply);
         if (path != NULL)
                 free(reply.body);
         free(path);
@@ -231,7 +233,7 @@ static void clean_up(struct run *run)
 
 static int report(const char *what, const struct run *run, int ret)
 {
-        fprintf(stderr, "%s: %s\n", what, ret == -EINTR ? "interrupted" : run->holder.error);
+        fprintf(stderr, "%s: %s\n", what, ret == -EINTR ? "interrupted" : run->cli_session.error);
         return 1;
 }
 
@@ -242,19 +244,19 @@ static int distribute(struct run *run, char *const argv[], const struct input *s
         int ret;
 
         snprintf(run->folder, sizeof(run->folder), "%.180s/%s/", options->prefix,
-                 run->holder.session);
+                 run->cli_session.session);
         snprintf(key, sizeof(key), "%sjob", run->folder);
-        snprintf(query, sizeof(query), "acquire=%s", run->holder.session);
+        snprintf(query, sizeof(query), "acquire=%s", run->cli_session.session);
         if (exec_results_init(&run->results, strlen(run->folder), options->verbose) < 0)
                 return 1;
         ret = put(run, make_path("/v1/kv/", key, query), job_json(options, argv, script));
         if (ret < 0)
                 return report("Failed to create job file", run, ret);
-        ret = holder_pause(&run->holder, (unsigned)(options->replicate_ns / 1000000));
+        ret = cli_session_pause(&run->cli_session, (unsigned)(options->replicate_ns / 1000000));
         if (ret == 0)
                 ret = put(run, event_path(options),
                           json_pack("{s:s, s:s}", "Prefix", options->prefix, "Session",
-                                    run->holder.session));
+                                    run->cli_session.session));
         if (ret < 0) {
                 clean_up(run);
                 return report("Failed to fire event", run, ret);
@@ -271,16 +273,16 @@ static int distribute(struct run *run, char *const argv[], const struct input *s
 static int run_exec(const struct options *options, char *const argv[], const struct input *script)
 {
         struct run run = {.options = options};
-        int ret = holder_open(&run.holder, &options->client, 0), status = 1;
+        int ret = cli_session_open(&run.cli_session, &options->client, 0), status = 1;
 
         if (ret == 0)
-                ret = holder_create_session(&run.holder, "Remote Exec", "delete");
+                ret = cli_session_create_session(&run.cli_session, "Remote Exec", "delete");
         if (ret < 0)
                 report("Failed to create session", &run, ret);
         else
                 status = distribute(&run, argv, script);
         exec_results_fini(&run.results);
-        holder_close(&run.holder);
+        cli_session_close(&run.cli_session);
         return status;
 }
 

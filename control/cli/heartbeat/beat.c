@@ -40,7 +40,7 @@ struct run {
         struct client_call grant_call;
         struct beat_sender sender;
         struct child child;
-        struct calls *calls;
+        struct http_multi *calls;
         struct pending refresh;
         uint64_t refreshed_us;
         bool is_in_doubt; // the agent may have lost the grant
@@ -185,10 +185,10 @@ static void refresh_grant(struct run *run, uint64_t now_us)
                         (void)beat_sender_adopt(&run->sender, &p->reply);
                 run->is_in_doubt = run->has_complained = has_failed;
                 run->refreshed_us = now_us;
-                calls_forget(run->calls, p);
+                http_multi_forget(run->calls, p);
         } else if (p->exchange == NULL &&
                    now_us - run->refreshed_us >= (run->is_in_doubt ? RETRY_US : REFRESH_US)) {
-                calls_begin(run->calls, &run->options->client, &run->grant_call, p);
+                http_multi_begin(run->calls, &run->options->client, &run->grant_call, p);
         }
 }
 
@@ -212,8 +212,8 @@ static void beat_until_end(struct run *run, int signals)
                         due_us = now_us + (interval_us != 0 ? interval_us : run->sender.ttl_us / 3);
                 }
                 wait_us = due_us - now_us < RETRY_US ? due_us - now_us : RETRY_US;
-                calls_poll(run->calls, fds, readable, ARRAY_LEN(fds),
-                           (int)((wait_us + 999) / 1000));
+                http_multi_poll(run->calls, fds, readable, ARRAY_LEN(fds),
+                                (int)((wait_us + 999) / 1000));
                 if (!readable[0] || read(signals, &info, sizeof(info)) != sizeof(info))
                         continue;
                 if (run->child.fd < 0)
@@ -275,9 +275,9 @@ static int keep_beating(struct run *run, size_t argc, char *const argv[])
                 perror("Error watching signals");
                 return 1;
         }
-        run->calls = calls_create();
+        run->calls = http_multi_create();
         if (run->calls == NULL) {
-                fprintf(stderr, "Error: %s\n", late_curl_error());
+                fprintf(stderr, "Error: %s\n", dlopen_curl_error());
                 close(signals);
                 return 1;
         }
@@ -285,8 +285,8 @@ static int keep_beating(struct run *run, size_t argc, char *const argv[])
                 status = supervise(run, signals, argc, argv);
         else
                 beat_until_end(run, signals);
-        calls_forget(run->calls, &run->refresh);
-        calls_destroy(run->calls);
+        http_multi_forget(run->calls, &run->refresh);
+        http_multi_destroy(run->calls);
         close(signals);
         return status;
 }

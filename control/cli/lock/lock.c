@@ -95,7 +95,7 @@ const struct flag_set lock_flag_set = {
 struct run {
         const struct options *options;
         const struct lock_kind *kind;
-        struct holder holder;
+        struct cli_session cli_session;
         struct lock lock;
         struct child child;
         struct pending monitor;
@@ -134,8 +134,8 @@ static const char *check(const struct options *options, int argument_count)
 // returns  whether the lock is lost, as far as an answer of the monitor tells.
 static bool is_lost(struct run *run)
 {
-        struct holder *h = &run->holder;
-        uint64_t now = holder_now_ms();
+        struct cli_session *h = &run->cli_session;
+        uint64_t now = cli_session_now_ms();
         int verdict;
 
         if (run->monitor.exchange == NULL && !run->monitor.done && now >= run->monitor_at_ms) {
@@ -144,7 +144,7 @@ static bool is_lost(struct run *run)
         }
         if (!run->monitor.done)
                 return false;
-        verdict = holder_judge(h, &run->monitor);
+        verdict = cli_session_judge(h, &run->monitor);
         if (verdict == 0 && run->kind->is_held(&run->lock, &run->monitor.reply)) {
                 run->monitor_index = run->monitor.reply.index;
                 run->retries_left = run->options->monitor_retry;
@@ -155,22 +155,22 @@ static bool is_lost(struct run *run)
         } else {
                 return true;
         }
-        calls_forget(h->calls, &run->monitor);
+        http_multi_forget(h->http_multi, &run->monitor);
         return false;
 }
 
 static void kill_child(struct run *run)
 {
-        uint64_t until_ms = holder_now_ms() + GRACE_MS;
+        uint64_t until_ms = cli_session_now_ms() + GRACE_MS;
         char error[128];
 
         say(run, "Terminating child pid %d", (int)run->child.pid);
         child_signal(&run->child, SIGTERM);
-        while (holder_now_ms() < until_ms) {
-                if (holder_turn(&run->holder, run->child.fd, until_ms))
+        while (cli_session_now_ms() < until_ms) {
+                if (cli_session_turn(&run->cli_session, run->child.fd, until_ms))
                         break;
         }
-        if (holder_now_ms() >= until_ms)
+        if (cli_session_now_ms() >= until_ms)
                 fprintf(stderr, "Child did not exit after grace period of 5s\n");
         // Kill the child's whole group before another client gets the lock.
         child_signal(&run->child, SIGKILL);
@@ -180,18 +180,18 @@ static void kill_child(struct run *run)
 // Run the child until it ends, or the lock is lost. returns  whether the child succeeded.
 static bool guard_child(struct run *run)
 {
-        struct holder *h = &run->holder;
+        struct cli_session *h = &run->cli_session;
         char error[128];
         bool lost = false;
 
-        run->monitor_at_ms = holder_now_ms();
+        run->monitor_at_ms = cli_session_now_ms();
         run->retries_left = run->options->monitor_retry;
         while (!h->interrupted && !lost) {
                 uint64_t until_ms;
 
-                lost = !holder_is_valid(h) || is_lost(run);
+                lost = !cli_session_is_valid(h) || is_lost(run);
                 until_ms = lost ? 0 : run->monitor_at_ms;
-                if (!holder_turn(h, run->child.fd, until_ms))
+                if (!cli_session_turn(h, run->child.fd, until_ms))
                         continue;
                 if (child_wait(&run->child, error, sizeof(error)) < 0)
                         fprintf(stderr, "Error running handler: %s\n", error);
@@ -210,18 +210,18 @@ static int give_back(struct run *run)
 {
         int ret;
 
-        run->holder.interrupted = false;
-        calls_forget(run->holder.calls, &run->monitor);
+        run->cli_session.interrupted = false;
+        http_multi_forget(run->cli_session.http_multi, &run->monitor);
         ret = run->kind->release(&run->lock);
         if (ret < 0) {
                 fprintf(stderr, "Lock release failed: %s\n",
-                        ret == -EINTR ? "interrupted" : run->holder.error);
+                        ret == -EINTR ? "interrupted" : run->cli_session.error);
                 return 1;
         }
         ret = run->kind->cleanup(&run->lock);
         if (ret < 0 && ret != -EBUSY) {
                 fprintf(stderr, "Lock cleanup failed: %s\n",
-                        ret == -EINTR ? "interrupted" : run->holder.error);
+                        ret == -EINTR ? "interrupted" : run->cli_session.error);
                 return 1;
         }
         say(run, ret == -EBUSY ? "Cleanup aborted, lock in use" : "Cleanup succeeded");
@@ -264,12 +264,12 @@ static int acquire_and_run(struct run *run, const char *name, char *const argv[]
                 say(run, "Setting up semaphore (limit %d) at prefix: %s", run->options->limit,
                     run->lock.prefix);
         say(run, "Attempting lock acquisition");
-        ret = holder_create_session(&run->holder, name, "release");
+        ret = cli_session_create_session(&run->cli_session, name, "release");
         if (ret < 0)
                 lock_failed(&run->lock, "failed to create session", ret);
         else
                 ret = run->kind->acquire(&run->lock);
-        if (ret == 0 && !run->holder.interrupted && holder_is_valid(&run->holder))
+        if (ret == 0 && !run->cli_session.interrupted && cli_session_is_valid(&run->cli_session))
                 return run_child(run, argv);
         if (ret == 0) {
                 fputs("Shutdown triggered during lock acquisition\n", stderr);
@@ -278,10 +278,10 @@ static int acquire_and_run(struct run *run, const char *name, char *const argv[]
         if (ret == -EINTR || ret == -ETIMEDOUT)
                 fputs("Shutdown triggered or timeout during lock acquisition\n", stderr);
         else
-                fprintf(stderr, "Lock acquisition failed: %s\n", run->holder.error);
+                fprintf(stderr, "Lock acquisition failed: %s\n", run->cli_session.error);
         // A contender's key left behind would be taken for a holder's.
-        if (run->options->limit > 1 && run->holder.session[0] != '\0') {
-                run->holder.interrupted = false;
+        if (run->options->limit > 1 && run->cli_session.session[0] != '\0') {
+                run->cli_session.interrupted = false;
                 run->kind->release(&run->lock);
         }
         return 1;
@@ -336,17 +336,18 @@ static int run_lock(const struct options *options, const char *prefix, char *con
                 fputs("Lock setup failed: out of memory\n", stderr);
                 goto out;
         }
-        run.lock = (struct lock){.holder = &run.holder,
+        run.lock = (struct lock){.cli_session = &run.cli_session,
                                  .prefix = cleaned,
                                  .key = key,
                                  .limit = options->limit,
                                  .try_ms = (uint64_t)(options->try_ns + 999999) / 1000000u};
-        if (holder_open(&run.holder, &options->client, (unsigned)options->monitor_retry) < 0)
-                fprintf(stderr, "Lock setup failed: %s\n", run.holder.error);
+        if (cli_session_open(&run.cli_session, &options->client, (unsigned)options->monitor_retry) <
+            0)
+                fprintf(stderr, "Lock setup failed: %s\n", run.cli_session.error);
         else
                 status = acquire_and_run(&run, name, argv);
-        calls_forget(run.holder.calls, &run.monitor);
-        holder_close(&run.holder);
+        http_multi_forget(run.cli_session.http_multi, &run.monitor);
+        cli_session_close(&run.cli_session);
 out:
         free(cleaned);
         free(key);

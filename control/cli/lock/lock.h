@@ -6,7 +6,7 @@
 #include "control/cli/common/session.h"
 
 struct lock {
-        struct holder *holder;
+        struct cli_session *cli_session;
         const char *prefix; /* without slashes at its ends; of the semaphore */
         const char *key;    /* PREFIX/.lock */
         int limit;          /* holders at a time */
@@ -15,15 +15,16 @@ struct lock {
 
 /* The functions in which a lock and a semaphore differ. */
 struct lock_kind {
-        /** returns  0 once held; -ETIMEDOUT; or as holder_ask() with the reason in h->error. */
+        /** returns  0 once held; -ETIMEDOUT; or as cli_session_ask() with the reason in h->error.
+         */
         int (*acquire)(struct lock *lock);
         /** Begin to wait for a change of holders. @index of the last answer; 0: at once. */
         void (*watch)(struct lock *lock, uint64_t index, struct pending *pending);
         /** Whether an answer to watch() says that we hold it. */
         bool (*is_held)(const struct lock *lock, const struct client_reply *reply);
-        /** Release the lock. returns  as holder_ask(). */
+        /** Release the lock. returns  as cli_session_ask(). */
         int (*release)(struct lock *lock);
-        /** Remove the lock's keys. returns  -EBUSY while others use them; as holder_ask(). */
+        /** Remove the lock's keys. returns  -EBUSY while others use them; as cli_session_ask(). */
         int (*cleanup)(struct lock *lock);
 };
 
@@ -38,7 +39,7 @@ int lock_failed(struct lock *lock, const char *what, int ret);
 /** Say that the session ended before anything was held. returns  a negative errno. */
 int lock_lost_session(struct lock *lock);
 
-/** A request about a key: "/v1/kv/KEY?QUERY". @call keeps a body it has. As holder_ask(). */
+/** A request about a key: "/v1/kv/KEY?QUERY". @call keeps a body it has. As cli_session_ask(). */
 int lock_ask(struct lock *lock, const char *method, const char *key, const char *query,
              const char *body, struct pending *pending);
 

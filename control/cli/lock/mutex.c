@@ -40,18 +40,18 @@ static int read_key(struct lock *lock, const char *query, struct entry *out, uin
         int ret = lock_ask(lock, "GET", lock->key, query, NULL, &pending);
 
         if (ret == 0 && !read_entry(&pending.reply, out)) {
-                snprintf(lock->holder->error, sizeof(lock->holder->error),
+                snprintf(lock->cli_session->error, sizeof(lock->cli_session->error),
                          "the answer is no list of keys");
                 ret = -EPROTO;
         }
         *index = pending.reply.index;
-        calls_forget(lock->holder->calls, &pending);
+        http_multi_forget(lock->cli_session->http_multi, &pending);
         return ret < 0 ? lock_failed(lock, "failed to read lock", ret) : 0;
 }
 
 static int conflict(struct lock *lock)
 {
-        snprintf(lock->holder->error, sizeof(lock->holder->error),
+        snprintf(lock->cli_session->error, sizeof(lock->cli_session->error),
                  "Existing key does not match lock use");
         return -EEXIST;
 }
@@ -61,7 +61,8 @@ static int try_to_acquire(struct lock *lock, bool *held)
         char query[160];
         int ret;
 
-        snprintf(query, sizeof(query), "flags=%llu&acquire=%s", LOCK_FLAGS, lock->holder->session);
+        snprintf(query, sizeof(query), "flags=%llu&acquire=%s", LOCK_FLAGS,
+                 lock->cli_session->session);
         ret = lock_change(lock, "PUT", lock->key, query, "", held);
         // Reading the key will show whether the change was made after all.
         return ret == -EAGAIN ? 0 : ret;
@@ -69,7 +70,7 @@ static int try_to_acquire(struct lock *lock, bool *held)
 
 static int acquire(struct lock *lock)
 {
-        uint64_t started_ms = holder_now_ms(), wait_ms, index = 0;
+        uint64_t started_ms = cli_session_now_ms(), wait_ms, index = 0;
         struct entry entry;
         char query[96];
         int ret = 0;
@@ -79,7 +80,7 @@ static int acquire(struct lock *lock)
 
                 if (!lock_time_left(lock, started_ms, &wait_ms) && attempt > 0)
                         return -ETIMEDOUT;
-                if (lock->holder->session_gone)
+                if (lock->cli_session->session_gone)
                         return lock_lost_session(lock);
                 snprintf(query, sizeof(query), "consistent=&index=%llu&wait=%llums",
                          (unsigned long long)index, (unsigned long long)wait_ms);
@@ -88,7 +89,7 @@ static int acquire(struct lock *lock)
                         return ret;
                 if (entry.exists && entry.flags != LOCK_FLAGS)
                         return conflict(lock);
-                if (entry.exists && strcmp(entry.session, lock->holder->session) == 0)
+                if (entry.exists && strcmp(entry.session, lock->cli_session->session) == 0)
                         return 0;
                 if (entry.session[0] != '\0')
                         continue;
@@ -103,8 +104,8 @@ static int acquire(struct lock *lock)
                         return ret;
                 if (entry.session[0] == '\0') {
                         index = 0;
-                        ret = holder_pause(lock->holder, LOCK_DELAY_PAUSE_MS);
-                } else if (strcmp(entry.session, lock->holder->session) == 0) {
+                        ret = cli_session_pause(lock->cli_session, LOCK_DELAY_PAUSE_MS);
+                } else if (strcmp(entry.session, lock->cli_session->session) == 0) {
                         return 0;
                 }
                 if (ret < 0)
@@ -122,7 +123,7 @@ static bool is_held(const struct lock *lock, const struct client_reply *reply)
         struct entry entry;
 
         return read_entry(reply, &entry) && entry.exists &&
-               strcmp(entry.session, lock->holder->session) == 0;
+               strcmp(entry.session, lock->cli_session->session) == 0;
 }
 
 static int release(struct lock *lock)
@@ -131,11 +132,12 @@ static int release(struct lock *lock)
         bool done;
         int ret;
 
-        snprintf(query, sizeof(query), "flags=%llu&release=%s", LOCK_FLAGS, lock->holder->session);
+        snprintf(query, sizeof(query), "flags=%llu&release=%s", LOCK_FLAGS,
+                 lock->cli_session->session);
         for (unsigned attempt = 0;; attempt++) {
                 ret = lock_change(lock, "PUT", lock->key, query, "", &done);
-                if (ret != -EAGAIN || attempt >= lock->holder->retries_max ||
-                    holder_pause(lock->holder, 1000) < 0)
+                if (ret != -EAGAIN || attempt >= lock->cli_session->retries_max ||
+                    cli_session_pause(lock->cli_session, 1000) < 0)
                         break;
         }
         return ret < 0 ? lock_failed(lock, "failed to release lock", ret) : 0;

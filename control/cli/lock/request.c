@@ -13,7 +13,7 @@
 
 bool lock_time_left(const struct lock *lock, uint64_t started_ms, uint64_t *wait_ms)
 {
-        uint64_t passed = holder_now_ms() - started_ms;
+        uint64_t passed = cli_session_now_ms() - started_ms;
 
         *wait_ms = WAIT_MS;
         if (lock->try_ms == 0)
@@ -27,17 +27,17 @@ bool lock_time_left(const struct lock *lock, uint64_t started_ms, uint64_t *wait
 
 int lock_failed(struct lock *lock, const char *what, int ret)
 {
-        char text[sizeof(lock->holder->error)];
+        char text[sizeof(lock->cli_session->error)];
 
-        snprintf(text, sizeof(text), "%s: %.440s", what, lock->holder->error);
-        memcpy(lock->holder->error, text, sizeof(text));
+        snprintf(text, sizeof(text), "%s: %.440s", what, lock->cli_session->error);
+        memcpy(lock->cli_session->error, text, sizeof(text));
         return ret;
 }
 
 int lock_lost_session(struct lock *lock)
 {
-        snprintf(lock->holder->error, sizeof(lock->holder->error), "session %s ended while waiting",
-                 lock->holder->session);
+        snprintf(lock->cli_session->error, sizeof(lock->cli_session->error),
+                 "session %s ended while waiting", lock->cli_session->session);
         return -ESTALE;
 }
 
@@ -59,13 +59,14 @@ int lock_ask(struct lock *lock, const char *method, const char *key, const char 
         int ret;
 
         if (path == NULL) {
-                snprintf(lock->holder->error, sizeof(lock->holder->error), "out of memory");
+                snprintf(lock->cli_session->error, sizeof(lock->cli_session->error),
+                         "out of memory");
                 return -ENOMEM;
         }
         call.path = path;
         call.body_length = body != NULL ? strlen(body) : 0;
-        ret = strcmp(method, "GET") == 0 ? holder_ask_again(lock->holder, &call, pending)
-                                         : holder_ask(lock->holder, &call, pending);
+        ret = strcmp(method, "GET") == 0 ? cli_session_ask_again(lock->cli_session, &call, pending)
+                                         : cli_session_ask(lock->cli_session, &call, pending);
         free(path);
         return ret;
 }
@@ -78,7 +79,7 @@ int lock_change(struct lock *lock, const char *method, const char *key, const ch
 
         *done =
             ret == 0 && pending.reply.status == 200 && strncmp(pending.reply.body, "true", 4) == 0;
-        calls_forget(lock->holder->calls, &pending);
+        http_multi_forget(lock->cli_session->http_multi, &pending);
         return ret;
 }
 
@@ -97,6 +98,6 @@ void lock_begin_watch(struct lock *lock, const char *key, bool recurse, uint64_t
                 return;
         }
         call.path = path;
-        calls_begin(lock->holder->calls, lock->holder->client, &call, pending);
+        http_multi_begin(lock->cli_session->http_multi, lock->cli_session->client, &call, pending);
         free(path);
 }

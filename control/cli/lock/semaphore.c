@@ -98,22 +98,22 @@ static int ask_state(struct lock *lock, const char *query, struct state *state, 
         snprintf(folder, sizeof(folder), "%s/", lock->prefix);
         ret = lock_ask(lock, "GET", folder, query, NULL, &pending);
         if (ret == 0 && !read_state(lock, &pending.reply, state)) {
-                snprintf(lock->holder->error, sizeof(lock->holder->error),
+                snprintf(lock->cli_session->error, sizeof(lock->cli_session->error),
                          "the answer is no list of keys");
                 ret = -EPROTO;
         }
         *index = pending.reply.index;
-        calls_forget(lock->holder->calls, &pending);
+        http_multi_forget(lock->cli_session->http_multi, &pending);
         if (ret < 0) {
                 state_fini(state);
                 return lock_failed(lock, "failed to read prefix", ret);
         }
         if (state->modify_index != 0 && state->flags != SEMAPHORE_FLAGS) {
-                snprintf(lock->holder->error, sizeof(lock->holder->error),
+                snprintf(lock->cli_session->error, sizeof(lock->cli_session->error),
                          "Existing key does not match semaphore use");
                 ret = -EEXIST;
         } else if (state->limit != lock->limit) {
-                snprintf(lock->holder->error, sizeof(lock->holder->error),
+                snprintf(lock->cli_session->error, sizeof(lock->cli_session->error),
                          "semaphore limit conflict (lock: %d, local: %d)", state->limit,
                          lock->limit);
                 ret = -EEXIST;
@@ -141,7 +141,7 @@ static int write_list(struct lock *lock, const struct state *state, bool *done)
 
 static void contender_key(const struct lock *lock, char *out, size_t size)
 {
-        snprintf(out, size, "%s/%s", lock->prefix, lock->holder->session);
+        snprintf(out, size, "%s/%s", lock->prefix, lock->cli_session->session);
 }
 
 static int make_contender(struct lock *lock)
@@ -152,10 +152,10 @@ static int make_contender(struct lock *lock)
 
         contender_key(lock, key, sizeof(key));
         snprintf(query, sizeof(query), "flags=%llu&acquire=%s", SEMAPHORE_FLAGS,
-                 lock->holder->session);
+                 lock->cli_session->session);
         ret = lock_change(lock, "PUT", key, query, "", &made);
         if (ret == 0 && !made) {
-                snprintf(lock->holder->error, sizeof(lock->holder->error),
+                snprintf(lock->cli_session->error, sizeof(lock->cli_session->error),
                          "the key is locked already");
                 ret = -EEXIST;
         }
@@ -164,7 +164,7 @@ static int make_contender(struct lock *lock)
 
 static int acquire(struct lock *lock)
 {
-        uint64_t started_ms = holder_now_ms(), wait_ms, index = 0;
+        uint64_t started_ms = cli_session_now_ms(), wait_ms, index = 0;
         struct state state;
         char query[96];
         int ret = make_contender(lock);
@@ -174,21 +174,21 @@ static int acquire(struct lock *lock)
 
                 if (!lock_time_left(lock, started_ms, &wait_ms) && attempt > 0)
                         return -ETIMEDOUT;
-                if (lock->holder->session_gone)
+                if (lock->cli_session->session_gone)
                         return lock_lost_session(lock);
                 snprintf(query, sizeof(query), "recurse=&consistent=&index=%llu&wait=%llums",
                          (unsigned long long)index, (unsigned long long)wait_ms);
                 ret = ask_state(lock, query, &state, &index);
                 if (ret < 0)
                         return ret;
-                held = json_object_get(state.holders, lock->holder->session) != NULL;
+                held = json_object_get(state.holders, lock->cli_session->session) != NULL;
                 full = json_object_size(state.holders) >= (size_t)lock->limit;
                 if (!held && !full) {
-                        json_object_set_new(state.holders, lock->holder->session, json_true());
+                        json_object_set_new(state.holders, lock->cli_session->session, json_true());
                         ret = write_list(lock, &state, &set);
                         index = 0;
                         if (ret == -EAGAIN)
-                                ret = holder_pause(lock->holder, 1000);
+                                ret = cli_session_pause(lock->cli_session, 1000);
                 }
                 state_fini(&state);
                 if (held || set)
@@ -209,7 +209,7 @@ static bool is_held(const struct lock *lock, const struct client_reply *reply)
 {
         struct state state;
         bool held = read_state(lock, reply, &state) &&
-                    json_object_get(state.holders, lock->holder->session) != NULL;
+                    json_object_get(state.holders, lock->cli_session->session) != NULL;
 
         state_fini(&state);
         return held;
@@ -226,13 +226,13 @@ static int take_off_list(struct lock *lock)
                 ret = ask_state(lock, "recurse=&consistent=", &state, &index);
                 if (ret < 0)
                         return ret;
-                if (json_object_del(state.holders, lock->holder->session) < 0)
+                if (json_object_del(state.holders, lock->cli_session->session) < 0)
                         done = true; // lost before
                 else
                         ret = write_list(lock, &state, &done);
                 state_fini(&state);
-                if (ret == -EAGAIN && failures++ < lock->holder->retries_max)
-                        ret = holder_pause(lock->holder, 1000);
+                if (ret == -EAGAIN && failures++ < lock->cli_session->retries_max)
+                        ret = cli_session_pause(lock->cli_session, 1000);
                 if (ret < 0)
                         return lock_failed(lock, "failed to update lock", ret);
         }

@@ -14,23 +14,23 @@
 
 #define UNREADABLE_TEXT "the server's answer cannot be read"
 
-struct upstream {
-        struct upstream_route own;
+struct consul_client {
+        struct consul_client_route own;
         struct relay *relay;
         char datacenter[];
 };
 
-struct upstream_call {
+struct consul_client_call {
         struct relay_call *call;
         bool own_datacenter;
-        upstream_done_fn done;
+        consul_client_done_fn done;
         void *arg;
 };
 
 // --- Calls.
 
 // Report a server's error in the words of Consul's agents.
-static void tell_refusal(const struct upstream_call *call, struct pack_slice error)
+static void tell_refusal(const struct consul_client_call *call, struct pack_slice error)
 {
         static const char prefix[] = "rpc error making call: ";
         size_t size = sizeof(prefix) + error.length;
@@ -45,7 +45,7 @@ static void tell_refusal(const struct upstream_call *call, struct pack_slice err
 
 static void on_done(void *arg, enum relay_error error, const uint8_t *bytes, size_t len)
 {
-        struct upstream_call *call = arg;
+        struct consul_client_call *call = arg;
         struct consul_outcome outcome = {{NULL, 0}, {NULL, 0}};
 
         if (error != RELAY_OK)
@@ -67,14 +67,14 @@ static bool is_refusal(const uint8_t *bytes, size_t len)
                relay_says_elsewhere(outcome.error.bytes, outcome.error.length);
 }
 
-struct upstream_call *upstream_start(struct upstream *upstream,
-                                     const struct upstream_question *question)
+struct consul_client_call *consul_client_start(struct consul_client *client,
+                                               const struct consul_client_question *question)
 {
-        return upstream_start_by(upstream->relay, "", question);
+        return consul_client_start_by(client->relay, "", question);
 }
 
-struct upstream_call *upstream_start_by(struct relay *relay, const char *datacenter,
-                                        const struct upstream_question *question)
+struct consul_client_call *consul_client_start_by(struct relay *relay, const char *datacenter,
+                                                  const struct consul_client_question *question)
 {
         const struct consul_relayed_call relayed = {
             .method = pack_slice_of(question->method), .args = question->args, .origin = {NULL, 0}};
@@ -84,7 +84,7 @@ struct upstream_call *upstream_start_by(struct relay *relay, const char *datacen
                                        .is_ordered = question->is_ordered,
                                        .unlimited = question->unlimited,
                                        .timeout_ms = question->timeout_ms};
-        struct upstream_call *call = malloc(sizeof(*call));
+        struct consul_client_call *call = malloc(sizeof(*call));
         struct byte_buffer bytes = BYTE_BUFFER_INIT;
 
         if (call == NULL)
@@ -92,7 +92,7 @@ struct upstream_call *upstream_start_by(struct relay *relay, const char *datacen
         consul_relayed_call_put(&bytes, &relayed);
         asked.bytes = bytes.bytes;
         asked.len = bytes.len;
-        *call = (struct upstream_call){
+        *call = (struct consul_client_call){
             .own_datacenter = *datacenter == '\0', .done = question->done, .arg = question->arg};
         call->call = relay_start(
             relay, &asked,
@@ -104,22 +104,23 @@ struct upstream_call *upstream_start_by(struct relay *relay, const char *datacen
         return NULL;
 }
 
-void upstream_cancel(struct upstream_call *take_call)
+void consul_client_cancel(struct consul_client_call *take_call)
 {
         relay_cancel(take_call->call);
         free(take_call);
 }
 
-struct upstream_call *upstream_query(struct upstream *upstream, const struct consul_query *query,
-                                     const struct upstream_question *question)
+struct consul_client_call *consul_client_query(struct consul_client *client,
+                                               const struct consul_query *query,
+                                               const struct consul_client_question *question)
 {
         struct byte_buffer args = BYTE_BUFFER_INIT;
-        struct upstream_question asked = *question;
-        struct upstream_call *call;
+        struct consul_client_question asked = *question;
+        struct consul_client_call *call;
 
         consul_query_put(&args, query);
         asked.args = (struct pack_slice){args.bytes, (uint32_t)args.len};
-        call = upstream_start(upstream, &asked);
+        call = consul_client_start(client, &asked);
         byte_buffer_fini(&args);
         return call;
 }
@@ -129,7 +130,7 @@ struct upstream_call *upstream_query(struct upstream *upstream, const struct con
 struct proposal {
         propose_done_fn done;
         void *arg;
-        enum upstream_answer answer;
+        enum consul_command_reply answer;
 };
 
 static void on_proposed(void *arg, const char *error, struct pack_slice body)
@@ -140,7 +141,7 @@ static void on_proposed(void *arg, const char *error, struct pack_slice body)
         fsm_result_init(&result);
         if (error != NULL)
                 store_error_set(&result.error, "%s", error);
-        else if (upstream_change_get(proposal->answer, body, &result) < 0)
+        else if (consul_command_get(proposal->answer, body, &result) < 0)
                 store_error_set(&result.error, "%s", UNREADABLE_TEXT);
         if (proposal->done != NULL)
                 proposal->done(proposal->arg, &result);
@@ -151,24 +152,24 @@ static void on_proposed(void *arg, const char *error, struct pack_slice body)
 static int propose(struct log_proposer *self, const struct command *command, propose_done_fn done,
                    void *arg)
 {
-        const struct upstream_route *route = (const struct upstream_route *)self;
+        const struct consul_client_route *route = (const struct consul_client_route *)self;
         struct proposal *proposal = malloc(sizeof(*proposal));
         struct byte_buffer args = BYTE_BUFFER_INIT;
-        struct upstream_question question = {.timeout_ms = relay_timeout_ms(route->relay),
-                                             .is_ordered = route->is_ordered,
-                                             .done = on_proposed,
-                                             .arg = proposal};
+        struct consul_client_question question = {.timeout_ms = relay_timeout_ms(route->relay),
+                                                  .is_ordered = route->is_ordered,
+                                                  .done = on_proposed,
+                                                  .arg = proposal};
         int ret = -ENOMEM;
 
         if (proposal == NULL)
                 return ret;
         *proposal = (struct proposal){.done = done, .arg = arg};
-        question.method = upstream_change_put(&args, route->datacenter, command, &proposal->answer);
-        upstream_change_sign(&args, command->token != NULL ? command->token : route->secret);
+        question.method = consul_command_put(&args, route->datacenter, command, &proposal->answer);
+        consul_command_sign(&args, command->token != NULL ? command->token : route->secret);
         question.args = (struct pack_slice){args.bytes, (uint32_t)args.len};
         if (question.method == NULL)
                 ret = -ENOTSUP;
-        else if (upstream_start_by(route->relay, route->via, &question) != NULL)
+        else if (consul_client_start_by(route->relay, route->via, &question) != NULL)
                 ret = 0;
         byte_buffer_fini(&args);
         if (ret < 0)
@@ -177,12 +178,12 @@ static int propose(struct log_proposer *self, const struct command *command, pro
         return ret;
 }
 
-struct log_proposer *upstream_proposer(struct upstream *upstream)
+struct log_proposer *consul_client_proposer(struct consul_client *client)
 {
-        return upstream_route_proposer(&upstream->own);
+        return consul_client_route_proposer(&client->own);
 }
 
-struct log_proposer *upstream_route_proposer(struct upstream_route *route)
+struct log_proposer *consul_client_route_proposer(struct consul_client_route *route)
 {
         route->proposer.take = propose;
         return &route->proposer;
@@ -190,43 +191,44 @@ struct log_proposer *upstream_route_proposer(struct upstream_route *route)
 
 // --- Life.
 
-struct upstream *upstream_create(const struct relay_options *options, const char *datacenter)
+struct consul_client *consul_client_create(const struct relay_options *options,
+                                           const char *datacenter)
 {
         size_t size = strlen(datacenter) + 1;
-        struct upstream *upstream = calloc(1, sizeof(*upstream) + size);
+        struct consul_client *client = calloc(1, sizeof(*client) + size);
         struct relay_options own = *options;
 
-        if (upstream == NULL)
+        if (client == NULL)
                 return NULL;
         own.transport = &upstream_transport;
         own.divert = NULL;
-        memcpy(upstream->datacenter, datacenter, size);
-        upstream->relay = relay_create(&own);
-        upstream->own = (struct upstream_route){.relay = upstream->relay,
-                                                .via = "",
-                                                .datacenter = upstream->datacenter,
-                                                .secret = "",
-                                                .is_ordered = true};
-        if (upstream->relay != NULL)
-                return upstream;
-        free(upstream);
+        memcpy(client->datacenter, datacenter, size);
+        client->relay = relay_create(&own);
+        client->own = (struct consul_client_route){.relay = client->relay,
+                                                   .via = "",
+                                                   .datacenter = client->datacenter,
+                                                   .secret = "",
+                                                   .is_ordered = true};
+        if (client->relay != NULL)
+                return client;
+        free(client);
         return NULL;
 }
 
-void upstream_close(struct upstream *take_upstream)
+void consul_client_close(struct consul_client *take_client)
 {
-        if (take_upstream == NULL)
+        if (take_client == NULL)
                 return;
-        relay_close(take_upstream->relay, NULL, NULL);
-        free(take_upstream);
+        relay_close(take_client->relay, NULL, NULL);
+        free(take_client);
 }
 
-struct relay *upstream_relay(struct upstream *upstream)
+struct relay *consul_client_relay(struct consul_client *client)
 {
-        return upstream->relay;
+        return client->relay;
 }
 
-const char *upstream_datacenter(const struct upstream *upstream)
+const char *consul_client_datacenter(const struct consul_client *client)
 {
-        return upstream->datacenter;
+        return client->datacenter;
 }

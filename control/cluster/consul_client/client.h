@@ -11,46 +11,47 @@
 #include "control/wire/consul_codec/args.h"
 #include "control/wire/relay/relay.h"
 
-struct upstream;
-struct upstream_call;
+struct consul_client;
+struct consul_client_call;
 
 /* The time-out of calls that do not wait for a change. */
-#define UPSTREAM_ANSWER_MS 60000u
+#define CONSUL_CLIENT_ANSWER_MS 60000u
 
 /**
  * @options     as the relay's, but for the transport.
  * @datacenter  this agent's; copied.
  * returns      NULL without memory.
  */
-struct upstream *upstream_create(const struct relay_options *options, const char *datacenter);
+struct consul_client *consul_client_create(const struct relay_options *options,
+                                           const char *datacenter);
 
 /**
  * End all calls; their done is called. The memory is freed in the loop's next turns. NULL is
  * allowed.
  */
-void upstream_close(struct upstream *take_upstream);
+void consul_client_close(struct consul_client *take_client);
 
 /** The relay, for its limit and counters. */
-struct relay *upstream_relay(struct upstream *upstream);
+struct relay *consul_client_relay(struct consul_client *client);
 
 /** This agent's datacenter. */
-const char *upstream_datacenter(const struct upstream *upstream);
+const char *consul_client_datacenter(const struct consul_client *client);
 
 /**
- * How a call ended; called exactly once unless it is cancelled, never before upstream_start
+ * How a call ended; called exactly once unless it is cancelled, never before consul_client_start
  * returns.
  * @error  NULL, or the text for users; borrowed until return, as @body.
  * @body   one complete msgpack value, otherwise unchecked.
  */
-typedef void (*upstream_done_fn)(void *arg, const char *error, struct pack_slice body);
+typedef void (*consul_client_done_fn)(void *arg, const char *error, struct pack_slice body);
 
-struct upstream_question {
+struct consul_client_question {
         const char *method;     /* "Catalog.Register" */
         struct pack_slice args; /* one msgpack value; copied */
         bool repeatable;        /* it only reads: repeated when its connection breaks */
         bool unlimited;         /* limits.rpc_rate does not count it */
         uint64_t timeout_ms;    /* 0: as long as the server is there */
-        upstream_done_fn done;
+        consul_client_done_fn done;
         void *arg;
         bool is_ordered; /* as in relay_question */
 };
@@ -59,25 +60,26 @@ struct upstream_question {
  * Start a call.
  * returns  valid until done or cancelled; NULL without memory, and done is not called.
  */
-struct upstream_call *upstream_start(struct upstream *upstream,
-                                     const struct upstream_question *question);
+struct consul_client_call *consul_client_start(struct consul_client *client,
+                                               const struct consul_client_question *question);
 
 /** Likewise by any relay. @datacenter  whose servers are asked; "": this agent's. */
-struct upstream_call *upstream_start_by(struct relay *relay, const char *datacenter,
-                                        const struct upstream_question *question);
+struct consul_client_call *consul_client_start_by(struct relay *relay, const char *datacenter,
+                                                  const struct consul_client_question *question);
 
 /** Cancel a call; done is not called. */
-void upstream_cancel(struct upstream_call *take_call);
+void consul_client_cancel(struct consul_client_call *take_call);
 
 /** Start a call whose arguments are a query. */
-struct upstream_call *upstream_query(struct upstream *upstream, const struct consul_query *query,
-                                     const struct upstream_question *question);
+struct consul_client_call *consul_client_query(struct consul_client *client,
+                                               const struct consul_query *query,
+                                               const struct consul_client_question *question);
 
-/** A proposer that turns commands into calls (change.h); others give -ENOTSUP. */
-struct log_proposer *upstream_proposer(struct upstream *upstream);
+/** A proposer that turns commands into calls (commands.h); others give -ENOTSUP. */
+struct log_proposer *consul_client_proposer(struct consul_client *client);
 
 /* A proposer like it for any datacenter and token. All is borrowed while a command is proposed. */
-struct upstream_route {
+struct consul_client_route {
         struct log_proposer proposer;
         struct relay *relay;
         const char *via;        /* the datacenter whose servers are called; "": this agent's */
@@ -87,6 +89,6 @@ struct upstream_route {
 };
 
 /** The proposer of a route whose other members are set. */
-struct log_proposer *upstream_route_proposer(struct upstream_route *route);
+struct log_proposer *consul_client_route_proposer(struct consul_client_route *route);
 
 #endif

@@ -9,7 +9,7 @@
 // --- Arguments.
 
 static const char *put_kv(struct byte_buffer *args, const char *datacenter, const struct txn_op *op,
-                          enum upstream_answer *answer)
+                          enum consul_command_reply *answer)
 {
         // Consul answers nothing for operations that always apply.
         bool conditional = op->verb == TXN_CAS || op->verb == TXN_DELETE_CAS ||
@@ -63,7 +63,7 @@ static const char *put_query(struct byte_buffer *args, const char *datacenter, c
 }
 
 static const char *put_query_set(struct byte_buffer *args, const char *datacenter,
-                                 const struct command *command, enum upstream_answer *answer)
+                                 const struct command *command, enum consul_command_reply *answer)
 {
         json_t *definition = json_loads(command->query_set.query.raw_json, 0, NULL);
         bool create = command->query_set.create;
@@ -102,8 +102,8 @@ static const char *put_autopilot(struct byte_buffer *args, const char *datacente
         return "Operator.AutopilotSetConfiguration";
 }
 
-const char *upstream_change_put(struct byte_buffer *args, const char *datacenter,
-                                const struct command *command, enum upstream_answer *answer)
+const char *consul_command_put(struct byte_buffer *args, const char *datacenter,
+                               const struct command *command, enum consul_command_reply *answer)
 {
         *answer = UPSTREAM_NOTHING;
         switch (command->type) {
@@ -139,7 +139,7 @@ const char *upstream_change_put(struct byte_buffer *args, const char *datacenter
         }
 }
 
-void upstream_change_sign(struct byte_buffer *args, const char *secret)
+void consul_command_sign(struct byte_buffer *args, const char *secret)
 {
         struct msgpack_reader r =
             wire_reader_of((struct pack_slice){args->bytes, (uint32_t)args->len});
@@ -170,8 +170,8 @@ static int get_id(struct pack_slice body, struct fsm_result *result)
         return 0;
 }
 
-int upstream_change_get(enum upstream_answer answer, struct pack_slice body,
-                        struct fsm_result *result)
+int consul_command_get(enum consul_command_reply answer, struct pack_slice body,
+                       struct fsm_result *result)
 {
         struct msgpack_reader r = pack_reader_of(body);
         bool applied = false;

@@ -9,7 +9,7 @@
 #include "control/wire/consul_codec/args.h"
 
 /* The content of the answer to a call. */
-enum upstream_answer {
+enum consul_command_reply {
         UPSTREAM_NOTHING,
         UPSTREAM_APPLIED, /* whether it was applied */
         UPSTREAM_ID,      /* the ID of what was created */
@@ -21,14 +21,14 @@ enum upstream_answer {
  * @datacenter  where it is to be carried out.
  * returns      the method; NULL for a command without a call.
  */
-const char *upstream_change_put(struct byte_buffer *args, const char *datacenter,
-                                const struct command *command, enum upstream_answer *answer);
+const char *consul_command_put(struct byte_buffer *args, const char *datacenter,
+                               const struct command *command, enum consul_command_reply *answer);
 
 /** Add a token to the arguments that fill a buffer. @secret  "" adds nothing. */
-void upstream_change_sign(struct byte_buffer *args, const char *secret);
+void consul_command_sign(struct byte_buffer *args, const char *secret);
 
 /** Read an answer into an initialised result. returns  0 or -EBADMSG. */
-int upstream_change_get(enum upstream_answer answer, struct pack_slice body,
-                        struct fsm_result *result);
+int consul_command_get(enum consul_command_reply answer, struct pack_slice body,
+                       struct fsm_result *result);
 
 #endif

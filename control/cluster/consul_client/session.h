@@ -1,8 +1,8 @@
 #ifndef LICTOR_CONSUL_CLIENT_SESSION_H
 #define LICTOR_CONSUL_CLIENT_SESSION_H
 
-/* A connection to one of Consul's servers, within this module: transport.c moves its bytes, lanes.c
-   puts calls on streams and takes their answers. */
+/* A connection to one of Consul's servers, within this module: transport.c moves its bytes,
+   streams.c puts calls on streams and takes their answers. */
 
 #include <sys/queue.h>
 
@@ -14,9 +14,9 @@
 #define SESSION_CHUNK_SIZE 65536u
 
 // A yamux stream, and the call on it.
-struct lane {
+struct rpc_stream {
         struct id_node node; // in session->calls, while a call is on it
-        TAILQ_ENTRY(lane) entry;
+        TAILQ_ENTRY(rpc_stream) entry;
         struct session *session;
         struct yamux_stream *yamux;
         struct rpc_reader reader;
@@ -24,7 +24,7 @@ struct lane {
         bool is_finished; // closed by this side
 };
 
-TAILQ_HEAD(lanes, lane);
+TAILQ_HEAD(rpc_streams, rpc_stream);
 
 // A call that waits for a stream.
 struct pending {
@@ -43,7 +43,7 @@ struct session {
         struct relay_stream_events events;
         struct yamux *yamux;
         struct id_table calls;
-        struct lanes idle, others;
+        struct rpc_streams idle, others;
         unsigned idle_count;
         struct pendings pending;
         struct byte_buffer stash, scratch;
@@ -63,12 +63,12 @@ void session_break(struct session *session, const char *why);
 bool session_is_over(const struct session *session);
 
 /** Send a call as soon as there is a stream for it. returns  0 or a negative errno. */
-int lanes_put(struct session *session, uint64_t id, const uint8_t *bytes, size_t len);
+int rpc_streams_put(struct session *session, uint64_t id, const uint8_t *bytes, size_t len);
 /** Cancel a call; the server is told. */
-void lanes_cancel(struct session *session, uint64_t id);
+void rpc_streams_cancel(struct session *session, uint64_t id);
 /** Handle an event of yamux. */
-void lanes_handle(struct session *session, const struct yamux_event *event);
+void rpc_streams_handle(struct session *session, const struct yamux_event *event);
 /** Free all streams and calls. */
-void lanes_fini(struct session *session);
+void rpc_streams_fini(struct session *session);
 
 #endif

@@ -9,98 +9,98 @@
 
 // --- Streams.
 
-static struct lanes *list_of(const struct lane *lane)
+static struct rpc_streams *list_of(const struct rpc_stream *rpc_stream)
 {
-        bool is_idle = !lane->is_busy && !lane->is_finished;
+        bool is_idle = !rpc_stream->is_busy && !rpc_stream->is_finished;
 
-        return is_idle ? &lane->session->idle : &lane->session->others;
+        return is_idle ? &rpc_stream->session->idle : &rpc_stream->session->others;
 }
 
-static void free_lane(struct lane *take_lane)
+static void free_rpc_stream(struct rpc_stream *take_rpc_stream)
 {
-        struct session *session = take_lane->session;
-        struct lanes *list = list_of(take_lane);
+        struct session *session = take_rpc_stream->session;
+        struct rpc_streams *list = list_of(take_rpc_stream);
 
-        TAILQ_REMOVE(list, take_lane, entry);
+        TAILQ_REMOVE(list, take_rpc_stream, entry);
         session->idle_count -= list == &session->idle;
-        if (take_lane->is_busy)
-                id_table_remove(&session->calls, &take_lane->node);
-        rpc_reader_fini(&take_lane->reader);
-        free(take_lane);
+        if (take_rpc_stream->is_busy)
+                id_table_remove(&session->calls, &take_rpc_stream->node);
+        rpc_reader_fini(&take_rpc_stream->reader);
+        free(take_rpc_stream);
 }
 
-static void take_lane(struct lane *lane, uint64_t id)
+static void take_rpc_stream(struct rpc_stream *rpc_stream, uint64_t id)
 {
-        struct session *session = lane->session;
+        struct session *session = rpc_stream->session;
 
-        TAILQ_REMOVE(&session->idle, lane, entry);
+        TAILQ_REMOVE(&session->idle, rpc_stream, entry);
         session->idle_count--;
-        lane->is_busy = true;
-        lane->node.id = id;
-        id_table_add(&session->calls, &lane->node);
-        TAILQ_INSERT_HEAD(&session->others, lane, entry);
+        rpc_stream->is_busy = true;
+        rpc_stream->node.id = id;
+        id_table_add(&session->calls, &rpc_stream->node);
+        TAILQ_INSERT_HEAD(&session->others, rpc_stream, entry);
 }
 
-static void release_lane(struct lane *lane, bool may_be_kept)
+static void release_rpc_stream(struct rpc_stream *rpc_stream, bool may_be_kept)
 {
-        struct session *session = lane->session;
+        struct session *session = rpc_stream->session;
 
-        TAILQ_REMOVE(&session->others, lane, entry);
-        id_table_remove(&session->calls, &lane->node);
-        lane->is_busy = false;
-        lane->is_finished = !may_be_kept || session->idle_count >= IDLE_MAX;
-        if (lane->is_finished)
-                yamux_finish(lane->yamux);
+        TAILQ_REMOVE(&session->others, rpc_stream, entry);
+        id_table_remove(&session->calls, &rpc_stream->node);
+        rpc_stream->is_busy = false;
+        rpc_stream->is_finished = !may_be_kept || session->idle_count >= IDLE_MAX;
+        if (rpc_stream->is_finished)
+                yamux_finish(rpc_stream->yamux);
         else
                 session->idle_count++;
-        TAILQ_INSERT_HEAD(list_of(lane), lane, entry);
+        TAILQ_INSERT_HEAD(list_of(rpc_stream), rpc_stream, entry);
 }
 
 // Find or open an idle stream. returns  0; -EAGAIN too many are unaccepted; another negative errno.
-static int find_lane(struct session *session, struct lane **out)
+static int find_rpc_stream(struct session *session, struct rpc_stream **out)
 {
-        struct lane *lane = TAILQ_FIRST(&session->idle);
+        struct rpc_stream *rpc_stream = TAILQ_FIRST(&session->idle);
         int ret;
 
-        *out = lane;
-        if (lane != NULL)
+        *out = rpc_stream;
+        if (rpc_stream != NULL)
                 return 0;
-        lane = calloc(1, sizeof(*lane));
-        if (lane == NULL)
+        rpc_stream = calloc(1, sizeof(*rpc_stream));
+        if (rpc_stream == NULL)
                 return -ENOMEM;
-        ret = yamux_open(session->yamux, lane, &lane->yamux);
+        ret = yamux_open(session->yamux, rpc_stream, &rpc_stream->yamux);
         if (ret < 0) {
-                free(lane);
+                free(rpc_stream);
                 return ret;
         }
-        lane->session = session;
-        lane->reader.args_max = session->events.message_max < UINT32_MAX
-                                    ? (uint32_t)session->events.message_max
-                                    : UINT32_MAX;
-        TAILQ_INSERT_HEAD(&session->idle, lane, entry);
+        rpc_stream->session = session;
+        rpc_stream->reader.args_max = session->events.message_max < UINT32_MAX
+                                          ? (uint32_t)session->events.message_max
+                                          : UINT32_MAX;
+        TAILQ_INSERT_HEAD(&session->idle, rpc_stream, entry);
         session->idle_count++;
-        *out = lane;
+        *out = rpc_stream;
         return 0;
 }
 
 static int put_call(struct session *session, uint64_t id, const uint8_t *bytes, size_t len)
 {
         struct consul_relayed_call call;
-        struct lane *lane;
+        struct rpc_stream *rpc_stream;
         int ret;
 
         if (consul_relayed_call_get((struct pack_slice){bytes, (uint32_t)len}, &call) < 0)
                 return -EINVAL;
-        ret = find_lane(session, &lane);
+        ret = find_rpc_stream(session, &rpc_stream);
         if (ret < 0)
                 return ret;
         session->scratch.len = 0;
         rpc_put_call_head(&session->scratch, call.method, id);
         byte_buffer_append(&session->scratch, call.args.bytes, call.args.length);
-        ret = yamux_send(lane->yamux, session->scratch.bytes, session->scratch.len);
+        ret = yamux_send(rpc_stream->yamux, session->scratch.bytes, session->scratch.len);
         if (ret < 0)
                 return ret;
-        take_lane(lane, id);
+        take_rpc_stream(rpc_stream, id);
         session_touch(session);
         return 0;
 }
@@ -121,7 +121,7 @@ static void send_pending(struct session *session)
         }
 }
 
-int lanes_put(struct session *session, uint64_t id, const uint8_t *bytes, size_t len)
+int rpc_streams_put(struct session *session, uint64_t id, const uint8_t *bytes, size_t len)
 {
         struct pending *pending;
         int ret = TAILQ_EMPTY(&session->pending) ? put_call(session, id, bytes, len) : -EAGAIN;
@@ -140,14 +140,14 @@ int lanes_put(struct session *session, uint64_t id, const uint8_t *bytes, size_t
         return 0;
 }
 
-void lanes_cancel(struct session *session, uint64_t id)
+void rpc_streams_cancel(struct session *session, uint64_t id)
 {
-        struct lane *lane = (struct lane *)id_table_find(&session->calls, id);
+        struct rpc_stream *rpc_stream = (struct rpc_stream *)id_table_find(&session->calls, id);
         struct pending *pending;
 
-        if (lane != NULL && !session_is_over(session)) {
-                yamux_reset(lane->yamux);
-                free_lane(lane);
+        if (rpc_stream != NULL && !session_is_over(session)) {
+                yamux_reset(rpc_stream->yamux);
+                free_rpc_stream(rpc_stream);
                 // If the server had not accepted this stream yet, another one may be opened now.
                 send_pending(session);
                 session_touch(session);
@@ -163,15 +163,15 @@ void lanes_cancel(struct session *session, uint64_t id)
         }
 }
 
-void lanes_fini(struct session *session)
+void rpc_streams_fini(struct session *session)
 {
-        struct lanes *const lists[] = {&session->idle, &session->others};
+        struct rpc_streams *const lists[] = {&session->idle, &session->others};
         struct pending *pending;
 
         for (size_t i = 0; i < 2; i++) {
                 while (!TAILQ_EMPTY(lists[i]))
                         // NOLINTNEXTLINE(clang-analyzer-unix.Malloc)
-                        free_lane(TAILQ_FIRST(lists[i]));
+                        free_rpc_stream(TAILQ_FIRST(lists[i]));
         }
         while ((pending = TAILQ_FIRST(&session->pending)) != NULL) {
                 TAILQ_REMOVE(&session->pending, pending, entry);
@@ -193,42 +193,42 @@ static void tell_answer(struct session *session, uint64_t id, const struct rpc_a
         byte_buffer_fini(&message);
 }
 
-static void take_data(struct lane *lane, const uint8_t *bytes, size_t len)
+static void take_data(struct rpc_stream *rpc_stream, const uint8_t *bytes, size_t len)
 {
-        struct session *session = lane->session;
+        struct session *session = rpc_stream->session;
         struct rpc_answer answer;
-        uint64_t id = lane->node.id;
+        uint64_t id = rpc_stream->node.id;
         int ret;
 
-        yamux_consume(lane->yamux, len);
-        if (!lane->is_busy) {
+        yamux_consume(rpc_stream->yamux, len);
+        if (!rpc_stream->is_busy) {
                 session_break(session, "it answered what was not asked");
                 return;
         }
-        rpc_reader_append(&lane->reader, bytes, len);
-        ret = rpc_reader_next_answer(&lane->reader, &answer);
+        rpc_reader_append(&rpc_stream->reader, bytes, len);
+        ret = rpc_reader_next_answer(&rpc_stream->reader, &answer);
         if (ret == 0)
                 return;
-        if (ret < 0 || answer.seq != id || rpc_reader_len(&lane->reader) > 0) {
+        if (ret < 0 || answer.seq != id || rpc_reader_len(&rpc_stream->reader) > 0) {
                 session_break(session, ret == -EMSGSIZE ? "its answer is too long"
                                                         : "it sent what is no answer");
                 return;
         }
         // The answer borrows the reader's bytes, while the next call on this stream needs a reader.
-        struct rpc_reader reader = lane->reader;
+        struct rpc_reader reader = rpc_stream->reader;
 
-        lane->reader = (struct rpc_reader){.args_max = reader.args_max};
+        rpc_stream->reader = (struct rpc_reader){.args_max = reader.args_max};
         // Servers close the stream after some errors.
-        release_lane(lane, answer.error.length == 0);
+        release_rpc_stream(rpc_stream, answer.error.length == 0);
         tell_answer(session, id, &answer);
         rpc_reader_fini(&reader);
         if (!session_is_over(session))
                 send_pending(session);
 }
 
-void lanes_handle(struct session *session, const struct yamux_event *event)
+void rpc_streams_handle(struct session *session, const struct yamux_event *event)
 {
-        struct lane *lane = event->tag;
+        struct rpc_stream *rpc_stream = event->tag;
 
         switch (event->kind) {
         case YAMUX_OPENED: // servers do not call clients
@@ -238,19 +238,19 @@ void lanes_handle(struct session *session, const struct yamux_event *event)
                 send_pending(session);
                 return;
         case YAMUX_DATA:
-                take_data(lane, event->bytes, event->len);
+                take_data(rpc_stream, event->bytes, event->len);
                 return;
         case YAMUX_FINISHED:
-                if (lane->is_busy)
+                if (rpc_stream->is_busy)
                         session_break(session, "it left a call without an answer");
-                if (!lane->is_finished)
-                        yamux_finish(lane->yamux);
-                free_lane(lane);
+                if (!rpc_stream->is_finished)
+                        yamux_finish(rpc_stream->yamux);
+                free_rpc_stream(rpc_stream);
                 return;
         case YAMUX_RESET:
-                if (lane->is_busy)
+                if (rpc_stream->is_busy)
                         session_break(session, "it left a call without an answer");
-                free_lane(lane);
+                free_rpc_stream(rpc_stream);
                 return;
         case YAMUX_GO_AWAY:
                 session_break(session, "it goes away");

@@ -48,7 +48,7 @@ static void take_frames(struct session *session, const uint8_t *bytes, size_t le
                 }
                 bytes += used;
                 len -= used;
-                lanes_handle(session, &event);
+                rpc_streams_handle(session, &event);
                 if (session_is_over(session))
                         return;
         } while (event.kind != YAMUX_NOTHING && event.kind != YAMUX_BLOCKED);
@@ -178,17 +178,17 @@ static int send_call(void *stream, enum relay_kind kind, uint64_t id, const void
         // yamux has pings of its own.
         if (kind == RELAY_PING)
                 return 0;
-        return kind == RELAY_CALL ? lanes_put(session, id, bytes, len) : -EINVAL;
+        return kind == RELAY_CALL ? rpc_streams_put(session, id, bytes, len) : -EINVAL;
 }
 
 static void cancel_call(void *stream, uint64_t id)
 {
-        lanes_cancel(stream, id);
+        rpc_streams_cancel(stream, id);
 }
 
 static void free_session(struct session *take_session)
 {
-        lanes_fini(take_session);
+        rpc_streams_fini(take_session);
         yamux_destroy(take_session->yamux);
         id_table_fini(&take_session->calls);
         byte_buffer_fini(&take_session->stash);

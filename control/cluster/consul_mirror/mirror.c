@@ -71,7 +71,7 @@ static void restart_part(struct part *part)
 
 void mirror_reload(struct mirror *mirror)
 {
-        struct ordered_cursor cursor;
+        struct btree_cursor cursor;
         struct part *part;
 
         mirror_rows_rewind(&mirror->rows);
@@ -136,7 +136,7 @@ static uint64_t run_beat(struct mirror *mirror)
         if (mirror->beat == NULL && mirror_now_ms(mirror) >= mirror->beat_ms) {
                 mirror->beat = mirror->options.source.ask(mirror->options.source.arg, &request);
                 if (mirror->beat == NULL)
-                        lose(mirror, late_curl_error());
+                        lose(mirror, dlopen_curl_error());
         }
         return mirror->beat == NULL ? mirror->beat_ms : UINT64_MAX;
 }
@@ -152,7 +152,7 @@ static void become_following(struct mirror *mirror)
         log_info(options->log, "client",
                  "following the catalog of Consul's servers: datacenter=%s index=%llu services=%zu",
                  options->datacenter, (unsigned long long)mirror->index,
-                 ordered_index_count(mirror->services));
+                 btree_count(mirror->services));
         if (options->synced != NULL)
                 options->synced(options->arg);
 }
@@ -229,7 +229,7 @@ static void on_suspect(void *arg, const char *service, bool was_overwritten)
 static uint64_t age_ms_of(const struct mirror *mirror)
 {
         uint64_t since_ms = mirror->heard_ms;
-        struct ordered_cursor cursor;
+        struct btree_cursor cursor;
         const struct part *part;
 
         if (since_ms == 0)
@@ -245,9 +245,10 @@ static uint64_t age_ms_of(const struct mirror *mirror)
         return mirror_now_ms(mirror) - since_ms + mirror->contact_ms;
 }
 
-void mirror_state(const struct mirror *mirror, struct follower_state *out)
+void mirror_state(const struct mirror *mirror, struct feed_client_state *out)
 {
-        *out = (struct follower_state){.following = mirror->is_following,
+        *out =
+            (struct feed_client_state){.following = mirror->is_following,
                                        .known_leader = mirror->is_following && mirror->known_leader,
                                        .age_ms = age_ms_of(mirror),
                                        .index = mirror->index,
@@ -259,7 +260,7 @@ void mirror_stats(const struct mirror *mirror, struct mirror_stats *out)
 {
         bool is_whole = mirror->is_following && mirror->missing_count == 0;
 
-        *out = (struct mirror_stats){.services = ordered_index_count(mirror->services),
+        *out = (struct mirror_stats){.services = btree_count(mirror->services),
                                      .watched = mirror->slot_count,
                                      .error = is_whole ? "" : mirror->error};
 }
@@ -274,7 +275,7 @@ struct mirror *mirror_create(const struct mirror_options *options)
         mirror->rows =
             (struct mirror_rows){.store = options->store, .arg = mirror, .suspect = on_suspect};
         mirror_rows_init(&mirror->rows);
-        mirror->services = ordered_index_create();
+        mirror->services = btree_create();
         mirror->beat_ms = UINT64_MAX;
         mirror->complaints.interval_ms = COMPLAINT_MS;
         TAILQ_INIT(&mirror->reads);
@@ -293,7 +294,7 @@ static void on_closed(uv_handle_t *handle)
 
 void mirror_destroy(struct mirror *take_mirror)
 {
-        struct ordered_cursor cursor;
+        struct btree_cursor cursor;
 
         if (take_mirror == NULL)
                 return;
@@ -303,12 +304,12 @@ void mirror_destroy(struct mirror *take_mirror)
                 take_mirror->options.source.cancel(take_mirror->beat);
         for (unsigned i = 0; i < MIRROR_LIST_COUNT; i++)
                 part_destroy(take_mirror->lists[i]);
-        while (ordered_index_count(take_mirror->services) > 0) {
+        while (btree_count(take_mirror->services) > 0) {
                 parts_begin(take_mirror, &cursor);
                 part_destroy(parts_next(&cursor));
         }
-        ordered_index_destroy(take_mirror->services);
-        deadlines_fini(&take_mirror->rests);
+        btree_destroy(take_mirror->services);
+        timer_heap_fini(&take_mirror->rests);
         mirror_rows_fini(&take_mirror->rows);
         uv_close((uv_handle_t *)&take_mirror->timer, on_closed);
 }

@@ -22,7 +22,7 @@ struct mirror_options {
         size_t *watches_left; /* services that may yet be watched; mirrors may share the number */
         uint64_t wait_ms;     /* of blocking calls */
         void *arg;
-        void (*synced)(void *arg); /* as follower_options has them; neither may destroy it */
+        void (*synced)(void *arg); /* as feed_client_options has them; neither may destroy it */
         void (*lost)(void *arg);
 };
 
@@ -44,11 +44,11 @@ void mirror_set_names_streamed(struct mirror *mirror, bool streamed);
 /** Follow a service that such a stream reported at an index. */
 void mirror_add_service(struct mirror *mirror, const char *name, uint64_t index);
 
-/** As follower_wait. Fails at once while the source is away, else after two seconds. */
-void mirror_wait(struct mirror *mirror, follower_ready_fn done, void *arg);
+/** As feed_client_wait. Fails at once while the source is away, else after two seconds. */
+void mirror_wait(struct mirror *mirror, feed_client_ready_fn done, void *arg);
 
 /** The copy's state: the index is Consul's, snapshots counts parts that were read whole. */
-void mirror_state(const struct mirror *mirror, struct follower_state *out);
+void mirror_state(const struct mirror *mirror, struct feed_client_state *out);
 
 struct mirror_stats {
         size_t services;

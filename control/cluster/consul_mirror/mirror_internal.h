@@ -75,9 +75,9 @@ struct mirror {
         struct mirror_options options;
         struct mirror_rows rows;
         struct part *lists[MIRROR_LIST_COUNT];
-        struct ordered_index *services; // parts by name
+        struct btree *services; // parts by name
         struct part_queue reads, probes;
-        struct deadlines rests;
+        struct timer_heap rests;
         struct sweep sweep;
         unsigned reader_count;
         uint64_t readers_hold_ms; // after a failure no read begins before this
@@ -108,7 +108,7 @@ static inline uint64_t mirror_now_ms(const struct mirror *mirror)
 
 static inline size_t mirror_unwatched_count(const struct mirror *mirror)
 {
-        return ordered_index_count(mirror->services) - mirror->slot_count;
+        return btree_count(mirror->services) - mirror->slot_count;
 }
 
 /** The earlier of two times. @time_ms  0: never. */
@@ -133,8 +133,8 @@ void part_destroy(struct part *take_part);
 struct part *part_find(const struct mirror *mirror, const char *name);
 struct part *part_ensure(struct mirror *mirror, const char *name);
 /** Walk the services. */
-void parts_begin(const struct mirror *mirror, struct ordered_cursor *cursor);
-struct part *parts_next(struct ordered_cursor *cursor);
+void parts_begin(const struct mirror *mirror, struct btree_cursor *cursor);
+struct part *parts_next(struct btree_cursor *cursor);
 /** Have a part read soon. Begins no call and frees nothing. */
 void part_demand(struct part *part, enum part_need need);
 /** Look at a part again after a delay. */

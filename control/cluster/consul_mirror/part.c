@@ -25,7 +25,7 @@ struct part *part_create(struct mirror *mirror, enum mirror_kind kind, const cha
         mirror->missing_count++;
         text_put_lower((uint8_t *)part->name, name);
         if (kind == MIRROR_SERVICE)
-                ordered_index_set(mirror->services, (const uint8_t *)part->name, len, part);
+                btree_set(mirror->services, (const uint8_t *)part->name, len, part);
         part_demand(part, NEED_READ);
         return part;
 }
@@ -53,11 +53,11 @@ void part_destroy(struct part *take_part)
         part_set_slot(take_part, false);
         set_queue(take_part, NULL);
         sweep_release(take_part);
-        deadlines_clear(&mirror->rests, &take_part->rest);
+        timer_heap_clear(&mirror->rests, &take_part->rest);
         mirror->missing_count -= take_part->is_missing;
         if (take_part->kind == MIRROR_SERVICE)
-                ordered_index_remove(mirror->services, (const uint8_t *)take_part->name,
-                                     strlen(take_part->name));
+                btree_remove(mirror->services, (const uint8_t *)take_part->name,
+                             strlen(take_part->name));
         free(take_part);
 }
 
@@ -68,7 +68,7 @@ struct part *part_find(const struct mirror *mirror, const char *name)
         struct part *part;
 
         text_put_lower(key, name);
-        part = ordered_index_get(mirror->services, key, len);
+        part = btree_get(mirror->services, key, len);
         free(key);
         return part;
 }
@@ -80,19 +80,19 @@ struct part *part_ensure(struct mirror *mirror, const char *name)
         return part != NULL ? part : part_create(mirror, MIRROR_SERVICE, name);
 }
 
-void parts_begin(const struct mirror *mirror, struct ordered_cursor *cursor)
+void parts_begin(const struct mirror *mirror, struct btree_cursor *cursor)
 {
-        ordered_index_seek_prefix(mirror->services, (const uint8_t *)"", 0, cursor);
+        btree_seek_prefix(mirror->services, (const uint8_t *)"", 0, cursor);
 }
 
-struct part *parts_next(struct ordered_cursor *cursor)
+struct part *parts_next(struct btree_cursor *cursor)
 {
-        return ordered_cursor_next(cursor, NULL, NULL);
+        return btree_cursor_next(cursor, NULL, NULL);
 }
 
 void part_rest(struct part *part, uint64_t delay_ms)
 {
-        deadlines_set(&part->mirror->rests, &part->rest, mirror_now_ms(part->mirror) + delay_ms);
+        timer_heap_set(&part->mirror->rests, &part->rest, mirror_now_ms(part->mirror) + delay_ms);
 }
 
 void part_demand(struct part *part, enum part_need need)
@@ -163,7 +163,7 @@ static void begin_read(struct part *part)
         part->read_is_overtaken = false;
         part->read = source->ask(source->arg, &request);
         if (part->read == NULL)
-                part_fail(part, late_curl_error());
+                part_fail(part, dlopen_curl_error());
         else
                 part->mirror->reader_count += part->kind == MIRROR_SERVICE;
 }
@@ -181,7 +181,7 @@ void part_watch(struct part *part, uint64_t index)
         part->watch_begin_ms = mirror_now_ms(part->mirror);
         part->watch = options->source.ask(options->source.arg, &request);
         if (part->watch == NULL)
-                part_fail(part, late_curl_error());
+                part_fail(part, dlopen_curl_error());
 }
 
 // A list alone removes no instance: the service itself has to answer that it has none.
@@ -228,13 +228,13 @@ uint64_t parts_run(struct mirror *mirror)
         struct deadline *due;
         struct part *part;
 
-        while ((due = deadlines_first(&mirror->rests)) != NULL && due->at_ms <= now_ms) {
-                deadlines_clear(&mirror->rests, due);
+        while ((due = timer_heap_first(&mirror->rests)) != NULL && due->at_ms <= now_ms) {
+                timer_heap_clear(&mirror->rests, due);
                 advance(due->owner);
         }
         while (now_ms >= mirror->readers_hold_ms && (part = next_to_read(mirror)) != NULL)
                 begin_read(part);
-        due = deadlines_first(&mirror->rests);
+        due = timer_heap_first(&mirror->rests);
         next_ms = now_ms < mirror->readers_hold_ms ? mirror->readers_hold_ms : UINT64_MAX;
         return due != NULL && due->at_ms < next_ms ? due->at_ms : next_ms;
 }

@@ -70,7 +70,7 @@ void part_fail(struct part *part, const char *error)
 
 static void set_names(struct mirror *mirror, const struct mirror_answer *answer)
 {
-        struct ordered_cursor cursor;
+        struct btree_cursor cursor;
         struct store_iter it;
         struct part *part;
         const char *name;

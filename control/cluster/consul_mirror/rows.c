@@ -56,14 +56,13 @@ static void begin(struct mirror_rows *rows)
 
 static struct version *version_of(struct mirror_rows *rows, const struct node_record *node)
 {
-        struct version *version =
-            ordered_index_get(rows->versions, node->name_key, node->name_key_len);
+        struct version *version = btree_get(rows->versions, node->name_key, node->name_key_len);
 
         if (version == NULL) {
                 version = memory_get_zeroed(1, sizeof(*version) + node->name_key_len);
                 version->key_len = node->name_key_len;
                 memcpy(version->key, node->name_key, version->key_len);
-                ordered_index_set(rows->versions, version->key, version->key_len, version);
+                btree_set(rows->versions, version->key, version->key_len, version);
         }
         if (version->epoch != rows->epoch)
                 version->index = 0;
@@ -117,7 +116,7 @@ static void reap_node(struct mirror_rows *rows, const struct node_record *node)
 {
         if (!version_of(rows, node)->is_unlisted || has_instances(rows, node->node.name))
                 return;
-        free(ordered_index_remove(rows->versions, node->name_key, node->name_key_len));
+        free(btree_remove(rows->versions, node->name_key, node->name_key_len));
         store_delete_node(rows->store, node->node.name);
 }
 
@@ -308,10 +307,10 @@ static void release_check(void *record)
         record_release(record);
 }
 
-static void destroy_index(struct ordered_index *take_index, void (*release)(void *value))
+static void destroy_index(struct btree *take_index, void (*release)(void *value))
 {
-        ordered_index_strip(take_index, release, SIZE_MAX);
-        ordered_index_destroy(take_index);
+        btree_strip(take_index, release, SIZE_MAX);
+        btree_destroy(take_index);
 }
 
 static void note_check(struct mirror_rows *rows, const struct catalog_check *check, bool came)
@@ -330,16 +329,15 @@ static void note_check(struct mirror_rows *rows, const struct catalog_check *che
                 store_delete_check(rows->store, check->node, check->id);
 }
 
-static void note_difference(struct mirror_rows *rows, const struct ordered_index *these,
-                            const struct ordered_index *without, bool came)
+static void note_difference(struct mirror_rows *rows, const struct btree *these,
+                            const struct btree *without, bool came)
 {
         const struct check_record *record;
-        struct ordered_cursor cursor;
+        struct btree_cursor cursor;
 
-        ordered_index_seek_prefix(these, (const uint8_t *)"", 0, &cursor);
-        while ((record = ordered_cursor_next(&cursor, NULL, NULL)) != NULL) {
-                if (ordered_index_get(without, record->instance_key, record->instance_key_len) ==
-                    NULL)
+        btree_seek_prefix(these, (const uint8_t *)"", 0, &cursor);
+        while ((record = btree_cursor_next(&cursor, NULL, NULL)) != NULL) {
+                if (btree_get(without, record->instance_key, record->instance_key_len) == NULL)
                         note_check(rows, &record->check, came);
         }
 }
@@ -347,14 +345,14 @@ static void note_difference(struct mirror_rows *rows, const struct ordered_index
 void mirror_rows_set_failing(struct mirror_rows *rows, enum mirror_kind kind,
                              const struct mirror_answer *answer)
 {
-        struct ordered_index **before = &rows->failing[kind == MIRROR_WARNING];
-        struct ordered_index *now = ordered_index_create();
+        struct btree **before = &rows->failing[kind == MIRROR_WARNING];
+        struct btree *now = btree_create();
 
         for (size_t i = 0; i < answer->count; i++) {
                 struct check_record *record = check_record_create(&answer->checks[i], 0, 0);
 
                 record_release(
-                    ordered_index_set(now, record->instance_key, record->instance_key_len, record));
+                    btree_set(now, record->instance_key, record->instance_key_len, record));
         }
         begin(rows);
         note_difference(rows, *before, now, false);
@@ -374,9 +372,9 @@ void mirror_rows_rewind(struct mirror_rows *rows)
 
 void mirror_rows_init(struct mirror_rows *rows)
 {
-        rows->versions = ordered_index_create();
-        rows->failing[0] = ordered_index_create();
-        rows->failing[1] = ordered_index_create();
+        rows->versions = btree_create();
+        rows->failing[0] = btree_create();
+        rows->failing[1] = btree_create();
 }
 
 void mirror_rows_fini(struct mirror_rows *rows)

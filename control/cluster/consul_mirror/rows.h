@@ -21,11 +21,11 @@ struct mirror_rows {
          */
         void (*suspect)(void *arg, const char *service, bool was_overwritten);
 
-        struct ordered_index *versions;   /* of nodes, by lower-cased name */
-        struct ordered_index *failing[2]; /* records of the critical and the warning checks */
-        uint64_t nodes_index;             /* of the list of nodes */
-        uint64_t epoch;                   /* indexes of another one are not comparable */
-        uint64_t refused;                 /* rows that the store did not take */
+        struct btree *versions;   /* of nodes, by lower-cased name */
+        struct btree *failing[2]; /* records of the critical and the warning checks */
+        uint64_t nodes_index;     /* of the list of nodes */
+        uint64_t epoch;           /* indexes of another one are not comparable */
+        uint64_t refused;         /* rows that the store did not take */
 };
 
 /** Begin, with the first three members set and the others zero; end. The store keeps its rows. */

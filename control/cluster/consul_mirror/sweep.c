@@ -19,7 +19,7 @@
 struct sweep_waiter {
         struct sweep_waiter *next;
         uint64_t until_ms;
-        follower_ready_fn done;
+        feed_client_ready_fn done;
         void *arg;
 };
 
@@ -47,7 +47,7 @@ void sweep_refuse_waiters(struct mirror *mirror, uint64_t by_ms, const char *err
         finish_waiters(&mirror->sweep.waiting, by_ms, error);
 }
 
-void mirror_wait(struct mirror *mirror, follower_ready_fn done, void *arg)
+void mirror_wait(struct mirror *mirror, feed_client_ready_fn done, void *arg)
 {
         struct sweep_waiter *waiter;
 
@@ -100,7 +100,7 @@ static void begin_lists(struct mirror *mirror)
 static void begin_services(struct mirror *mirror)
 {
         struct sweep *sweep = &mirror->sweep;
-        struct ordered_cursor cursor;
+        struct btree_cursor cursor;
         struct part *part;
         uint64_t stamp = 0;
         bool takes_all;

@@ -171,7 +171,7 @@ static int send_rows(struct subscriber *s, const struct delta *delta)
 
         if (s->reader == NULL)
                 return relay_incoming_item(s->incoming, delta->item.bytes, delta->item.len);
-        byte_buffer_append(&item, delta->item.bytes, FOLLOW_ITEM_HEAD);
+        byte_buffer_append(&item, delta->item.bytes, FEED_ITEM_HEAD);
         if (feed_filter_rows(s->reader->identity, s->feed->options.store, delta->changes,
                              delta->change_count, &item))
                 return relay_incoming_item_buffer(s->incoming, &item);
@@ -204,15 +204,15 @@ static void send_after(struct subscriber *subscriber, uint64_t index)
 static void send_beat(struct subscriber *subscriber)
 {
         const struct feed *feed = subscriber->feed;
-        struct follow_item beat = {.kind = FOLLOW_BEAT,
-                                   .index = store_applied_index(feed->options.store)};
+        struct feed_item beat = {.kind = FEED_BEAT,
+                                 .index = store_applied_index(feed->options.store)};
         struct byte_buffer item = BYTE_BUFFER_INIT;
         struct feed_contact contact;
 
         contact_of(feed, &contact);
         beat.contact_ms = contact.contact_ms;
         beat.known_leader = contact.known_leader;
-        follow_item_encode(&beat, &item);
+        feed_item_encode(&beat, &item);
         relay_incoming_item_buffer(subscriber->incoming, &item);
 }
 
@@ -317,7 +317,7 @@ static void on_encoded(uv_work_t *work, int status)
 
 static void start_snapshot(struct feed *feed)
 {
-        struct follow_item head = {.kind = FOLLOW_SNAPSHOT};
+        struct feed_item head = {.kind = FEED_SNAPSHOT};
         struct snapshot_job *job;
         struct feed_contact contact;
 
@@ -333,7 +333,7 @@ static void start_snapshot(struct feed *feed)
         job->identity = acl_identity_hold(identity_of(next_waiting(feed)));
         head.cluster_id = feed_filter_cluster_id(job->identity, contact.cluster_id);
         head.index = store_snapshot_index(job->snapshot);
-        follow_item_encode(&head, &job->item);
+        feed_item_encode(&head, &job->item);
         feed->job = job;
         if (uv_queue_work(feed->options.loop, &job->work, on_encode, on_encoded) == 0)
                 return;
@@ -346,10 +346,10 @@ void feed_serve(struct feed *feed, struct relay_incoming *take_incoming, const u
 {
         struct subscriber *subscriber = calloc(1, sizeof(*subscriber));
         struct byte_buffer nothing = BYTE_BUFFER_INIT;
-        struct follow_request request;
+        struct feed_request request;
         struct feed_contact contact;
 
-        if (subscriber == NULL || follow_request_decode(bytes, len, &request) < 0) {
+        if (subscriber == NULL || feed_request_decode(bytes, len, &request) < 0) {
                 free(subscriber);
                 relay_incoming_answer(take_incoming, &nothing);
                 if (reader != NULL)
@@ -384,8 +384,8 @@ static void on_changes(void *arg, uint64_t index, const struct store_change chan
 {
         struct feed *feed = arg;
         uint64_t restores = store_restore_count(feed->options.store);
-        const struct follow_item head = {
-            .kind = FOLLOW_DELTA,
+        const struct feed_item head = {
+            .kind = FEED_DELTA,
             .before = feed->count > 0 ? kept_at(feed, feed->count - 1)->index : feed->base_index,
             .index = index};
         struct byte_buffer item = BYTE_BUFFER_INIT;
@@ -404,8 +404,8 @@ static void on_changes(void *arg, uint64_t index, const struct store_change chan
         // Followers get the new state as a snapshot.
         if (store_is_settling(feed->options.store))
                 return;
-        follow_item_encode(&head, &item);
-        if (follow_rows_encode(changes, count, &item) == 0) {
+        feed_item_encode(&head, &item);
+        if (feed_rows_encode(changes, count, &item) == 0) {
                 byte_buffer_fini(&item);
                 return;
         }

@@ -2,7 +2,7 @@
 #define LICTOR_FEED_H
 
 /**
- * A server's side of following (follow_codec.h). It keeps the latest changes of the catalog for
+ * A server's side of following (feed_codec.h). It keeps the latest changes of the catalog for
  * followers that were away for a moment. Others get a snapshot, encoded off the loop, one for all
  * that wait.
  *

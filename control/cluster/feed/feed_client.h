@@ -14,9 +14,9 @@
 #include "control/state/store/store.h"
 #include "control/wire/relay/relay.h"
 
-struct follower;
+struct feed_client;
 
-struct follower_options {
+struct feed_client_options {
         uv_loop_t *loop; /* borrowed, as all below */
         const struct log *log;
         struct relay *relay;
@@ -33,27 +33,27 @@ struct follower_options {
 };
 
 /** Begin to follow. returns  NULL without memory. */
-struct follower *follower_create(const struct follower_options *options);
+struct feed_client *feed_client_create(const struct feed_client_options *options);
 
 /** Stop, before the relay does. The loop's next turns free it. NULL is allowed and does nothing. */
-void follower_destroy(struct follower *take_follower);
+void feed_client_destroy(struct feed_client *take_feed_client);
 
 /** Look for a server now, if none is followed: others have become known. */
-void follower_wake(struct follower *follower);
+void feed_client_wake(struct feed_client *feed_client);
 
 /** End the present call and make another, because the token has changed. */
-void follower_restart(struct follower *follower);
+void feed_client_restart(struct feed_client *feed_client);
 
 /** @error  NULL: the copy may be read. Otherwise the reason why not. */
-typedef void (*follower_ready_fn)(void *arg, const char *error);
+typedef void (*feed_client_ready_fn)(void *arg, const char *error);
 
 /**
  * Wait until the copy shows all that was acknowledged before this call.
  * @done  called exactly once, perhaps before return.
  */
-void follower_wait(struct follower *follower, follower_ready_fn done, void *arg);
+void feed_client_wait(struct feed_client *feed_client, feed_client_ready_fn done, void *arg);
 
-struct follower_state {
+struct feed_client_state {
         bool following;
         bool known_leader; /* of the server followed, as far as is known */
         uint64_t age_ms;   /* how old the copy may be; UINT64_MAX: there is none yet */
@@ -64,6 +64,6 @@ struct follower_state {
 };
 
 /** The copy's state. */
-void follower_state(const struct follower *follower, struct follower_state *out);
+void feed_client_state(const struct feed_client *feed_client, struct feed_client_state *out);
 
 #endif

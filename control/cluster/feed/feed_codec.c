@@ -27,38 +27,38 @@ static uint64_t get_u64(const uint8_t *in)
         return value;
 }
 
-void follow_request_encode(const struct follow_request *in, struct byte_buffer *out)
+void feed_request_encode(const struct feed_request *in, struct byte_buffer *out)
 {
         put_u64(out, in->cluster_id);
         put_u64(out, in->index);
         byte_buffer_append(out, in->datacenter, strlen(in->datacenter));
 }
 
-int follow_request_decode(const uint8_t *bytes, size_t len, struct follow_request *out)
+int feed_request_decode(const uint8_t *bytes, size_t len, struct feed_request *out)
 {
         if (len < 16 || len - 16 >= sizeof(out->datacenter) ||
             memchr(bytes + 16, '\0', len - 16) != NULL)
                 return -EBADMSG;
-        *out = (struct follow_request){get_u64(bytes), get_u64(bytes + 8), ""};
+        *out = (struct feed_request){get_u64(bytes), get_u64(bytes + 8), ""};
         memcpy(out->datacenter, bytes + 16, len - 16);
         return 0;
 }
 
-void follow_item_encode(const struct follow_item *in, struct byte_buffer *out)
+void feed_item_encode(const struct feed_item *in, struct byte_buffer *out)
 {
         const uint8_t kind = (uint8_t)in->kind, leader = in->known_leader ? 1 : 0;
 
         byte_buffer_append(out, &kind, 1);
         switch (in->kind) {
-        case FOLLOW_SNAPSHOT:
+        case FEED_SNAPSHOT:
                 put_u64(out, in->cluster_id);
                 put_u64(out, in->index);
                 break;
-        case FOLLOW_DELTA:
+        case FEED_DELTA:
                 put_u64(out, in->before);
                 put_u64(out, in->index);
                 break;
-        case FOLLOW_BEAT:
+        case FEED_BEAT:
                 put_u64(out, in->index);
                 put_u64(out, in->contact_ms);
                 byte_buffer_append(out, &leader, 1);
@@ -66,18 +66,18 @@ void follow_item_encode(const struct follow_item *in, struct byte_buffer *out)
         }
 }
 
-int follow_item_decode(const uint8_t *bytes, size_t len, struct follow_item *out)
+int feed_item_decode(const uint8_t *bytes, size_t len, struct feed_item *out)
 {
         uint64_t first, second;
 
-        if (len < FOLLOW_ITEM_HEAD || bytes[0] < FOLLOW_SNAPSHOT || bytes[0] > FOLLOW_BEAT)
+        if (len < FEED_ITEM_HEAD || bytes[0] < FEED_SNAPSHOT || bytes[0] > FEED_BEAT)
                 return -EBADMSG;
-        *out = (struct follow_item){.kind = (enum follow_item_kind)bytes[0],
-                                    .bytes = bytes + FOLLOW_ITEM_HEAD,
-                                    .len = len - FOLLOW_ITEM_HEAD};
+        *out = (struct feed_item){.kind = (enum feed_item_kind)bytes[0],
+                                  .bytes = bytes + FEED_ITEM_HEAD,
+                                  .len = len - FEED_ITEM_HEAD};
         first = get_u64(bytes + 1);
         second = get_u64(bytes + 9);
-        if (out->kind == FOLLOW_BEAT) {
+        if (out->kind == FEED_BEAT) {
                 out->index = first;
                 out->contact_ms = second;
                 if (out->len != 1 || out->bytes[0] > 1)
@@ -87,7 +87,7 @@ int follow_item_decode(const uint8_t *bytes, size_t len, struct follow_item *out
         }
         out->cluster_id = out->before = first;
         out->index = second;
-        return out->kind == FOLLOW_DELTA && out->before >= out->index ? -EBADMSG : 0;
+        return out->kind == FEED_DELTA && out->before >= out->index ? -EBADMSG : 0;
 }
 
 static bool is_followed(enum store_table table)
@@ -99,7 +99,7 @@ static bool is_followed(enum store_table table)
         return false;
 }
 
-uint64_t follow_catalog_index(const struct store *store)
+uint64_t feed_catalog_index(const struct store *store)
 {
         uint64_t index = 0;
 
@@ -140,8 +140,7 @@ static void put_key(struct byte_buffer *out, enum store_table table, union store
         }
 }
 
-size_t follow_rows_encode(const struct store_change changes[], size_t count,
-                          struct byte_buffer *out)
+size_t feed_rows_encode(const struct store_change changes[], size_t count, struct byte_buffer *out)
 {
         size_t put = 0;
 
@@ -226,7 +225,7 @@ static int apply_row(struct store *store, struct msgpack_reader *r, struct arena
                       : delete_row(store, (enum store_table)table, r, arena);
 }
 
-int follow_rows_apply(struct store *store, uint64_t index, const uint8_t *bytes, size_t len)
+int feed_rows_apply(struct store *store, uint64_t index, const uint8_t *bytes, size_t len)
 {
         struct msgpack_reader r = {bytes, bytes + len};
         struct arena arena = ARENA_INIT;

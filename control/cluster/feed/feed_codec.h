@@ -17,22 +17,22 @@
 
 #include "control/state/store/store.h"
 
-#define FOLLOW_ITEM_HEAD 17u
+#define FEED_ITEM_HEAD 17u
 
-enum follow_item_kind { FOLLOW_SNAPSHOT = 1, FOLLOW_DELTA = 2, FOLLOW_BEAT = 3 };
+enum feed_item_kind { FEED_SNAPSHOT = 1, FEED_DELTA = 2, FEED_BEAT = 3 };
 
 /* The state that a follower has already; zeroes: none. */
-struct follow_request {
+struct feed_request {
         uint64_t cluster_id, index;
         char datacenter[64]; /* whose catalog; "": that of the server asked */
 };
 
 /** Append an encoding; read one: 0 or -EBADMSG. */
-void follow_request_encode(const struct follow_request *in, struct byte_buffer *out);
-int follow_request_decode(const uint8_t *bytes, size_t len, struct follow_request *out);
+void feed_request_encode(const struct feed_request *in, struct byte_buffer *out);
+int feed_request_decode(const uint8_t *bytes, size_t len, struct feed_request *out);
 
-struct follow_item {
-        enum follow_item_kind kind;
+struct feed_item {
+        enum feed_item_kind kind;
         uint64_t cluster_id;  /* SNAPSHOT */
         uint64_t before;      /* DELTA */
         uint64_t index;       /* all */
@@ -43,16 +43,15 @@ struct follow_item {
 };
 
 /** Append an item's head: all but its bytes. */
-void follow_item_encode(const struct follow_item *in, struct byte_buffer *out);
+void feed_item_encode(const struct feed_item *in, struct byte_buffer *out);
 /** returns  0 or -EBADMSG. @out->bytes is in @bytes. */
-int follow_item_decode(const uint8_t *bytes, size_t len, struct follow_item *out);
+int feed_item_decode(const uint8_t *bytes, size_t len, struct feed_item *out);
 
 /**
  * Append a command's changes of the catalog.
  * returns  how many there were.
  */
-size_t follow_rows_encode(const struct store_change changes[], size_t count,
-                          struct byte_buffer *out);
+size_t feed_rows_encode(const struct store_change changes[], size_t count, struct byte_buffer *out);
 
 /**
  * Apply a DELTA's rows to a follower's store, as one command.
@@ -60,9 +59,9 @@ size_t follow_rows_encode(const struct store_change changes[], size_t count,
  * returns  0; -EBADMSG for bytes that are no changes, or do not fit the store, which is then
  *          unchanged.
  */
-int follow_rows_apply(struct store *store, uint64_t index, const uint8_t *bytes, size_t len);
+int feed_rows_apply(struct store *store, uint64_t index, const uint8_t *bytes, size_t len);
 
 /** The last index that changed the followed tables. */
-uint64_t follow_catalog_index(const struct store *store);
+uint64_t feed_catalog_index(const struct store *store);
 
 #endif

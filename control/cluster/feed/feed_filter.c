@@ -44,7 +44,7 @@ bool feed_filter_rows(const struct acl_identity *identity, const struct store *s
                         return false; // renamed into view, with rows that have not changed
                 if (change.after.record != NULL || was_sent ||
                     is_check_of_sent(identity, store, change.before))
-                        follow_rows_encode(&change, 1, out);
+                        feed_rows_encode(&change, 1, out);
         }
         return true;
 }

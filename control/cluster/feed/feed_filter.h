@@ -11,7 +11,7 @@
 bool feed_filter_keeps(const void *identity, const struct record *record);
 
 /**
- * Append the changes that an identity may see, as follow_rows_encode().
+ * Append the changes that an identity may see, as feed_rows_encode().
  * returns  false when rows cannot express them, and the follower needs a snapshot.
  */
 bool feed_filter_rows(const struct acl_identity *identity, const struct store *store,

@@ -6,10 +6,10 @@
 
 #include "control/state/store/background_work.h"
 
-struct intake {
+struct snapshot_load {
         struct store *store;
-        struct settler settler;
-        intake_done_fn done; // NULL: given up
+        struct background_work background_work;
+        snapshot_load_done_fn done; // NULL: given up
         void *arg;
         bool busy, decoding, closed;
         uv_work_t work;
@@ -19,16 +19,16 @@ struct intake {
         int result;
 };
 
-static void free_when_unused(struct intake *intake)
+static void free_when_unused(struct snapshot_load *snapshot_load)
 {
-        if (intake->closed && !intake->decoding)
-                free(intake);
+        if (snapshot_load->closed && !snapshot_load->decoding)
+                free(snapshot_load);
 }
 
-static void finish(struct intake *intake, int result)
+static void finish(struct snapshot_load *snapshot_load, int result)
 {
-        intake->busy = false;
-        intake->done(intake->arg, result);
+        snapshot_load->busy = false;
+        snapshot_load->done(snapshot_load->arg, result);
 }
 
 static void on_settled(void *arg)
@@ -38,77 +38,81 @@ static void on_settled(void *arg)
 
 static void decode(uv_work_t *work)
 {
-        struct intake *intake = work->data;
+        struct snapshot_load *snapshot_load = work->data;
 
-        intake->result = store_state_decode(intake->bytes, intake->len, &intake->state);
-        if (intake->result < 0)
-                intake->state = NULL;
-        free(intake->bytes);
+        snapshot_load->result =
+            store_state_decode(snapshot_load->bytes, snapshot_load->len, &snapshot_load->state);
+        if (snapshot_load->result < 0)
+                snapshot_load->state = NULL;
+        free(snapshot_load->bytes);
 }
 
 static void on_decoded(uv_work_t *work, int status)
 {
-        struct intake *intake = work->data;
+        struct snapshot_load *snapshot_load = work->data;
 
         (void)status;
-        intake->decoding = false;
-        if (intake->done == NULL) {
-                store_state_discard(intake->state);
-                free_when_unused(intake);
-        } else if (intake->result < 0) {
-                finish(intake, intake->result);
+        snapshot_load->decoding = false;
+        if (snapshot_load->done == NULL) {
+                store_state_discard(snapshot_load->state);
+                free_when_unused(snapshot_load);
+        } else if (snapshot_load->result < 0) {
+                finish(snapshot_load, snapshot_load->result);
         } else {
-                store_adopt(intake->store, intake->state);
-                settler_run(&intake->settler);
+                store_adopt(snapshot_load->store, snapshot_load->state);
+                background_work_run(&snapshot_load->background_work);
         }
 }
 
-int intake_begin(struct intake *intake, const uint8_t *bytes, size_t len)
+int snapshot_load_begin(struct snapshot_load *snapshot_load, const uint8_t *bytes, size_t len)
 {
         int ret;
 
-        intake->bytes = malloc(len + 1);
-        if (intake->bytes == NULL)
+        snapshot_load->bytes = malloc(len + 1);
+        if (snapshot_load->bytes == NULL)
                 return -ENOMEM;
-        memcpy(intake->bytes, bytes, len);
-        intake->len = len;
-        intake->work.data = intake;
-        ret = uv_queue_work(intake->settler.idle.loop, &intake->work, decode, on_decoded);
+        memcpy(snapshot_load->bytes, bytes, len);
+        snapshot_load->len = len;
+        snapshot_load->work.data = snapshot_load;
+        ret = uv_queue_work(snapshot_load->background_work.idle.loop, &snapshot_load->work, decode,
+                            on_decoded);
         if (ret < 0)
-                free(intake->bytes);
+                free(snapshot_load->bytes);
         else
-                intake->busy = intake->decoding = true;
+                snapshot_load->busy = snapshot_load->decoding = true;
         return ret;
 }
 
-bool intake_is_busy(const struct intake *intake)
+bool snapshot_load_is_busy(const struct snapshot_load *snapshot_load)
 {
-        return intake->busy;
+        return snapshot_load->busy;
 }
 
-struct intake *intake_create(uv_loop_t *loop, struct store *store, intake_done_fn done, void *arg)
+struct snapshot_load *snapshot_load_create(uv_loop_t *loop, struct store *store,
+                                           snapshot_load_done_fn done, void *arg)
 {
-        struct intake *intake = calloc(1, sizeof(*intake));
+        struct snapshot_load *snapshot_load = calloc(1, sizeof(*snapshot_load));
 
-        if (intake == NULL)
+        if (snapshot_load == NULL)
                 return NULL;
-        intake->store = store;
-        intake->done = done;
-        intake->arg = arg;
-        settler_init(&intake->settler, loop, store, on_settled, intake);
-        return intake;
+        snapshot_load->store = store;
+        snapshot_load->done = done;
+        snapshot_load->arg = arg;
+        background_work_init(&snapshot_load->background_work, loop, store, on_settled,
+                             snapshot_load);
+        return snapshot_load;
 }
 
 static void on_closed(void *arg)
 {
-        struct intake *intake = arg;
+        struct snapshot_load *snapshot_load = arg;
 
-        intake->closed = true;
-        free_when_unused(intake);
+        snapshot_load->closed = true;
+        free_when_unused(snapshot_load);
 }
 
-void intake_destroy(struct intake *take_intake)
+void snapshot_load_destroy(struct snapshot_load *take_snapshot_load)
 {
-        take_intake->done = NULL;
-        settler_close(&take_intake->settler, on_closed);
+        take_snapshot_load->done = NULL;
+        background_work_close(&take_snapshot_load->background_work, on_closed);
 }

@@ -15,16 +15,17 @@
 
 #include "control/state/store/store.h"
 
-struct intake;
+struct snapshot_load;
 
 /** @result  0: the store has the snapshot's state; a negative errno: it is unchanged. */
-typedef void (*intake_done_fn)(void *arg, int result);
+typedef void (*snapshot_load_done_fn)(void *arg, int result);
 
 /** @store  borrowed. returns  NULL without memory. */
-struct intake *intake_create(uv_loop_t *loop, struct store *store, intake_done_fn done, void *arg);
+struct snapshot_load *snapshot_load_create(uv_loop_t *loop, struct store *store,
+                                           snapshot_load_done_fn done, void *arg);
 
 /** Give up what is under way; done is not called. Memory goes with the loop's next turns. */
-void intake_destroy(struct intake *take_intake);
+void snapshot_load_destroy(struct snapshot_load *take_snapshot_load);
 
 /**
  * Begin to take in a snapshot; none may be under way. The store must not be written until done is
@@ -32,9 +33,9 @@ void intake_destroy(struct intake *take_intake);
  * @bytes   copied.
  * returns  0 or a negative errno.
  */
-int intake_begin(struct intake *intake, const uint8_t *bytes, size_t len);
+int snapshot_load_begin(struct snapshot_load *snapshot_load, const uint8_t *bytes, size_t len);
 
 /** Whether a snapshot is being taken in. */
-bool intake_is_busy(const struct intake *intake);
+bool snapshot_load_is_busy(const struct snapshot_load *snapshot_load);
 
 #endif

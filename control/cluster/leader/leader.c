@@ -30,8 +30,8 @@ struct session_timer {
 
 struct leader {
         struct leader_options options;
-        struct ordered_index *timers; // by id as the session spells it
-        struct deadlines heap;
+        struct btree *timers; // by id as the session spells it
+        struct timer_heap heap;
         uint64_t applied_index[TOMBSTONE_SLOTS]; // at the end of each of the last intervals
         unsigned slot;
         struct lock_delays *delays;
@@ -49,7 +49,7 @@ static void on_timer(uv_timer_t *timer);
 
 static void arm(struct leader *leader)
 {
-        const struct deadline *first = deadlines_first(&leader->heap);
+        const struct deadline *first = timer_heap_first(&leader->heap);
         uint64_t now = now_ms(leader);
 
         if (first == NULL)
@@ -69,7 +69,7 @@ static void end_session(struct leader *leader, struct session_timer *timer)
         struct command command = {.type = COMMAND_SESSION_DESTROY, .session_destroy = timer->id};
 
         log_debug(leader->options.log, "leader", "Session TTL expired: session=%s", timer->id);
-        deadlines_set(&leader->heap, &timer->deadline, now_ms(leader) + RETRY_MS);
+        timer_heap_set(&leader->heap, &timer->deadline, now_ms(leader) + RETRY_MS);
         // A proposal that is applied at once frees the timer.
         propose(leader, &command);
 }
@@ -94,14 +94,14 @@ static void on_timer(uv_timer_t *handle)
         struct leader *leader = handle->data;
         struct deadline *first;
 
-        while ((first = deadlines_first(&leader->heap)) != NULL && first->at_ms <= now_ms(leader))
+        while ((first = timer_heap_first(&leader->heap)) != NULL && first->at_ms <= now_ms(leader))
                 end_session(leader, first->owner);
         arm(leader);
 }
 
 static struct session_timer *find(const struct leader *leader, const char *id)
 {
-        return ordered_index_get(leader->timers, (const uint8_t *)id, strlen(id));
+        return btree_get(leader->timers, (const uint8_t *)id, strlen(id));
 }
 
 static void start_session(struct leader *leader, const struct catalog_session *session)
@@ -119,11 +119,11 @@ static void start_session(struct leader *leader, const struct catalog_session *s
                 timer->deadline.owner = timer;
                 timer->id_len = (uint32_t)len;
                 memcpy(timer->id, session->id, len + 1);
-                ordered_index_set(leader->timers, (const uint8_t *)timer->id, len, timer);
+                btree_set(leader->timers, (const uint8_t *)timer->id, len, timer);
         }
         timer->ttl_ms = (uint64_t)(ttl_ns / NS_PER_MS) + (ttl_ns % NS_PER_MS != 0);
-        deadlines_set(&leader->heap, &timer->deadline,
-                      now_ms(leader) + TTL_MULTIPLIER * timer->ttl_ms);
+        timer_heap_set(&leader->heap, &timer->deadline,
+                       now_ms(leader) + TTL_MULTIPLIER * timer->ttl_ms);
 }
 
 static void stop_session(struct leader *leader, const char *id)
@@ -132,8 +132,8 @@ static void stop_session(struct leader *leader, const char *id)
 
         if (timer == NULL)
                 return;
-        ordered_index_remove(leader->timers, (const uint8_t *)timer->id, timer->id_len);
-        deadlines_clear(&leader->heap, &timer->deadline);
+        btree_remove(leader->timers, (const uint8_t *)timer->id, timer->id_len);
+        timer_heap_clear(&leader->heap, &timer->deadline);
         free(timer);
 }
 
@@ -190,11 +190,11 @@ static void start_leading(struct leader *leader)
 static void stop_leading(struct leader *leader)
 {
         struct session_timer *timer;
-        struct ordered_cursor c;
+        struct btree_cursor c;
 
         for (;;) {
-                ordered_index_seek(leader->timers, NULL, 0, &c);
-                timer = ordered_cursor_next(&c, NULL, NULL);
+                btree_seek(leader->timers, NULL, 0, &c);
+                timer = btree_cursor_next(&c, NULL, NULL);
                 if (timer == NULL)
                         break;
                 stop_session(leader, timer->id);
@@ -249,7 +249,7 @@ int leader_create(struct leader **out, const struct leader_options *options)
                 free(leader);
                 return ret;
         }
-        leader->timers = ordered_index_create();
+        leader->timers = btree_create();
         leader->delays = lock_delays_create();
         uv_timer_init(options->loop, &leader->timer);
         uv_timer_init(options->loop, &leader->reaping);
@@ -267,9 +267,9 @@ void leader_destroy(struct leader *take_leader)
                 return;
         store_unlisten(take_leader->options.store, on_change, take_leader);
         stop_leading(take_leader);
-        ordered_index_destroy(take_leader->timers);
+        btree_destroy(take_leader->timers);
         lock_delays_destroy(take_leader->delays);
-        deadlines_fini(&take_leader->heap);
+        timer_heap_fini(&take_leader->heap);
         uv_close((uv_handle_t *)&take_leader->timer, free_leader);
         uv_close((uv_handle_t *)&take_leader->reaping, free_leader);
 }

@@ -27,8 +27,8 @@ struct row {
 struct load_table {
         load_change_fn changed;
         void *arg;
-        struct ordered_index *rows;
-        struct ordered_index *journals[SOURCE_COUNT]; // by number, which is also by age
+        struct btree *rows;
+        struct btree *journals[SOURCE_COUNT]; // by number, which is also by age
         uint64_t epoch, last_number;
         uint64_t parent_epoch, received; // how far the parent's changes are known
         uint64_t sent, asked; // how far the parent has ours; and will have with the last request
@@ -42,25 +42,25 @@ struct load_table *load_table_create(uint64_t epoch, load_change_fn changed, voi
         struct load_table *table = memory_get(sizeof(*table));
 
         *table = (struct load_table){
-            .changed = changed, .arg = arg, .epoch = epoch, .rows = ordered_index_create()};
+            .changed = changed, .arg = arg, .epoch = epoch, .rows = btree_create()};
         for (unsigned i = 0; i < SOURCE_COUNT; i++)
-                table->journals[i] = ordered_index_create();
+                table->journals[i] = btree_create();
         return table;
 }
 
 void load_table_destroy(struct load_table *take_table)
 {
         for (unsigned i = 0; i < SOURCE_COUNT; i++)
-                ordered_index_destroy(take_table->journals[i]);
-        ordered_index_strip(take_table->rows, free, SIZE_MAX);
-        ordered_index_destroy(take_table->rows);
+                btree_destroy(take_table->journals[i]);
+        btree_strip(take_table->rows, free, SIZE_MAX);
+        btree_destroy(take_table->rows);
         byte_buffer_fini(&take_table->key);
         free(take_table);
 }
 
 size_t load_table_count(const struct load_table *table)
 {
-        return ordered_index_count(table->rows);
+        return btree_count(table->rows);
 }
 
 // --- Rows.
@@ -84,7 +84,7 @@ static void put_number(uint8_t key[8], uint64_t number)
 static void leave_journals(struct load_table *table, const struct row *row)
 {
         for (unsigned i = 0; i <= row->source; i++)
-                ordered_index_remove(table->journals[i], row->number_key, sizeof(row->number_key));
+                btree_remove(table->journals[i], row->number_key, sizeof(row->number_key));
 }
 
 static void set_load(struct load_table *table, struct row *row, uint8_t load)
@@ -104,22 +104,21 @@ static void note_change(struct load_table *table, struct row *row, enum source s
         row->number = ++table->last_number;
         put_number(row->number_key, row->number);
         for (unsigned i = 0; i <= source; i++)
-                ordered_index_set(table->journals[i], row->number_key, sizeof(row->number_key),
-                                  row);
+                btree_set(table->journals[i], row->number_key, sizeof(row->number_key), row);
 }
 
 // Finds or adds the row of table->key. returns  NULL when there is no room for it.
 static struct row *get_row(struct load_table *table)
 {
         const struct byte_buffer *key = &table->key;
-        struct row *row = ordered_index_get(table->rows, key->bytes, key->len);
+        struct row *row = btree_get(table->rows, key->bytes, key->len);
 
         if (row != NULL || key->len > NAME_LEN_MAX || load_table_count(table) >= ROW_MAX)
                 return row;
         row = memory_get_zeroed(1, sizeof(*row) + key->len);
         row->key_len = key->len;
         memcpy(row->key, key->bytes, key->len);
-        ordered_index_set(table->rows, row->key, row->key_len, row);
+        btree_set(table->rows, row->key, row->key_len, row);
         return row;
 }
 
@@ -150,13 +149,13 @@ void load_table_set(struct load_table *table, const char *node, const char *serv
         issue(table, row, now_ms);
 }
 
-static struct row *oldest(const struct ordered_index *journal, uint64_t age_ms, uint64_t now_ms)
+static struct row *oldest(const struct btree *journal, uint64_t age_ms, uint64_t now_ms)
 {
-        struct ordered_cursor cursor;
+        struct btree_cursor cursor;
         struct row *row;
 
-        ordered_index_seek(journal, NULL, 0, &cursor);
-        row = ordered_cursor_next(&cursor, NULL, NULL);
+        btree_seek(journal, NULL, 0, &cursor);
+        row = btree_cursor_next(&cursor, NULL, NULL);
         return row != NULL && row->changed_ms + age_ms <= now_ms ? row : NULL;
 }
 
@@ -174,7 +173,7 @@ bool load_table_age(struct load_table *table, uint64_t now_ms)
                         return false;
                 set_load(table, row, 0);
                 leave_journals(table, row);
-                ordered_index_remove(table->rows, row->key, row->key_len);
+                btree_remove(table->rows, row->key, row->key_len);
                 free(row);
         }
         return true;
@@ -195,17 +194,17 @@ static bool is_allowed(const struct load_guard *guard, bool is_write, const uint
 }
 
 // Appends a burst of the rows behind @number, and moves it on. returns  how many.
-static unsigned put_rows(const struct ordered_index *journal, const struct load_guard *guard,
+static unsigned put_rows(const struct btree *journal, const struct load_guard *guard,
                          uint64_t *number, struct byte_buffer *out)
 {
-        struct ordered_cursor cursor;
+        struct btree_cursor cursor;
         const struct row *row;
         unsigned count = 0;
         uint8_t key[8];
 
         put_number(key, *number + 1);
-        ordered_index_seek(journal, key, sizeof(key), &cursor);
-        while (count < LOAD_BURST && (row = ordered_cursor_next(&cursor, NULL, NULL)) != NULL) {
+        btree_seek(journal, key, sizeof(key), &cursor);
+        while (count < LOAD_BURST && (row = btree_cursor_next(&cursor, NULL, NULL)) != NULL) {
                 *number = row->number;
                 if (!is_allowed(guard, false, row->key))
                         continue;

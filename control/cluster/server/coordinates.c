@@ -53,44 +53,47 @@ static void add(struct batch *batch, const struct store *store, const struct ser
 
 static void on_written(void *arg, const struct fsm_result *result)
 {
-        struct duties *duties = arg;
+        struct leader_loop *leader_loop = arg;
 
         if (!fsm_result_ok(result))
-                log_warn(duties->server->options.log, "server",
+                log_warn(leader_loop->server->options.log, "server",
                          "Batch coordinate update failed: error=\"%s\"", result->error.text);
-        duties->coordinate_writes--;
-        duties_release(duties);
+        leader_loop->coordinate_writes--;
+        leader_loop_release(leader_loop);
 }
 
-void duties_tell_coordinates(struct duties *duties)
+void leader_loop_tell_coordinates(struct leader_loop *leader_loop)
 {
-        const struct serf *serf = members_serf(duties->server->options.members, MEMBER_LAN);
+        const struct serf *serf = members_serf(leader_loop->server->options.members, MEMBER_LAN);
         struct command command = {.type = COMMAND_COORDINATES};
-        uint64_t now_ms = uv_now(duties->server->options.loop);
+        uint64_t now_ms = uv_now(leader_loop->server->options.loop);
         size_t count = serf_member_count(serf);
         struct batch *batch;
 
-        if (now_ms < duties->coordinate_next_ms || duties->coordinate_writes >= WRITES_MAX)
+        if (now_ms < leader_loop->coordinate_next_ms ||
+            leader_loop->coordinate_writes >= WRITES_MAX)
                 return;
-        duties->coordinate_next_ms = now_ms + PERIOD_MS;
-        if (duties->coordinate_at >= count) {
-                duties->coordinate_at = 0;
-                if (now_ms < duties->coordinate_cycle_ms + CYCLE_MS)
+        leader_loop->coordinate_next_ms = now_ms + PERIOD_MS;
+        if (leader_loop->coordinate_at >= count) {
+                leader_loop->coordinate_at = 0;
+                if (now_ms < leader_loop->coordinate_cycle_ms + CYCLE_MS)
                         return;
         }
-        if (duties->coordinate_at == 0)
-                duties->coordinate_cycle_ms = now_ms;
+        if (leader_loop->coordinate_at == 0)
+                leader_loop->coordinate_cycle_ms = now_ms;
         batch = calloc(1, sizeof(*batch));
         if (batch == NULL)
                 return;
-        for (; duties->coordinate_at < count && batch->count < BATCH_MAX; duties->coordinate_at++)
-                add(batch, duties->server->options.store, serf,
-                    serf_member_at(serf, duties->coordinate_at));
+        for (; leader_loop->coordinate_at < count && batch->count < BATCH_MAX;
+             leader_loop->coordinate_at++)
+                add(batch, leader_loop->server->options.store, serf,
+                    serf_member_at(serf, leader_loop->coordinate_at));
         command.coordinates = (struct command_coordinates){batch->items, batch->count};
         if (batch->count > 0) {
-                duties->coordinate_writes++;
-                duties->reference_count++;
-                propose_command(server_proposer(duties->server), &command, on_written, duties);
+                leader_loop->coordinate_writes++;
+                leader_loop->reference_count++;
+                propose_command(server_proposer(leader_loop->server), &command, on_written,
+                                leader_loop);
         }
         free(batch);
 }

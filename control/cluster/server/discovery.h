@@ -4,7 +4,7 @@
 /**
  * The servers of this datacenter and whether they are alive, for Raft's membership and operators.
  * Gossip finds them (control/gossip/member), and they introduce themselves to each other
- * (introductions.h).
+ * (hello.h).
  */
 
 #include <stdbool.h>

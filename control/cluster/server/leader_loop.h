@@ -1,12 +1,12 @@
 #ifndef LICTOR_SERVER_LEADER_LOOP_H
 #define LICTOR_SERVER_LEADER_LOOP_H
 
-/** The leader's regular duties, each in a file of its own. */
+/** The leader's periodic jobs, each in a file of its own. */
 
 #include "control/cluster/server/autopilot/autopilot.h"
 #include "control/cluster/server/server_internal.h"
 
-struct duties {
+struct leader_loop {
         struct server *server;
         uv_timer_t timer;
         struct autopilot autopilot;
@@ -27,23 +27,23 @@ struct duties {
         void *closed_arg;
 };
 
-/** Give back a reference; the last one frees @duties. */
-void duties_release(struct duties *duties);
+/** Give back a reference; the last one frees @leader_loop. */
+void leader_loop_release(struct leader_loop *leader_loop);
 
 /** Update autopilot's view of the servers in the Raft configuration. */
-void duties_judge(struct duties *duties);
+void leader_loop_judge(struct leader_loop *leader_loop);
 
 /** Write the network coordinates of members to the catalog. */
-void duties_tell_coordinates(struct duties *duties);
+void leader_loop_tell_coordinates(struct leader_loop *leader_loop);
 
 /** Bring the catalog in line with gossip's members, when that is due. */
-void duties_reconcile(struct duties *duties);
+void leader_loop_reconcile(struct leader_loop *leader_loop);
 
 /** Report health or state to an operator; this server leads. */
-void duties_report(struct duties *duties, const struct operator_request *request,
-                   operator_done_fn done, void *arg);
+void leader_loop_report(struct leader_loop *leader_loop, const struct operator_request *request,
+                        operator_done_fn done, void *arg);
 
 /** Write this server's settings for autopilot to the log when it has none. */
-void duties_settle_autopilot(struct duties *duties);
+void leader_loop_settle_autopilot(struct leader_loop *leader_loop);
 
 #endif

@@ -167,8 +167,8 @@ static void renew_session(struct server *server, const struct operator_request *
         done(arg, &renewed);
 }
 
-void duties_operate(void *arg, const struct operator_request *request, operator_done_fn done,
-                    void *done_arg)
+void leader_loop_operate(void *arg, const struct operator_request *request, operator_done_fn done,
+                         void *done_arg)
 {
         struct server *server = arg;
 
@@ -185,7 +185,7 @@ void duties_operate(void *arg, const struct operator_request *request, operator_
                 break;
         case OPERATOR_HEALTH:
         case OPERATOR_STATE:
-                duties_report(server->duties, request, done, done_arg);
+                leader_loop_report(server->leader_loop, request, done, done_arg);
                 break;
         }
 }

@@ -21,7 +21,7 @@ struct decode_job {
 struct raft_log {
         struct raft_log_options options;
         struct raft_node *node;
-        struct settler settler;
+        struct background_work background_work;
         bool decoding; // the next entry is being decoded
         bool refusing; // the next entry cannot be read: the server stops
         struct decode_job decode;
@@ -49,11 +49,11 @@ static void on_settled(void *arg)
 static void settle(struct raft_log *log)
 {
         if (log->node != NULL) {
-                settler_run(&log->settler);
+                background_work_run(&log->background_work);
                 return;
         }
         // At the start no client waits for the loop yet.
-        while (store_settle(log->options.store))
+        while (store_background_step(log->options.store))
                 continue;
 }
 
@@ -300,7 +300,7 @@ int raft_log_create(struct raft_log **out, const struct raft_log_options *option
                 free(log);
                 return ret;
         }
-        settler_init(&log->settler, node.loop, options->store, on_settled, log);
+        background_work_init(&log->background_work, node.loop, options->store, on_settled, log);
         *out = log;
         return 0;
 }
@@ -320,8 +320,8 @@ static void on_closed(void *arg)
 {
         struct raft_log *log = arg;
 
-        // The node's last snapshot may still have used the settler.
-        settler_close(&log->settler, part_closed);
+        // The node's last snapshot may still have used the background work.
+        background_work_close(&log->background_work, part_closed);
 }
 
 void raft_log_close(struct raft_log *take_log, void (*closed)(void *arg), void *arg)

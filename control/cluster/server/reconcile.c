@@ -18,25 +18,26 @@
 
 static void on_written(void *arg, const struct fsm_result *result)
 {
-        struct duties *duties = arg;
+        struct leader_loop *leader_loop = arg;
 
-        duties->writes_pending--;
+        leader_loop->writes_pending--;
         if (!fsm_result_ok(result)) {
                 // In a transaction the node was most likely registered by its agent meanwhile.
                 if (result->txn_error_count == 0)
-                        log_warn(duties->server->options.log, "server",
+                        log_warn(leader_loop->server->options.log, "server",
                                  "failed to reconcile a member with the catalog: %s",
                                  result->error.text);
-                duties->reconcile_after_ms = uv_now(duties->server->options.loop) + RETRY_MS;
+                leader_loop->reconcile_after_ms =
+                    uv_now(leader_loop->server->options.loop) + RETRY_MS;
         }
-        duties_release(duties);
+        leader_loop_release(leader_loop);
 }
 
-static void write_catalog(struct duties *duties, struct command *command)
+static void write_catalog(struct leader_loop *leader_loop, struct command *command)
 {
-        duties->writes_pending++;
-        duties->reference_count++;
-        propose_command(server_proposer(duties->server), command, on_written, duties);
+        leader_loop->writes_pending++;
+        leader_loop->reference_count++;
+        propose_command(server_proposer(leader_loop->server), command, on_written, leader_loop);
 }
 
 static bool show(const struct server *server, const struct serf_member *member,
@@ -78,54 +79,54 @@ static bool sight(const struct server *server, const struct member_row *row,
         return true;
 }
 
-static void deregister(struct duties *duties, const char *name, const char *why)
+static void deregister(struct leader_loop *leader_loop, const char *name, const char *why)
 {
         struct command command = {.type = COMMAND_DEREGISTER};
 
-        log_info(duties->server->options.log, "server", "deregistering member: member=%s reason=%s",
-                 name, why);
+        log_info(leader_loop->server->options.log, "server",
+                 "deregistering member: member=%s reason=%s", name, why);
         command.dereg = (struct command_deregister){name, "", ""};
-        write_catalog(duties, &command);
+        write_catalog(leader_loop, &command);
 }
 
-static void write_row(struct duties *duties, const struct member_row *row)
+static void write_row(struct leader_loop *leader_loop, const struct member_row *row)
 {
         struct arena arena = ARENA_INIT;
         struct command command;
 
         // Only this server may be known to have none, when its port is switched off.
         if (row->info->role == MEMBER_SERVER && row->info->port == 0 &&
-            strcmp(row->name, duties->server->own.name) != 0)
+            strcmp(row->name, leader_loop->server->own.name) != 0)
                 return;
-        log_info(duties->server->options.log, "server",
+        log_info(leader_loop->server->options.log, "server",
                  row->life == SERVER_ALIVE ? "member joined, marking health alive: member=%s"
                                            : "member failed, marking health critical: member=%s",
                  row->name);
-        member_row_write(duties->server->options.store, row, &arena, &command);
-        write_catalog(duties, &command);
+        member_row_write(leader_loop->server->options.store, row, &arena, &command);
+        write_catalog(leader_loop, &command);
         arena_fini(&arena);
 }
 
-static void reconcile_member(struct duties *duties, const struct member_row *row)
+static void reconcile_member(struct leader_loop *leader_loop, const struct member_row *row)
 {
-        const struct server *server = duties->server;
+        const struct server *server = leader_loop->server;
         const struct store *store = server->options.store;
         bool exists = member_row_exists(store, row);
 
         if (row->life == SERVER_LEFT) {
                 // This server's own node is for the next leader to deregister.
                 if (exists && strcmp(row->name, server->own.name) != 0)
-                        deregister(duties, row->name, "left");
+                        deregister(leader_loop, row->name, "left");
         } else if ((exists || row->life == SERVER_ALIVE) && !member_row_is_current(store, row)) {
-                write_row(duties, row);
+                write_row(leader_loop, row);
         }
 }
 
 // Nodes with the check of a member that gossip does not know.
-static void reconcile_unmet(struct duties *duties, uint64_t leading_ms)
+static void reconcile_unmet(struct leader_loop *leader_loop, uint64_t leading_ms)
 {
-        const struct store *store = duties->server->options.store;
-        const struct serf *serf = members_serf(duties->server->options.members, MEMBER_LAN);
+        const struct store *store = leader_loop->server->options.store;
+        const struct serf *serf = members_serf(leader_loop->server->options.members, MEMBER_LAN);
         const struct node_record *node;
         char name[SERVER_NAME_MAX];
         struct store_iter it;
@@ -142,7 +143,7 @@ static void reconcile_unmet(struct duties *duties, uint64_t leading_ms)
                 snprintf(name, sizeof(name), "%s", node->node.name);
                 // A write may be applied at once and end the walk: one at a time.
                 if (leading_ms > GONE_AFTER_MS) {
-                        deregister(duties, name, "reaped");
+                        deregister(leader_loop, name, "reaped");
                         return;
                 }
                 if (strcmp(check->check.status, "passing") != 0)
@@ -152,42 +153,43 @@ static void reconcile_unmet(struct duties *duties, uint64_t leading_ms)
                 command.reg.checks = &critical;
                 command.reg.check_count = 1;
                 member_row_check(false, &critical);
-                write_catalog(duties, &command);
+                write_catalog(leader_loop, &command);
                 return;
         }
 }
 
-static bool may_write(const struct duties *duties)
+static bool may_write(const struct leader_loop *leader_loop)
 {
-        const struct server *server = duties->server;
+        const struct server *server = leader_loop->server;
 
-        return duties->was_leading && server->leading && !server->leaving &&
-               duties->writes_pending == 0 &&
-               uv_now(server->options.loop) >= duties->reconcile_after_ms;
+        return leader_loop->was_leading && server->leading && !server->leaving &&
+               leader_loop->writes_pending == 0 &&
+               uv_now(server->options.loop) >= leader_loop->reconcile_after_ms;
 }
 
-static void finish_walk(struct duties *duties)
+static void finish_walk(struct leader_loop *leader_loop)
 {
-        uint64_t now_ms = uv_now(duties->server->options.loop);
-        uint64_t leading_ms = now_ms - duties->leading_since_ms;
+        uint64_t now_ms = uv_now(leader_loop->server->options.loop);
+        uint64_t leading_ms = now_ms - leader_loop->leading_since_ms;
 
-        duties->reconcile_next_ms = now_ms + INTERVAL_MS;
-        if (leading_ms > UNMET_AFTER_MS && duties->writes_pending == 0)
-                reconcile_unmet(duties, leading_ms);
+        leader_loop->reconcile_next_ms = now_ms + INTERVAL_MS;
+        if (leading_ms > UNMET_AFTER_MS && leader_loop->writes_pending == 0)
+                reconcile_unmet(leader_loop, leading_ms);
         else if (leading_ms <= UNMET_AFTER_MS)
-                duties->reconcile_next_ms = now_ms + UNMET_AFTER_MS;
+                leader_loop->reconcile_next_ms = now_ms + UNMET_AFTER_MS;
         // Until a walk finds nothing to write.
-        duties->reconcile_due = duties->writes_pending > 0 || duties->reconcile_after_ms > now_ms;
+        leader_loop->reconcile_due =
+            leader_loop->writes_pending > 0 || leader_loop->reconcile_after_ms > now_ms;
 }
 
 // One walk for all that depends on the members. returns  how many are alive.
-static size_t walk_members(struct duties *duties)
+static size_t walk_members(struct leader_loop *leader_loop)
 {
-        struct server *server = duties->server;
+        struct server *server = leader_loop->server;
         const struct serf *serf = members_serf(server->options.members, MEMBER_LAN);
         struct server_sighting *sightings = memory_get_zeroed(SERVER_KNOWN_MAX, sizeof(*sightings));
         const uint64_t began_ns = uv_hrtime();
-        bool writes = may_write(duties);
+        bool writes = may_write(leader_loop);
         size_t sighting_count = 0, alive_count = 0;
 
         for (size_t i = 0; i < serf_member_count(serf); i++) {
@@ -201,30 +203,31 @@ static size_t walk_members(struct duties *duties)
                         continue;
                 if (sighting_count < SERVER_KNOWN_MAX)
                         sighting_count += sight(server, &row, &sightings[sighting_count]);
-                if (writes && duties->writes_pending < WRITES_MAX)
-                        reconcile_member(duties, &row);
+                if (writes && leader_loop->writes_pending < WRITES_MAX)
+                        reconcile_member(leader_loop, &row);
         }
-        introductions_sight(server->introductions, sightings, sighting_count);
+        hello_exchange_sight(server->hello_exchange, sightings, sighting_count);
         free(sightings);
         if (writes) {
-                finish_walk(duties);
-                summary_add(&duties->reconcile_times, (double)(uv_hrtime() - began_ns) / 1e6,
+                finish_walk(leader_loop);
+                summary_add(&leader_loop->reconcile_times, (double)(uv_hrtime() - began_ns) / 1e6,
                             time(NULL));
         }
         return alive_count;
 }
 
-void duties_reconcile(struct duties *duties)
+void leader_loop_reconcile(struct leader_loop *leader_loop)
 {
-        uint64_t now_ms = uv_now(duties->server->options.loop);
+        uint64_t now_ms = uv_now(leader_loop->server->options.loop);
 
-        if (may_write(duties) && (duties->reconcile_due || now_ms >= duties->reconcile_next_ms))
-                walk_members(duties);
+        if (may_write(leader_loop) &&
+            (leader_loop->reconcile_due || now_ms >= leader_loop->reconcile_next_ms))
+                walk_members(leader_loop);
 }
 
 const struct summary *server_reconcile_times(const struct server *server)
 {
-        return server->closing ? NULL : &server->duties->reconcile_times;
+        return server->closing ? NULL : &server->leader_loop->reconcile_times;
 }
 
 size_t server_members_changed(struct server *server)
@@ -233,8 +236,8 @@ size_t server_members_changed(struct server *server)
 
         if (server->closing)
                 return 0;
-        server->duties->reconcile_due = true;
-        alive_count = walk_members(server->duties);
-        duties_wake(server->duties);
+        server->leader_loop->reconcile_due = true;
+        alive_count = walk_members(server->leader_loop);
+        leader_loop_wake(server->leader_loop);
         return alive_count;
 }

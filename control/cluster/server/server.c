@@ -55,7 +55,7 @@ static void on_leadership(void *arg, bool leading, raft_term term)
         if (server->calls == NULL)
                 return;
         server_refresh(server);
-        duties_wake(server->duties);
+        leader_loop_wake(server->leader_loop);
         leader_calls_wake(server->calls);
 }
 
@@ -94,7 +94,7 @@ static void on_configuration(void *arg, const struct raft_configuration *configu
         if (server->calls == NULL)
                 return;
         server_refresh(server);
-        duties_wake(server->duties);
+        leader_loop_wake(server->leader_loop);
 }
 
 static uint64_t cluster_id(void *arg)
@@ -115,7 +115,7 @@ static void on_request(void *arg, struct forward_incoming *incoming,
         if (server->closing)
                 forward_answer(incoming, FORWARD_NOT_LEADER, NULL, 0);
         else if (head->kind == FORWARD_INTRODUCE)
-                introductions_receive(server->introductions, incoming, payload, head->length);
+                hello_exchange_receive(server->hello_exchange, incoming, payload, head->length);
         else if (own == 0 || head->cluster_id != own)
                 forward_answer_text(incoming, FORWARD_WRONG_CLUSTER,
                                     "the server asked belongs to another cluster");
@@ -127,14 +127,14 @@ static void on_member(void *arg, const struct server_member *member)
 {
         struct server *server = arg;
 
-        if (server->closing || server->duties == NULL)
+        if (server->closing || server->leader_loop == NULL)
                 return;
         // Without a leader nobody can write new addresses into the configuration.
         if (member->life == SERVER_ALIVE)
                 raft_node_locate(raft_log_node(server->log), member->info.node_id,
                                  member->info.address);
         server_refresh(server);
-        duties_wake(server->duties);
+        leader_loop_wake(server->leader_loop);
 }
 
 static void on_leave(void *arg, void (*done)(void *done_arg), void *done_arg)
@@ -230,7 +230,7 @@ static uint8_t readable_version(void *arg)
 
         if (server->closing)
                 return COMMAND_VERSION;
-        sightings = introductions_sightings(server->introductions, &count);
+        sightings = hello_exchange_sightings(server->hello_exchange, &count);
         return versions_readable(raft_node_configuration(raft_log_node(server->log)),
                                  server->own.node_id, sightings, count);
 }
@@ -294,11 +294,11 @@ static int make_parts(struct server *server)
             .raft_log = server->log,
             .hold_ms = cluster->rpc_hold_timeout_ms,
             .arg = server,
-            .operate = duties_operate,
+            .operate = leader_loop_operate,
             .limit = options->limit,
             .limit_arg = options->arg,
         };
-        struct introductions_options introducing = {
+        struct hello_exchange_options introducing = {
             .loop = options->loop,
             .log = options->log,
             .own = server->own,
@@ -315,12 +315,12 @@ static int make_parts(struct server *server)
                 return -ENOMEM;
         calling.forward = introducing.forward = server->forward;
         server->calls = leader_calls_create(&calling);
-        server->introductions = introductions_create(&introducing);
-        if (server->calls == NULL || server->introductions == NULL)
+        server->hello_exchange = hello_exchange_create(&introducing);
+        if (server->calls == NULL || server->hello_exchange == NULL)
                 return -ENOMEM;
-        server->discovery = introductions_discovery(server->introductions);
-        server->duties = duties_create(server);
-        return server->duties != NULL ? 0 : -ENOMEM;
+        server->discovery = hello_exchange_discovery(server->hello_exchange);
+        server->leader_loop = leader_loop_create(server);
+        return server->leader_loop != NULL ? 0 : -ENOMEM;
 }
 
 int server_create(struct server **out, const struct server_options *options, char *error,
@@ -389,14 +389,14 @@ void server_close(struct server *take_server, void (*closed)(void *arg), void *a
         server->closed_arg = arg;
         server->parts_open = 1;
         uv_close((uv_handle_t *)&server->leave_timer, timer_closed);
-        if (server->duties != NULL && ++server->parts_open)
-                duties_close(server->duties, part_closed, server);
+        if (server->leader_loop != NULL && ++server->parts_open)
+                leader_loop_close(server->leader_loop, part_closed, server);
         if (server->rpc != NULL && ++server->parts_open)
                 consul_rpc_close(server->rpc, part_closed, server);
         if (server->demux != NULL && ++server->parts_open)
                 demux_close(server->demux, part_closed, server);
-        if (server->introductions != NULL && ++server->parts_open)
-                introductions_close(server->introductions, part_closed, server);
+        if (server->hello_exchange != NULL && ++server->parts_open)
+                hello_exchange_close(server->hello_exchange, part_closed, server);
         if (server->calls != NULL && ++server->parts_open)
                 leader_calls_close(server->calls, part_closed, server);
         if (server->forward != NULL && ++server->parts_open)

@@ -3,7 +3,7 @@
 
 /**
  * A server agent's parts: the replicated log, the server port, the other servers, and the leader's
- * duties.
+ * periodic work.
  *
  * context  the control thread.
  */

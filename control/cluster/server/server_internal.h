@@ -8,7 +8,7 @@
 #include "control/wire/server_port/demux.h"
 #include "raft/transport/streams.h"
 
-struct duties;
+struct leader_loop;
 
 struct server {
         struct server_options options;
@@ -18,9 +18,9 @@ struct server {
         struct leader_calls *calls;
         struct demux *demux;
         struct consul_rpc *rpc;
-        struct introductions *introductions;
+        struct hello_exchange *hello_exchange;
         struct discovery *discovery;
-        struct duties *duties;
+        struct leader_loop *leader_loop;
         struct server_info own;
         struct raft_node_status status; /* refreshed by server_leader_address */
         uint64_t configuration_index;
@@ -64,16 +64,17 @@ void server_take_offer(void *arg, const struct founder founders[], unsigned coun
 /** Announce what has changed of this server, and bootstrap a cluster when that is due. */
 void server_refresh(struct server *server);
 
-/** The leader's duties, on a timer of their own; nothing is done unless the server leads. */
-struct duties *duties_create(struct server *server);
-void duties_close(struct duties *take_duties, void (*closed)(void *arg), void *arg);
+/** The leader's periodic work, on a timer of their own; nothing is done unless the server leads. */
+struct leader_loop *leader_loop_create(struct server *server);
+void leader_loop_close(struct leader_loop *take_leader_loop, void (*closed)(void *arg), void *arg);
 
-/** Leadership, members or the configuration changed: run the duties at the loop's next turn. */
-void duties_wake(struct duties *duties);
+/** Leadership, members or the configuration changed: run the leader's loop at the loop's next turn.
+ */
+void leader_loop_wake(struct leader_loop *leader_loop);
 
 /** Carry out an operator's request; this server (arg) leads. */
-void duties_operate(void *arg, const struct operator_request *request, operator_done_fn done,
-                    void *done_arg);
+void leader_loop_operate(void *arg, const struct operator_request *request, operator_done_fn done,
+                         void *done_arg);
 
 /** Answer an operator with a line of text. */
 void operator_answer_text(operator_done_fn done, void *arg, uint16_t status, const char *format,

@@ -239,7 +239,7 @@ static int read_all(struct input *in)
         if (in->archive == NULL || archive_read_support_format_tar(in->archive) != ARCHIVE_OK ||
             archive_read_support_format_empty(in->archive) != ARCHIVE_OK) {
                 archive_read_free(in->archive);
-                return refuse(in->error, "%s", late_archive_error());
+                return refuse(in->error, "%s", dlopen_archive_error());
         }
         if (archive_read_open(in->archive, in, NULL, on_read, NULL) != ARCHIVE_OK) {
                 ret = refuse(in->error, "failed reading snapshot: %s", reason(in));

@@ -78,7 +78,7 @@ static const char *const type_names[] = {
 
 struct conversion {
         struct consul_rows rows;
-        struct consul_authority authority;
+        struct consul_ca authority;
         uint64_t left_out[CONSUL_TYPE_COUNT];
         uint64_t table_index[STORE_TABLE_COUNT]; // 0: not given
 };
@@ -157,14 +157,14 @@ static int take_document(struct conversion *c, uint8_t type, struct msgpack_read
             type == CONSUL_SYSTEM_METADATA)
                 return 0;
         if (type == CONSUL_CA_ROOT || type == CONSUL_CA_PROVIDER || type == CONSUL_CA_CONFIG)
-                return consul_authority_take(&c->authority, type, value);
+                return consul_ca_take(&c->authority, type, value);
         return consul_document_load(&c->rows, type, value);
 }
 
 // Loads the documents that several records make up.
 static void finish_documents(struct conversion *c)
 {
-        if (consul_authority_load(&c->authority, &c->rows) < 0)
+        if (consul_ca_load(&c->authority, &c->rows) < 0)
                 c->left_out[CONSUL_CA_ROOT]++;
         if (c->rows.virtual_ips_used > 0)
                 consul_rows_json(&c->rows, VIRTUAL_IP_POOL_KIND, VIRTUAL_IP_POOL_NAME,

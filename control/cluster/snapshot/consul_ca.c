@@ -47,7 +47,7 @@ static int64_t grace_s(const json_t *state)
         return 2 * settings.leaf_ttl_s;
 }
 
-int64_t consul_authority_rotated_s(const json_t *state, const json_t *root)
+int64_t consul_ca_rotated_s(const json_t *state, const json_t *root)
 {
         int64_t until_s = json_schema_int(root, "TrustedUntil");
 
@@ -63,8 +63,7 @@ static void append(json_t **list, json_t *take_item)
         json_array_append_new(*list, take_item);
 }
 
-int consul_authority_take(struct consul_authority *authority, enum consul_type type,
-                          struct pack_slice value)
+int consul_ca_take(struct consul_ca *authority, enum consul_type type, struct pack_slice value)
 {
         int64_t rotated_s = consul_time_get(wire_member(value, "RotatedOutAt"));
         struct msgpack_reader r = pack_reader_of(value);
@@ -123,7 +122,7 @@ static void complete(json_t *state, const json_t *providers)
         }
 }
 
-int consul_authority_load(struct consul_authority *take_authority, struct consul_rows *rows)
+int consul_ca_load(struct consul_ca *take_authority, struct consul_rows *rows)
 {
         json_t *state = take_authority->configuration;
         int ret = take_authority->roots != NULL ? -EINVAL : 0;
@@ -143,7 +142,7 @@ int consul_authority_load(struct consul_authority *take_authority, struct consul
 
 static json_t *root_of(const json_t *state, const json_t *stored)
 {
-        int64_t rotated_s = consul_authority_rotated_s(state, stored);
+        int64_t rotated_s = consul_ca_rotated_s(state, stored);
         json_t *root = pick(stored, root_members);
         struct pki_facts facts;
 
@@ -194,7 +193,7 @@ static void put_provider(struct byte_buffer *b, const json_t *state, const struc
             head);
 }
 
-int consul_authority_put(struct byte_buffer *b, const struct document_record *record)
+int consul_ca_put(struct byte_buffer *b, const struct document_record *record)
 {
         json_t *state = json_loads(record->document.json, 0, NULL), *root;
         size_t i;

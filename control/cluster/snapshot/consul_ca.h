@@ -10,21 +10,20 @@
 #include "control/cluster/snapshot/consul_types.h"
 
 /* The records read so far; zeroed at first. */
-struct consul_authority {
+struct consul_ca {
         json_t *roots, *providers, *configuration;
 };
 
 /** Keep a record of one of the three types. returns  0 or -EINVAL. */
-int consul_authority_take(struct consul_authority *authority, enum consul_type type,
-                          struct pack_slice value);
+int consul_ca_take(struct consul_ca *authority, enum consul_type type, struct pack_slice value);
 
 /** Load the document, if there were records, and free them. returns  0; -EINVAL: incomplete. */
-int consul_authority_load(struct consul_authority *take_authority, struct consul_rows *rows);
+int consul_ca_load(struct consul_ca *take_authority, struct consul_rows *rows);
 
 /** Append the document's records. returns  0 or -EINVAL. */
-int consul_authority_put(struct byte_buffer *b, const struct document_record *record);
+int consul_ca_put(struct byte_buffer *b, const struct document_record *record);
 
 /** Consul's RotatedOutAt of a stored root, in Unix seconds; 0 for the active one. */
-int64_t consul_authority_rotated_s(const json_t *state, const json_t *root);
+int64_t consul_ca_rotated_s(const json_t *state, const json_t *root);
 
 #endif

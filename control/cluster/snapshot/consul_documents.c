@@ -197,7 +197,7 @@ int consul_document_put(struct byte_buffer *b, const struct document_record *rec
         }
         if (strcmp(kind, CA_DOCUMENT_KIND) == 0 &&
             strcmp(record->document.name, CA_DOCUMENT_NAME) == 0)
-                return consul_authority_put(b, record);
+                return consul_ca_put(b, record);
         if (strcmp(kind, ACL_BOOTSTRAP_MARK) == 0)
                 consul_put_index_record(b, CONSUL_BOOTSTRAP_INDEX, record->head.modify_index);
         else if (strcmp(kind, VIRTUAL_IP_KIND) == 0)

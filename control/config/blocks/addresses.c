@@ -310,13 +310,13 @@ static int check_advertised(struct build *build, const char *key, const char *ad
 // interface must not make them invalid.
 static int find_own_address(struct build *build, bool v6, char out[static INET6_ADDRSTRLEN])
 {
-        char error[OWN_ADDRESS_ERROR_MAX];
+        char error[ADVERTISE_ADDRESS_ERROR_MAX];
 
-        if (build->input->own_address != NULL) {
-                snprintf(out, INET6_ADDRSTRLEN, "%s", build->input->own_address);
+        if (build->input->advertise_address != NULL) {
+                snprintf(out, INET6_ADDRSTRLEN, "%s", build->input->advertise_address);
                 return 0;
         }
-        if (own_address_find(build->interfaces, build->interface_count, v6, out, error) == 0)
+        if (advertise_address_find(build->interfaces, build->interface_count, v6, out, error) == 0)
                 return 0;
         snprintf(out, INET6_ADDRSTRLEN, "%s", v6 ? "::1" : "127.0.0.1");
         return lines_add(&build->errors, "%s", error);

@@ -120,7 +120,7 @@ struct svc_entry *publisher_compile_rows(struct publisher *p, const struct publi
                                          const struct json_t *rows, bool wan);
 
 /* What may be published when ACLs are on. */
-struct publisher_rights {
+struct publisher_acl {
         struct acl_identity
             *identity;      /* acl_nobody(): the token does not resolve, and names fail */
         bool lacks_queries; /* the store has only some: unknown ones take the slow path */
@@ -131,7 +131,7 @@ struct publisher_rights {
 };
 
 /** Take other rights, and publish the names on which they differ. @rights  copied. */
-void publisher_set_rights(struct publisher *p, const struct publisher_rights *rights);
+void publisher_set_acl(struct publisher *p, const struct publisher_acl *rights);
 /** Their identity, borrowed until they change; NULL before the first. */
 const struct acl_identity *publisher_identity(const struct publisher *p);
 /** Publish the queries that have a token again, because of_query answers differently. */

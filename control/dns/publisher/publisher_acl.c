@@ -34,7 +34,7 @@ static void note_differences(struct publisher *p, const struct acl_identity *for
         }
 }
 
-void publisher_set_rights(struct publisher *p, const struct publisher_rights *rights)
+void publisher_set_acl(struct publisher *p, const struct publisher_acl *rights)
 {
         struct acl_identity *former = p->rights.identity;
 

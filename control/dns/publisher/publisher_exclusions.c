@@ -3,9 +3,10 @@
 #include "control/dns/publisher/publisher_internal.h"
 #include "control/state/query/query.h"
 
-enum publisher_verdict publisher_judge(const struct publisher *p, const struct catalog_query *query,
-                                       const struct service_record *service,
-                                       struct lictor_instance *out)
+enum publisher_verdict publisher_exclusion(const struct publisher *p,
+                                           const struct catalog_query *query,
+                                           const struct service_record *service,
+                                           struct lictor_instance *out)
 {
         enum store_health health = store_instance_health(p->store, service, NULL);
         const bool is_selected =

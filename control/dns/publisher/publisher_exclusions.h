@@ -14,8 +14,9 @@ enum publisher_verdict {
 };
 
 /** @query  NULL for the service's own name. @out  as it would be published; borrows the store's. */
-enum publisher_verdict publisher_judge(const struct publisher *p, const struct catalog_query *query,
-                                       const struct service_record *service,
-                                       struct lictor_instance *out);
+enum publisher_verdict publisher_exclusion(const struct publisher *p,
+                                           const struct catalog_query *query,
+                                           const struct service_record *service,
+                                           struct lictor_instance *out);
 
 #endif

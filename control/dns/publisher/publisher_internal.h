@@ -38,13 +38,13 @@ struct dirty {
  * The one without a tag is here as long as the store has instances, and says that all are.
  */
 struct large {
-        struct ordered_index *entries;   /* struct large_entry, by kind, name and tag */
-        struct ordered_index *instances; /* struct large_instance, by service, node and id */
-        struct ordered_index *selected;  /* likewise of queries, by entry, node and id */
-        struct dirty_list touched;       /* struct large_entry *, to be published */
-        struct dirty_list order;         /* struct large_member *, scratch */
-        struct byte_buffer key;          /* scratch */
-        uint64_t last_number;            /* of an entry */
+        struct btree *entries;     /* struct large_entry, by kind, name and tag */
+        struct btree *instances;   /* struct large_instance, by service, node and id */
+        struct btree *selected;    /* likewise of queries, by entry, node and id */
+        struct dirty_list touched; /* struct large_entry *, to be published */
+        struct dirty_list order;   /* struct large_member *, scratch */
+        struct byte_buffer key;    /* scratch */
+        uint64_t last_number;      /* of an entry */
 };
 
 /* Walks the published state and the one that replaces it side by side. */
@@ -60,7 +60,7 @@ struct publisher {
         struct store *store;
         struct lictor_dataplane *dp;
         struct publisher_config config; /* owns its texts */
-        struct publisher_rights rights;
+        struct publisher_acl rights;
         struct publisher_observer observer;
         struct publisher_stats stats;
         size_t open_count;  /* templates and queries that fail over */
@@ -69,7 +69,7 @@ struct publisher {
         struct takeover takeover;
         struct dirty dirty;
         struct large large;
-        struct ordered_index *loads; /* by instance; NULL until there is one */
+        struct btree *loads;         /* by instance; NULL until there is one */
         struct dirty_list loaded;    /* const struct service_record *, referenced: new loads */
         size_t walked;               /* instances the last gathering looked at */
         struct dirty_list instances; /* struct lictor_instance, scratch */

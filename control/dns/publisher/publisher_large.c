@@ -16,9 +16,9 @@ struct selection {
 
 void large_init(struct large *large)
 {
-        *large = (struct large){.entries = ordered_index_create(),
-                                .instances = ordered_index_create(),
-                                .selected = ordered_index_create(),
+        *large = (struct large){.entries = btree_create(),
+                                .instances = btree_create(),
+                                .selected = btree_create(),
                                 .key = BYTE_BUFFER_INIT};
 }
 
@@ -31,15 +31,15 @@ static void free_instance(void *take_instance)
         free(instance);
 }
 
-static void free_index(struct ordered_index *take_index, void (*free_item)(void *))
+static void free_index(struct btree *take_index, void (*free_item)(void *))
 {
-        struct ordered_cursor c;
+        struct btree_cursor c;
         void *item;
 
-        ordered_index_seek_prefix(take_index, NULL, 0, &c);
-        while ((item = ordered_cursor_next(&c, NULL, NULL)))
+        btree_seek_prefix(take_index, NULL, 0, &c);
+        while ((item = btree_cursor_next(&c, NULL, NULL)))
                 free_item(item);
-        ordered_index_destroy(take_index);
+        btree_destroy(take_index);
 }
 
 void large_fini(struct large *take_large)
@@ -66,7 +66,7 @@ static struct large_entry *find_entry(struct large *large, const struct lictor_s
         byte_buffer_append(key, service->tag, tag_len);
         text_put_lower(key->bytes + 1, service->name);
         text_put_lower(key->bytes + 1 + name_len, service->tag);
-        return ordered_index_get(large->entries, key->bytes, key->len);
+        return btree_get(large->entries, key->bytes, key->len);
 }
 
 static struct large_entry *find_query(struct large *large, const char *name)
@@ -98,13 +98,13 @@ static struct large_entry *get_entry(struct large *large, const struct lictor_se
         texts = (char *)entry->key + key_len;
         entry->service.name = memcpy(texts, service->name, name_len);
         entry->service.tag = memcpy(texts + name_len, service->tag, tag_len);
-        ordered_index_set(large->entries, entry->key, key_len, entry);
+        btree_set(large->entries, entry->key, key_len, entry);
         return entry;
 }
 
 bool large_has(struct publisher *p, const char *service)
 {
-        return ordered_index_count(p->large.entries) > 0 &&
+        return btree_count(p->large.entries) > 0 &&
                find_entry(&p->large, &(struct lictor_service){LICTOR_SERVICE, .name = service,
                                                               .tag = ""}) != NULL;
 }
@@ -127,8 +127,8 @@ static void join(struct publisher *p, struct large_instance *instance, struct la
         entry->first = member;
         entry->member_count++;
         touch(&p->large, entry);
-        if (entry->roster)
-                large_join_roster(p, member);
+        if (entry->paged_entry)
+                large_join_paged_entry(p, member);
 }
 
 static void leave(struct large *large, struct large_member *member)
@@ -136,7 +136,7 @@ static void leave(struct large *large, struct large_member *member)
         struct large_entry *entry = member->entry;
 
         if (member->added)
-                plane_roster_remove(entry->roster, &member->member);
+                plane_paged_entry_remove(entry->paged_entry, &member->member);
         if (member->next)
                 member->next->previous = member->previous;
         if (member->previous)
@@ -149,11 +149,10 @@ static void leave(struct large *large, struct large_member *member)
 
 // Replace what is known of an instance. returns  it, to join its entries; NULL if it has none, or
 // has not changed.
-static struct large_instance *renew(struct publisher *p, struct ordered_index *index,
-                                    const uint8_t *key, size_t key_len, const struct selection *now,
-                                    size_t member_max)
+static struct large_instance *renew(struct publisher *p, struct btree *index, const uint8_t *key,
+                                    size_t key_len, const struct selection *now, size_t member_max)
 {
-        struct large_instance *old = ordered_index_get(index, key, key_len), *instance;
+        struct large_instance *old = btree_get(index, key, key_len), *instance;
         const bool own_key = index == p->large.selected;
         const uint8_t load = publisher_load_of(p, now->service);
 
@@ -161,7 +160,7 @@ static struct large_instance *renew(struct publisher *p, struct ordered_index *i
             old->health == now->health && old->load == load)
                 return NULL;
         if (old) {
-                ordered_index_remove(index, key, key_len);
+                btree_remove(index, key, key_len);
                 for (uint32_t i = 0; i < old->member_count; i++)
                         leave(&p->large, &old->members[i]);
                 free_instance(old);
@@ -185,7 +184,7 @@ static struct large_instance *renew(struct publisher *p, struct ordered_index *i
         instance->instance.record.weight = publisher_weigh(instance->instance.record.weight, load);
         instance->instance.id = now->service->instance_key;
         instance->instance.id_length = now->service->instance_key_len;
-        ordered_index_set(index, instance->key, key_len, instance);
+        btree_set(index, instance->key, key_len, instance);
         return instance;
 }
 
@@ -284,7 +283,7 @@ void large_refresh(struct publisher *p)
 {
         const struct service_record *const *noted = p->dirty.instances.items;
 
-        if (ordered_index_count(p->large.entries) == 0)
+        if (btree_count(p->large.entries) == 0)
                 return;
         for (size_t i = 0; i < p->dirty.instances.count; i++)
                 if (large_has(p, noted[i]->service.name))
@@ -317,14 +316,14 @@ static struct large_entry *take_query(struct large *large, const char *name)
 
         if (entry == NULL)
                 return NULL;
-        ordered_index_remove(large->entries, entry->key, entry->key_len);
+        btree_remove(large->entries, entry->key, entry->key_len);
         for (struct large_member *member = entry->first, *next; member; member = next) {
                 // The only member of its instance.
                 struct large_instance *instance =
                     (void *)((char *)member - offsetof(struct large_instance, members));
 
                 next = member->next;
-                ordered_index_remove(large->selected, instance->key, instance->key_len);
+                btree_remove(large->selected, instance->key, instance->key_len);
                 free_instance(instance);
         }
         return entry;

@@ -4,22 +4,22 @@
 #include <stdlib.h>
 #include <string.h>
 
-// An entry gives its roster up when it has no more than this part of a large service's instances.
+// An entry is no longer paged when it has no more than this part of a large service's instances.
 #define FEW_PART 2
 
 void large_free_entry(void *take_entry)
 {
         struct large_entry *entry = take_entry;
 
-        plane_roster_destroy(entry->roster);
+        plane_paged_entry_destroy(entry->paged_entry);
         free(entry);
 }
 
-void large_join_roster(struct publisher *p, struct large_member *member)
+void large_join_paged_entry(struct publisher *p, struct large_member *member)
 {
         struct large_entry *entry = member->entry;
 
-        member->added = plane_roster_add(p->dp, entry->roster, &member->member) == 0;
+        member->added = plane_paged_entry_add(p->dp, entry->paged_entry, &member->member) == 0;
         entry->incomplete = entry->incomplete || !member->added;
 }
 
@@ -51,21 +51,21 @@ static void publish_whole(struct publisher *p, struct large_entry *entry)
                     members[i]->member.instance->record;
         set.instances = p->instances.items;
         set.instance_count = p->instances.count;
-        // On failure the roster's entry stays, and the next change tries again.
-        if (publisher_set_service(p, &set) < 0 || entry->roster == NULL)
+        // On failure the paged entry stays, and the next change tries again.
+        if (publisher_set_service(p, &set) < 0 || entry->paged_entry == NULL)
                 return;
         for (struct large_member *member = entry->first; member; member = member->next)
                 member->added = false;
-        plane_roster_destroy(entry->roster);
-        entry->roster = NULL;
+        plane_paged_entry_destroy(entry->paged_entry);
+        entry->paged_entry = NULL;
 }
 
-static int complete_roster(struct publisher *p, struct large_entry *entry)
+static int complete_paged_entry(struct publisher *p, struct large_entry *entry)
 {
         int ret = 0;
 
-        if (entry->roster == NULL) {
-                ret = plane_roster_create(p->dp, &entry->service, &entry->roster);
+        if (entry->paged_entry == NULL) {
+                ret = plane_paged_entry_create(p->dp, &entry->service, &entry->paged_entry);
                 entry->incomplete = true;
         }
         if (ret < 0 || !entry->incomplete)
@@ -73,7 +73,7 @@ static int complete_roster(struct publisher *p, struct large_entry *entry)
         entry->incomplete = false;
         for (struct large_member *member = entry->first; member; member = member->next)
                 if (!member->added)
-                        large_join_roster(p, member);
+                        large_join_paged_entry(p, member);
         return entry->incomplete ? -ENOMEM : 0;
 }
 
@@ -82,13 +82,13 @@ static void publish_entry(struct publisher *p, struct large_entry *entry)
         const size_t many = p->config.large_service;
         int ret;
 
-        if (entry->member_count <= (entry->roster == NULL ? many - 1 : many / FEW_PART)) {
+        if (entry->member_count <= (entry->paged_entry == NULL ? many - 1 : many / FEW_PART)) {
                 publish_whole(p, entry);
                 return;
         }
-        ret = complete_roster(p, entry);
+        ret = complete_paged_entry(p, entry);
         if (ret == 0)
-                ret = plane_roster_publish(p->dp, entry->roster);
+                ret = plane_paged_entry_publish(p->dp, entry->paged_entry);
         publisher_count_set(p, ret);
 }
 
@@ -114,7 +114,7 @@ void large_publish(struct publisher *p)
                 publish_entry(p, entry);
                 if (entry->member_count > 0 || is_head(p, entry))
                         continue;
-                ordered_index_remove(p->large.entries, entry->key, entry->key_len);
+                btree_remove(p->large.entries, entry->key, entry->key_len);
                 large_free_entry(entry);
         }
         p->large.touched.count = 0;

@@ -15,8 +15,7 @@ uint8_t publisher_load_of(const struct publisher *p, const struct service_record
         const struct load *load = NULL;
 
         if (p->loads != NULL && service != NULL)
-                load =
-                    ordered_index_get(p->loads, service->instance_key, service->instance_key_len);
+                load = btree_get(p->loads, service->instance_key, service->instance_key_len);
         return load != NULL ? load->value : 0;
 }
 
@@ -36,10 +35,10 @@ void publisher_set_load(struct publisher *p, const char *node, const char *servi
         load->value = value;
         text_put_lower(text_put_lower(load->key, node) + 1, service_id);
         if (p->loads == NULL)
-                p->loads = ordered_index_create();
-        free(ordered_index_remove(p->loads, load->key, key_len));
+                p->loads = btree_create();
+        free(btree_remove(p->loads, load->key, key_len));
         if (value > 0)
-                ordered_index_set(p->loads, load->key, key_len, load);
+                btree_set(p->loads, load->key, key_len, load);
         else
                 free(load);
         // A weight of 1 cannot be lowered.
@@ -77,6 +76,6 @@ void publisher_free_loads(struct publisher *p)
         dirty_list_fini(&p->loaded);
         if (p->loads == NULL)
                 return;
-        ordered_index_strip(p->loads, free, SIZE_MAX);
-        ordered_index_destroy(p->loads);
+        btree_strip(p->loads, free, SIZE_MAX);
+        btree_destroy(p->loads);
 }

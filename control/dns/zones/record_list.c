@@ -31,7 +31,7 @@ void *record_list_add(struct record_list *list, uint16_t layer, const uint8_t *o
         store_be16(type, record->type);
         memcpy(type + 2, record->data, record->length);
         ARRAY_RESERVE(list->items, list->count, list->capacity);
-        list->items[list->count++] = (struct ordered_entry){bytes, value, (uint32_t)length};
+        list->items[list->count++] = (struct btree_entry){bytes, value, (uint32_t)length};
         return value;
 }
 

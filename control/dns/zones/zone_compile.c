@@ -55,7 +55,7 @@ static int compile_sorted(struct zone_load *load, struct node *node)
         const struct record_list *list = &load->records;
 
         for (size_t i = 0; i < list->count; i++) {
-                const struct ordered_entry *item = &list->items[i];
+                const struct btree_entry *item = &list->items[i];
                 const struct record_source *source = item->value;
                 const uint16_t length = record_owner_length(item->key);
                 const char *fault =
@@ -85,7 +85,7 @@ int zone_compile(struct zone_load *load)
         int ret;
 
         if (load->records.count > 1)
-                ordered_entries_sort(load->records.items, load->records.count);
+                btree_entries_sort(load->records.items, load->records.count);
         ret = compile_sorted(load, &node);
         free(node.records);
         return ret;

@@ -21,7 +21,7 @@ struct input {
         const char *name;
         char *text; // of a file
         size_t length;
-        struct master master;
+        struct zonefile zonefile;
 };
 
 // Windows' editors and shells save UTF-16, with a byte order mark.
@@ -74,7 +74,7 @@ static const char *open_file(struct input *in, const struct dns_name *origin, ui
         fault = read_all(fd, in);
         close(fd);
         if (fault == NULL)
-                master_open(&in->master, in->text, in->length, origin, ttl_s);
+                zonefile_open(&in->zonefile, in->text, in->length, origin, ttl_s);
         return fault;
 }
 
@@ -100,7 +100,7 @@ static struct input *pop(struct input *take_in)
 // A relative path starts at the folder of the file that names it.
 static const char *included_path(struct zone_load *load, const struct input *outer)
 {
-        const struct master_token *file = &outer->master.include;
+        const struct zonefile_token *file = &outer->zonefile.include;
         const char *slash = file->text[0] != '/' ? strrchr(outer->name, '/') : NULL;
         const size_t folder = slash != NULL ? (size_t)(slash + 1 - outer->name) : 0;
         char *path = arena_get(&load->records.arena, folder + file->length + 1);
@@ -112,7 +112,7 @@ static const char *included_path(struct zone_load *load, const struct input *out
 
 static int open_included(struct zone_load *load, struct input *in)
 {
-        const struct master *outer = &in->outer->master;
+        const struct zonefile *outer = &in->outer->zonefile;
         const char *fault = in->depth > INCLUDE_DEPTH_MAX
                                 ? "files include each other more than 8 deep"
                                 : open_file(in, &outer->include_origin, outer->ttl_s);
@@ -120,11 +120,11 @@ static int open_included(struct zone_load *load, struct input *in)
         if (fault != NULL)
                 return error_set(load->error, load->error_size, "%s:%u: %s: %s", in->outer->name,
                                  outer->entry_line, in->name, fault);
-        in->master.has_default_ttl = outer->has_default_ttl;
+        in->zonefile.has_default_ttl = outer->has_default_ttl;
         return 0;
 }
 
-static const char *place_fault(const struct master *m, int below)
+static const char *place_fault(const struct zonefile *m, int below)
 {
         if (below < 0)
                 return "the name is outside the zone";
@@ -140,7 +140,7 @@ static const char *place_fault(const struct master *m, int below)
 static int add_record(struct zone_load *load, const struct input *in)
 {
         struct auth_zone *zone = &load->zone->auth;
-        const struct master *m = &in->master;
+        const struct zonefile *m = &in->zonefile;
         const int below = auth_name_below(m->owner.wire, &zone->apex);
         const char *fault = place_fault(m, below);
         struct record_source *source;
@@ -165,19 +165,19 @@ static int read_entries(struct zone_load *load, struct input *take_in)
         int ret = 0;
 
         while (in != NULL) {
-                switch (ret == 0 ? master_next(&in->master) : MASTER_END) {
-                case MASTER_RECORD:
+                switch (ret == 0 ? zonefile_next(&in->zonefile) : ZONEFILE_END) {
+                case ZONEFILE_RECORD:
                         ret = add_record(load, in);
                         break;
-                case MASTER_INCLUDE:
+                case ZONEFILE_INCLUDE:
                         in = push(in, included_path(load, in));
                         ret = open_included(load, in);
                         break;
-                case MASTER_ERROR:
+                case ZONEFILE_ERROR:
                         ret = error_set(load->error, load->error_size, "%s:%u: %s", in->name,
-                                        in->master.line, in->master.error);
+                                        in->zonefile.line, in->zonefile.error);
                         break;
-                case MASTER_END:
+                case ZONEFILE_END:
                         in = pop(in);
                         break;
                 }
@@ -200,6 +200,6 @@ int zone_read_text(struct zone_load *load, const char *name, const char *text)
 {
         struct input *in = push(NULL, arena_text(&load->records.arena, name, strlen(name)));
 
-        master_open(&in->master, text, strlen(text), &load->zone->auth.apex, load->zone->ttl_s);
+        zonefile_open(&in->zonefile, text, strlen(text), &load->zone->auth.apex, load->zone->ttl_s);
         return read_entries(load, in);
 }

@@ -30,7 +30,7 @@ struct zone_set {
  * and RRsets together, NAPTR and SRV records by rank, and duplicates side by side.
  */
 struct record_list {
-        struct ordered_entry *items; /* value: room that the caller asked for */
+        struct btree_entry *items; /* value: room that the caller asked for */
         size_t count, capacity;
         struct arena arena;
         uint8_t *chunk; /* in the arena */

@@ -11,8 +11,8 @@
 
 struct zones {
         struct zones_options options;
-        struct zone_set *set;          // or NULL
-        struct registered *registered; // with the set
+        struct zone_set *set;                // or NULL
+        struct catalog_zones *catalog_zones; // with the set
 };
 
 struct zones *zones_create(const struct zones_options *options)
@@ -28,7 +28,7 @@ void zones_destroy(struct zones *zones)
         if (zones == NULL)
                 return;
         plane_set_auth(zones->options.dataplane, NULL);
-        registered_destroy(zones->registered);
+        catalog_zones_destroy(zones->catalog_zones);
         zone_set_destroy(zones->set);
         free(zones);
 }
@@ -59,8 +59,9 @@ void zones_discard(struct zones *zones, struct zone_set *take_set)
 
 void zones_serve(struct zones *zones, struct zone_set *take_set)
 {
-        registered_destroy(zones->registered);
-        zones->registered = take_set != NULL ? registered_create(&zones->options, take_set) : NULL;
+        catalog_zones_destroy(zones->catalog_zones);
+        zones->catalog_zones =
+            take_set != NULL ? catalog_zones_create(&zones->options, take_set) : NULL;
         plane_set_auth(zones->options.dataplane, take_set != NULL ? &take_set->auth : NULL);
         zones_discard(zones, zones->set);
         zones->set = take_set;
@@ -76,12 +77,12 @@ struct zones_stats zones_stats(const struct zones *zones)
         if (zones != NULL && zones->set != NULL) {
                 stats.zones = zones->set->count;
                 stats.static_records = zones->set->record_count;
-                registered_count(zones->registered, &stats);
+                catalog_zones_count(zones->catalog_zones, &stats);
         }
         return stats;
 }
 
 bool zones_search(const struct zones *zones, const struct zones_search *search)
 {
-        return registered_search(zones->registered, search);
+        return catalog_zones_search(zones->catalog_zones, search);
 }

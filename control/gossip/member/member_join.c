@@ -14,7 +14,7 @@
 struct joining {
         struct member_group *group;
         struct members *members;
-        struct name_answer *found; /* of the address being joined; NULL until it is looked up */
+        struct host_answer *found; /* of the address being joined; NULL until it is looked up */
         uint32_t next;             /* of what was found */
         char **addresses;
         size_t count, at;
@@ -94,16 +94,16 @@ static void next_address(struct joining *joining)
         joining->at++;
 }
 
-static void on_found(void *arg, const struct name_answer *answer)
+static void on_found(void *arg, const struct host_answer *answer)
 {
         struct joining *joining = arg;
-        char why[NAMES_FAILURE_MAX];
+        char why[HOSTS_FAILURE_MAX];
 
-        joining->found = answer->error == 0 ? name_answer_copy(answer, joining->port) : NULL;
+        joining->found = answer->error == 0 ? host_answer_copy(answer, joining->port) : NULL;
         if (joining->found == NULL) {
                 note_error(
                     joining, joining->addresses[joining->at],
-                    names_failure(joining->host, answer->error < 0 ? answer->error : -ENOMEM, why));
+                    hosts_failure(joining->host, answer->error < 0 ? answer->error : -ENOMEM, why));
                 joining->at++;
         }
         step(joining);
@@ -156,7 +156,7 @@ static void resolve(struct joining *joining)
             (uint16_t)(joining->group->which == MEMBER_WAN ? ports->serf_wan : ports->serf_lan);
         ret = member_address_split(address, joining->host, sizeof(joining->host), &joining->port);
         if (ret == 0 &&
-            names_find(options->names, joining->host, joining->port, 0, on_found, joining) == NULL)
+            hosts_find(options->hosts, joining->host, joining->port, 0, on_found, joining) == NULL)
                 ret = -ENOMEM;
         if (ret == 0)
                 return;

@@ -19,11 +19,11 @@
 enum member_pool { MEMBER_LAN, MEMBER_WAN, MEMBER_POOL_COUNT };
 
 struct members;
-struct names;
+struct hosts;
 
 struct members_options {
         uv_loop_t *loop; /* borrowed for the whole life, as all below */
-        struct names *names;
+        struct hosts *hosts;
         const struct log *log;
         const struct config *config;
         const char *node_id;

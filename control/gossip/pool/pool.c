@@ -135,7 +135,7 @@ static void on_send(void *arg, const struct swim_address *to, struct pack_slice 
         if (pool->closing || pool_nonce(nonce) < 0)
                 return;
         pool->wire.len = 0;
-        if (envelope_put_packet(&pool->envelope, checksum, nonce, packet, &pool->wire) < 0)
+        if (encryption_put_packet(&pool->encryption, checksum, nonce, packet, &pool->wire) < 0)
                 return;
         pool_address_to(to, &address);
         buffer = uv_buf_init((char *)pool->wire.bytes, (unsigned)pool->wire.len);
@@ -182,7 +182,7 @@ static void on_packet(uv_udp_t *udp, ssize_t length, const uv_buf_t *buffer,
         pool->counters.bytes_in += (uint64_t)length;
         ret = pool_allows(pool, &arrival.from) ? 0 : -EPERM;
         if (ret == 0)
-                ret = envelope_open_packet(&pool->envelope, packet, &pool->opened, &packet);
+                ret = encryption_open_packet(&pool->encryption, packet, &pool->opened, &packet);
         if (ret == 0)
                 ret = gossip_unpack(packet, &pool->unpacked, on_message, &arrival);
         if (ret < 0)
@@ -382,11 +382,11 @@ static int create_serf(struct pool *pool)
         struct pool_options *o = &pool->options;
         size_t overhead;
 
-        pool->envelope = (struct envelope){.keyring = o->serf.keyring,
-                                           .compress = o->compress,
-                                           .plain_in = o->plain_in,
-                                           .plain_out = o->plain_out};
-        overhead = envelope_overhead(&pool->envelope);
+        pool->encryption = (struct encryption){.keyring = o->serf.keyring,
+                                               .compress = o->compress,
+                                               .plain_in = o->plain_in,
+                                               .plain_out = o->plain_out};
+        overhead = encryption_overhead(&pool->encryption);
         if (o->serf.swim.address.length == 0)
                 o->serf.swim.address = pool->address;
         if (o->serf.swim.address.port == 0)

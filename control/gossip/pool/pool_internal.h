@@ -12,7 +12,7 @@ struct stream;
 struct pool {
         struct pool_options options;
         struct serf *serf;
-        struct envelope envelope;
+        struct encryption encryption;
         struct swim_address address;
         uv_udp_t udp;
         uv_tcp_t listener;

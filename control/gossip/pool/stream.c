@@ -112,7 +112,7 @@ static int send_message(struct stream *t, const struct byte_buffer *message)
         uv_buf_t buffer;
 
         if (pool_nonce(nonce) < 0 ||
-            envelope_put_stream(&t->pool->envelope, nonce, slice, &t->out) < 0)
+            encryption_put_stream(&t->pool->encryption, nonce, slice, &t->out) < 0)
                 return -EIO;
         buffer = uv_buf_init((char *)t->out.bytes, (unsigned)t->out.len);
         t->pool->counters.bytes_out += t->out.len;
@@ -267,7 +267,7 @@ static void take_bytes(struct stream *t)
 {
         struct pack_slice bytes = {t->in.bytes, (uint32_t)t->in.len}, message, body;
         struct pool *pool = t->pool;
-        int ret = envelope_open_stream(&pool->envelope, bytes, t->scratch, &message);
+        int ret = encryption_open_stream(&pool->encryption, bytes, t->scratch, &message);
 
         if (ret == 0)
                 return;

@@ -5,12 +5,12 @@
 #define ENCRYPTION_VERSION 1u
 #define STREAM_HEAD_BYTES  5u /* GOSSIP_ENCRYPT and a length, which are authenticated too */
 
-static bool has_keys(const struct envelope *e)
+static bool has_keys(const struct encryption *e)
 {
         return e->keyring != NULL && e->keyring->key_count > 0;
 }
 
-static bool seals(const struct envelope *e)
+static bool seals(const struct encryption *e)
 {
         return has_keys(e) && !e->plain_out;
 }
@@ -20,13 +20,13 @@ static struct pack_slice slice_of(const struct byte_buffer *b)
         return (struct pack_slice){b->bytes, (uint32_t)b->len};
 }
 
-size_t envelope_overhead(const struct envelope *e)
+size_t encryption_overhead(const struct encryption *e)
 {
         return has_keys(e) ? KEYRING_OVERHEAD_MAX : 0;
 }
 
-int envelope_put_packet(const struct envelope *e, bool checksum, const uint8_t *nonce,
-                        struct pack_slice content, struct byte_buffer *out)
+int encryption_put_packet(const struct encryption *e, bool checksum, const uint8_t *nonce,
+                          struct pack_slice content, struct byte_buffer *out)
 {
         struct byte_buffer compressed = BYTE_BUFFER_INIT, checked = BYTE_BUFFER_INIT;
         int ret = 0;
@@ -49,8 +49,8 @@ int envelope_put_packet(const struct envelope *e, bool checksum, const uint8_t *
         return ret;
 }
 
-int envelope_open_packet(const struct envelope *e, struct pack_slice packet,
-                         struct byte_buffer *scratch, struct pack_slice *content)
+int encryption_open_packet(const struct encryption *e, struct pack_slice packet,
+                           struct byte_buffer *scratch, struct pack_slice *content)
 {
         *content = packet;
         if (!has_keys(e))
@@ -73,8 +73,8 @@ static void put_head(uint8_t head[STREAM_HEAD_BYTES], size_t length)
                 head[1 + i] = (uint8_t)(length >> (8 * (3 - i)));
 }
 
-int envelope_put_stream(const struct envelope *e, const uint8_t *nonce, struct pack_slice message,
-                        struct byte_buffer *out)
+int encryption_put_stream(const struct encryption *e, const uint8_t *nonce,
+                          struct pack_slice message, struct byte_buffer *out)
 {
         struct byte_buffer compressed = BYTE_BUFFER_INIT;
         uint8_t head[STREAM_HEAD_BYTES];
@@ -139,7 +139,7 @@ static bool is_whole(struct pack_slice message)
         return pack_skip(&r) == 0;
 }
 
-static int decrypt(const struct envelope *e, struct pack_slice bytes, struct byte_buffer *scratch,
+static int decrypt(const struct encryption *e, struct pack_slice bytes, struct byte_buffer *scratch,
                    struct pack_slice *message)
 {
         uint32_t length;
@@ -162,8 +162,8 @@ static int decrypt(const struct envelope *e, struct pack_slice bytes, struct byt
         return 1;
 }
 
-int envelope_open_stream(const struct envelope *e, struct pack_slice bytes,
-                         struct byte_buffer scratch[2], struct pack_slice *message)
+int encryption_open_stream(const struct encryption *e, struct pack_slice bytes,
+                           struct byte_buffer scratch[2], struct pack_slice *message)
 {
         bool encrypted;
         int ret;

@@ -46,7 +46,7 @@ struct gossip_indirect_ping {
         struct pack_slice target; /* 4 or 16 address bytes */
         uint16_t port;
         struct pack_slice node;
-        bool nack; /* the asker understands a nack */
+        bool nack; /* the client understands a nack */
         struct pack_slice source_address;
         uint16_t source_port;
         struct pack_slice source_node;

@@ -54,7 +54,7 @@ struct check_spec {
 
 struct check_engine;
 struct check_runner;
-struct names;
+struct hosts;
 
 /**
  * The status after a run, with thresholds applied.
@@ -67,7 +67,7 @@ typedef void (*check_result_fn)(void *arg, void *owner, enum check_health health
 
 struct check_engine_options {
         uv_loop_t *loop;
-        struct names *names;
+        struct hosts *hosts;
         const struct log *log; // borrowed for the engine's life, like the loop and the names
         check_result_fn on_result;
         void *arg;

@@ -38,7 +38,7 @@ static void begin(struct check_runner *runner, stream_event_fn fn, bool is_datag
             .use_tls = runner->spec.use_tls && !is_datagram,
             .trust = runner->spec.tls_skip_verify && runner->engine->options.tls == NULL
                          ? NULL
-                         : transfers_trust(runner->engine->transfers),
+                         : transfers_system_ca(runner->engine->transfers),
             .skips_verify = runner->spec.tls_skip_verify,
             .tls_server_name = runner->spec.tls_server_name,
             .tls_protocol = protocol,
@@ -48,7 +48,7 @@ static void begin(struct check_runner *runner, stream_event_fn fn, bool is_datag
         if (probe != NULL) {
                 probe->runner = runner;
                 probe->stream = stream_open(runner->engine->options.loop,
-                                            runner->engine->options.names, &target, fn, probe);
+                                            runner->engine->options.hosts, &target, fn, probe);
                 runner->probe = probe;
         }
         if (probe == NULL || probe->stream == NULL) {

@@ -109,7 +109,7 @@ static void send_request(struct probe *probe, enum stage stage, char *take_url, 
         if (probe->transfer == NULL || take_url == NULL ||
             (stage != STAGE_INSPECT && take_body == NULL)) {
                 free(take_url);
-                check_fail(drop(probe), "%s", late_curl_error());
+                check_fail(drop(probe), "%s", dlopen_curl_error());
                 return;
         }
         easy = transfer_handle(probe->transfer);

@@ -24,7 +24,7 @@ static void on_timer(uv_timer_t *timer);
 
 static void rearm(struct check_engine *engine)
 {
-        const struct deadline *first = deadlines_first(&engine->deadlines);
+        const struct deadline *first = timer_heap_first(&engine->deadlines);
         uint64_t now_ms = uv_now(engine->options.loop);
 
         if (first == NULL)
@@ -38,9 +38,9 @@ static void schedule(struct check_runner *runner, uint64_t after_ms)
 {
         struct check_engine *engine = runner->engine;
 
-        deadlines_set(&engine->deadlines, &runner->deadline,
-                      uv_now(engine->options.loop) + after_ms);
-        if (deadlines_first(&engine->deadlines) == &runner->deadline)
+        timer_heap_set(&engine->deadlines, &runner->deadline,
+                       uv_now(engine->options.loop) + after_ms);
+        if (timer_heap_first(&engine->deadlines) == &runner->deadline)
                 rearm(engine);
 }
 
@@ -75,7 +75,7 @@ static void run(struct check_runner *runner)
         if (ret == 0)
                 ops->begin(runner);
         else if (ret == -ENOMEM)
-                check_fail(runner, "%s", late_curl_error());
+                check_fail(runner, "%s", dlopen_curl_error());
         else
                 check_fail(runner, "%s", check_errno_text(-ret, reason, sizeof(reason)));
 }
@@ -88,11 +88,11 @@ static void on_timer(uv_timer_t *timer)
         uv_update_time(engine->options.loop);
         now_ms = uv_now(engine->options.loop);
         for (unsigned i = 0; i < CHECK_BURST; i++) {
-                struct deadline *due = deadlines_first(&engine->deadlines);
+                struct deadline *due = timer_heap_first(&engine->deadlines);
 
                 if (due == NULL || due->at_ms > now_ms)
                         break;
-                deadlines_set(&engine->deadlines, due, UINT64_MAX);
+                timer_heap_set(&engine->deadlines, due, UINT64_MAX);
                 run(due->owner);
         }
         rearm(engine);
@@ -107,14 +107,14 @@ int check_engine_create(struct check_engine **out, const struct check_engine_opt
                 return -ENOMEM;
         engine->options = *options;
         engine->random = options->seed;
-        ret = transfers_create(options->loop, options->names, &engine->transfers);
+        ret = transfers_create(options->loop, options->hosts, &engine->transfers);
         if (ret < 0)
                 goto free_engine;
         ret = uv_timer_init(options->loop, &engine->timer);
         if (ret < 0)
                 goto destroy_transfers;
         engine->timer.data = engine;
-        trust_use_agent(transfers_trust(engine->transfers), options->tls);
+        system_ca_use_agent(transfers_system_ca(engine->transfers), options->tls);
         *out = engine;
         return 0;
 destroy_transfers:
@@ -134,7 +134,7 @@ void check_engine_destroy(struct check_engine *take_engine)
         if (take_engine == NULL)
                 return;
         transfers_destroy(take_engine->transfers);
-        deadlines_fini(&take_engine->deadlines);
+        timer_heap_fini(&take_engine->deadlines);
         uv_close((uv_handle_t *)&take_engine->timer, on_closed);
 }
 
@@ -161,9 +161,9 @@ int check_start(struct check_engine *engine, const struct check_spec *spec, void
         check_status_init(&runner->status, &spec->thresholds);
         if (runner->ops->is_transfer)
                 (void)transfers_load(engine->transfers);
-        deadlines_set(&engine->deadlines, &runner->deadline,
-                      uv_now(engine->options.loop) +
-                          random_next(&engine->random) % runner->spec.interval_ms);
+        timer_heap_set(&engine->deadlines, &runner->deadline,
+                       uv_now(engine->options.loop) +
+                           random_next(&engine->random) % runner->spec.interval_ms);
         rearm(engine);
         *out = runner;
         return 0;
@@ -175,7 +175,7 @@ void check_stop(struct check_runner *take_runner)
 
         if (runner == NULL)
                 return;
-        deadlines_clear(&runner->engine->deadlines, &runner->deadline);
+        timer_heap_clear(&runner->engine->deadlines, &runner->deadline);
         if (runner->is_running && runner->probe != NULL)
                 runner->ops->cancel(runner);
         if (runner->plan != NULL)

@@ -266,7 +266,7 @@ static void begin(struct check_runner *runner)
         probe->code = -1;
         probe->transfer = transfer_create(runner->engine->transfers, on_done, probe);
         if (probe->transfer == NULL) {
-                check_fail(drop(probe), "%s", late_curl_error());
+                check_fail(drop(probe), "%s", dlopen_curl_error());
                 return;
         }
         set_options(probe);

@@ -80,12 +80,12 @@ static int send_request(struct probe *probe, const struct http_request *request)
 
 static bool is_same_server(const char *url, const char *other)
 {
-        static const struct route_proxies none;
-        struct route a, b;
+        static const struct proxy_settings none;
+        struct proxy_route a, b;
 
-        return route_find(&none, url, false, &a) == 0 && route_find(&none, other, false, &b) == 0 &&
-               a.is_https == b.is_https && strcasecmp(a.host, b.host) == 0 &&
-               strcmp(a.port, b.port) == 0;
+        return proxy_route_find(&none, url, false, &a) == 0 &&
+               proxy_route_find(&none, other, false, &b) == 0 && a.is_https == b.is_https &&
+               strcasecmp(a.host, b.host) == 0 && strcmp(a.port, b.port) == 0;
 }
 
 // The URL that an answer redirects to: to be freed by curl_free(), or NULL.
@@ -232,7 +232,7 @@ static void begin(struct check_runner *runner)
         probe->transfer = transfer_create(runner->engine->transfers, on_done, probe);
         if (probe->transfer == NULL) {
                 drop(probe);
-                check_fail(runner, "%s", late_curl_error());
+                check_fail(runner, "%s", dlopen_curl_error());
                 return;
         }
         set_options(probe);

@@ -138,7 +138,7 @@ static void begin(struct check_runner *runner)
         struct ping *ping = calloc(1, sizeof(*ping));
 
         if (ping != NULL)
-                ping->stream = stream_open(engine->options.loop, engine->options.names, &target,
+                ping->stream = stream_open(engine->options.loop, engine->options.hosts, &target,
                                            on_event, runner);
         if (ping == NULL || ping->stream == NULL) {
                 free(ping);

@@ -15,7 +15,8 @@ struct transfers;
 
 struct check_engine {
         struct check_engine_options options;
-        struct deadlines deadlines; // of runners: their next run, or the timeout of the present one
+        struct timer_heap
+            deadlines; // of runners: their next run, or the timeout of the present one
         uv_timer_t timer;
         struct transfers *transfers;
         uint64_t random;

@@ -197,10 +197,10 @@ static void on_trust(void *arg, struct trust_store *store)
         fail(stream);
 }
 
-static void on_found(void *arg, const struct name_answer *answer)
+static void on_found(void *arg, const struct host_answer *answer)
 {
         struct stream *stream = arg;
-        char why[NAMES_FAILURE_MAX];
+        char why[HOSTS_FAILURE_MAX];
 
         stream->lookup = NULL;
         while (stream->address_count < answer->count &&
@@ -210,9 +210,9 @@ static void on_found(void *arg, const struct name_answer *answer)
         }
         if (answer->error < 0)
                 snprintf(stream->error, sizeof(stream->error), "dial %s: %s", network(stream),
-                         names_failure(stream->host, answer->error, why));
+                         hosts_failure(stream->host, answer->error, why));
         if (stream->target.use_tls && stream->target.trust != NULL)
-                stream->waiting = trust_await(stream->target.trust, on_trust, stream);
+                stream->waiting = system_ca_await(stream->target.trust, on_trust, stream);
         if (stream->waiting == NULL)
                 try_next(stream);
 }
@@ -298,14 +298,14 @@ static void on_start(uv_timer_t *timer)
                 fail(stream);
                 return;
         }
-        stream->lookup = names_find(stream->names, stream->host, port, 0, on_found, stream);
+        stream->lookup = hosts_find(stream->hosts, stream->host, port, 0, on_found, stream);
         if (stream->lookup == NULL) {
                 snprintf(stream->error, sizeof(stream->error), "out of memory");
                 fail(stream);
         }
 }
 
-struct stream *stream_open(uv_loop_t *loop, struct names *names, const struct stream_target *target,
+struct stream *stream_open(uv_loop_t *loop, struct hosts *hosts, const struct stream_target *target,
                            stream_event_fn fn, void *arg)
 {
         struct stream *stream = calloc(1, sizeof(*stream));
@@ -313,7 +313,7 @@ struct stream *stream_open(uv_loop_t *loop, struct names *names, const struct st
         if (stream == NULL)
                 return NULL;
         stream->loop = loop;
-        stream->names = names;
+        stream->hosts = hosts;
         stream->target = *target;
         stream->fn = fn;
         stream->arg = arg;
@@ -335,9 +335,9 @@ const char *stream_peer(const struct stream *stream)
 void stream_close(struct stream *take_stream)
 {
         drop_socket(take_stream);
-        names_cancel(take_stream->lookup);
-        trust_cancel(take_stream->waiting);
-        trust_release(take_stream->store);
+        hosts_cancel(take_stream->lookup);
+        system_ca_cancel(take_stream->waiting);
+        trust_store_release(take_stream->store);
         uv_close((uv_handle_t *)&take_stream->timer, free_stream);
 }
 

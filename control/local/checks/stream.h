@@ -10,8 +10,8 @@
 #include <sys/types.h>
 #include <uv.h>
 
-struct names;
-struct trust;
+struct hosts;
+struct system_ca;
 struct stream;
 
 struct stream_target {
@@ -20,7 +20,7 @@ struct stream_target {
         bool is_datagram;
         bool is_icmp; // the address is a HOST alone, and so is the peer
         bool use_tls;
-        struct trust *trust;         // for the server's certificate; NULL accepts any
+        struct system_ca *trust;     // for the server's certificate; NULL accepts any
         bool skips_verify;           // the trust only supplies the agent's certificate
         const char *tls_server_name; // "" is the host
         const char *tls_protocol;    // for ALPN, or NULL
@@ -39,7 +39,7 @@ typedef void (*stream_event_fn)(void *arg, enum stream_event event, const char *
  * Open a stream. Events come after return.
  * returns  NULL without memory.
  */
-struct stream *stream_open(uv_loop_t *loop, struct names *names, const struct stream_target *target,
+struct stream *stream_open(uv_loop_t *loop, struct hosts *hosts, const struct stream_target *target,
                            stream_event_fn fn, void *arg);
 
 /** Send a few bytes, all or none. returns 0 or a negative errno. */

@@ -14,14 +14,14 @@
 
 struct stream {
         uv_loop_t *loop;
-        struct names *names;
+        struct hosts *hosts;
         struct stream_target target;
         stream_event_fn fn;
         void *arg;
         char host[STREAM_HOST_MAX];
         char peer[STREAM_PEER_MAX];
         char error[CHECK_ERROR_MAX];
-        struct name_lookup *lookup; // while it is under way
+        struct host_lookup *lookup; // while it is under way
         union name_address addresses[STREAM_ADDRESS_MAX];
         size_t address_count, address_at;
         uv_timer_t timer; // first to start, then for the time of one address
@@ -30,7 +30,7 @@ struct stream {
         bool is_open;
         gnutls_session_t session;                     // NULL without TLS
         gnutls_certificate_credentials_t credentials; // when any certificate will do
-        struct trust_wait *waiting;                   // for the store, after the look-up
+        struct system_ca_wait *waiting;               // for the store, after the look-up
         struct trust_store *store;
 };
 

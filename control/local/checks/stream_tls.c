@@ -60,8 +60,8 @@ static void note_error(struct stream *stream, int error)
                 snprintf(stream->error, sizeof(stream->error), "tls: %s", gnutls_strerror(error));
                 return;
         }
-        trust_explain(gnutls_session_get_verify_cert_status(stream->session), server_name(stream),
-                      why, sizeof(why));
+        trust_store_explain(gnutls_session_get_verify_cert_status(stream->session),
+                            server_name(stream), why, sizeof(why));
         snprintf(stream->error, sizeof(stream->error), "x509: %s", why);
 }
 

@@ -25,7 +25,7 @@ struct run {
         struct run *next;
         struct exec_order order;
         struct exec_job job;
-        struct ask *ask;
+        struct http_call *ask;
         struct process *process;
         struct script_file *script;
         uv_timer_t timer; // for waiting output and heartbeats
@@ -71,22 +71,23 @@ static void give_up(struct run *run, const char *what, const char *why)
 }
 
 static int ask(struct run *run, const char *method, char *take_path, const char *body,
-               size_t body_len, void (*done)(void *arg, const struct ask_answer *answer))
+               size_t body_len, void (*done)(void *arg, const struct http_call_response *answer))
 {
         const struct remote_exec_options *options = &run->exec->options;
-        const struct ask_spec spec = {.own = options->own,
-                                      .token = options->token != NULL ? options->token(options->arg)
-                                                                      : "",
-                                      .path = take_path,
-                                      .method = method,
-                                      .body = body,
-                                      .body_len = body_len,
-                                      .timeout_ms = ASK_TIMEOUT_MS,
-                                      .body_max = JOB_BYTES_MAX,
-                                      .done = done,
-                                      .arg = run};
-        int ret =
-            take_path != NULL ? ask_begin(run->exec->options.asker, &spec, &run->ask) : -ENOMEM;
+        const struct http_call_spec spec = {
+            .own = options->own,
+            .token = options->token != NULL ? options->token(options->arg) : "",
+            .path = take_path,
+            .method = method,
+            .body = body,
+            .body_len = body_len,
+            .timeout_ms = ASK_TIMEOUT_MS,
+            .body_max = JOB_BYTES_MAX,
+            .done = done,
+            .arg = run};
+        int ret = take_path != NULL
+                      ? http_call_begin(run->exec->options.http_client, &spec, &run->ask)
+                      : -ENOMEM;
 
         free(take_path);
         return ret;
@@ -94,7 +95,7 @@ static int ask(struct run *run, const char *method, char *take_path, const char 
 
 // Writes a key under the node's name, locked by the session like all the job's keys.
 static int put(struct run *run, const char *name, const char *body, size_t length,
-               void (*done)(void *arg, const struct ask_answer *answer))
+               void (*done)(void *arg, const struct http_call_response *answer))
 {
         char query[16 + EXEC_SESSION_MAX];
 
@@ -104,7 +105,7 @@ static int put(struct run *run, const char *name, const char *body, size_t lengt
 }
 
 // The error of a write, or NULL.
-static const char *refusal(const struct ask_answer *answer, char *out, size_t size)
+static const char *refusal(const struct http_call_response *answer, char *out, size_t size)
 {
         if (answer->status == 0)
                 return answer->error;
@@ -116,7 +117,7 @@ static const char *refusal(const struct ask_answer *answer, char *out, size_t si
         return out;
 }
 
-static void on_exit_written(void *arg, const struct ask_answer *answer)
+static void on_exit_written(void *arg, const struct http_call_response *answer)
 {
         struct run *run = arg;
         char text[256];
@@ -149,7 +150,7 @@ static void abandon(struct run *run)
         process_hold(run->process, false);
 }
 
-static void on_piece_written(void *arg, const struct ask_answer *answer)
+static void on_piece_written(void *arg, const struct http_call_response *answer)
 {
         struct run *run = arg;
         char text[256];
@@ -297,7 +298,7 @@ static void on_script_written(void *arg, const char *path)
                 not_started(arg, "cannot write the script to a file");
 }
 
-static void on_acknowledged(void *arg, const struct ask_answer *answer)
+static void on_acknowledged(void *arg, const struct http_call_response *answer)
 {
         struct run *run = arg;
         char text[256];
@@ -320,7 +321,7 @@ static void on_acknowledged(void *arg, const struct ask_answer *answer)
 
 static int ask_for_job(struct run *run);
 
-static void on_job(void *arg, const struct ask_answer *answer)
+static void on_job(void *arg, const struct http_call_response *answer)
 {
         struct run *run = arg;
         char text[256];
@@ -372,7 +373,7 @@ void remote_exec_destroy(struct remote_exec *take_exec)
         while (take_exec->first != NULL) {
                 struct run *run = take_exec->first;
 
-                ask_cancel(run->ask);
+                http_call_cancel(run->ask);
                 if (run->process != NULL)
                         process_abandon(run->process);
                 close_run(run);

@@ -23,8 +23,8 @@ struct remote_exec;
 struct remote_exec_options {
         uv_loop_t *loop; /* borrowed for its life, like all here */
         const struct log *log;
-        struct asker *asker;
-        const struct ask_target *own; /* NULL: the agent has no HTTP API */
+        struct http_client *http_client;
+        const struct http_target *own; /* NULL: the agent has no HTTP API */
         const char *node_name;
         const char *(*token)(void *arg); /* for the keys of jobs; may be NULL */
         void *arg;

@@ -12,14 +12,14 @@
 #define HOST_NAME_BYTES_MAX 128u
 
 struct request {
-        beats_done_fn done;
+        heartbeats_done_fn done;
         void *arg;
         struct local_result result;
         json_t *grant;
         unsigned missing_count; // of a host's checks
 };
 
-static struct request *begin(beats_done_fn done, void *arg)
+static struct request *begin(heartbeats_done_fn done, void *arg)
 {
         struct request *request = memory_get(sizeof(*request));
 
@@ -54,41 +54,42 @@ static void on_saved(void *arg, int error)
         free(request);
 }
 
-static json_t *describe(const struct beats *beats, uint32_t slot, unsigned missing_count)
+static json_t *describe(const struct heartbeats *heartbeats, uint32_t slot, unsigned missing_count)
 {
-        const uint64_t next = beat_table_next_sequence(beats->table, slot, beat_time_now());
+        const uint64_t next = beat_table_next_sequence(heartbeats->table, slot, beat_time_now());
         char key[2 * LICTOR_BEAT_KEY_SIZE + 1], ttl[DURATION_TEXT_MAX];
-        json_t *addresses = beats_addresses(beats);
+        json_t *addresses = heartbeats_addresses(heartbeats);
         struct beat_view view;
 
-        beat_table_read(beats->table, slot, &view);
+        beat_table_read(heartbeats->table, slot, &view);
         for (size_t i = 0; i < LICTOR_BEAT_KEY_SIZE; i++)
                 snprintf(key + 2 * i, 3, "%02x", view.spec.key[i]);
         duration_format((int64_t)view.spec.ttl_ms * 1000000, ttl);
         return json_pack("{sI sI ss sI sI ss sO si so si}", "Slot", (json_int_t)slot, "Generation",
                          (json_int_t)view.spec.generation, "Key", key, "Sequence", (json_int_t)next,
                          "Accepted", (json_int_t)view.spec.sequence, "TTL", ttl, "Address",
-                         json_array_get(addresses, 0), "Port", (int)beats->port, "Addresses",
+                         json_array_get(addresses, 0), "Port", (int)heartbeats->port, "Addresses",
                          addresses, "Missing", (int)missing_count);
 }
 
 // @slot  whose grant is the answer, or 0.
-static void finish(struct beats *beats, struct request *take_request, uint32_t slot)
+static void finish(struct heartbeats *heartbeats, struct request *take_request, uint32_t slot)
 {
         if (slot != 0) {
-                take_request->grant = describe(beats, slot, take_request->missing_count);
+                take_request->grant = describe(heartbeats, slot, take_request->missing_count);
                 if (take_request->grant == NULL)
                         refuse(take_request, 500, "out of memory");
         }
-        if (beats->journal == NULL || is_refused(take_request))
+        if (heartbeats->journal == NULL || is_refused(take_request))
                 on_saved(take_request, 0);
         else
-                beats_journal_wait(beats->journal, on_saved, take_request);
+                heartbeats_journal_wait(heartbeats->journal, on_saved, take_request);
 }
 
-static void require_ttl(const struct beats *beats, struct request *request, const char *id)
+static void require_ttl(const struct heartbeats *heartbeats, struct request *request,
+                        const char *id)
 {
-        const struct local_check *check = local_check(beats->options.local, id);
+        const struct local_check *check = local_check(heartbeats->options.local, id);
 
         if (check == NULL)
                 refuse(request, 404, "Unknown check ID \"%.120s\"", id);
@@ -96,36 +97,37 @@ static void require_ttl(const struct beats *beats, struct request *request, cons
                 refuse(request, 400, "CheckID \"%.120s\" does not have associated TTL", id);
 }
 
-static bool has_ttl(const struct beats *beats, const char *id)
+static bool has_ttl(const struct heartbeats *heartbeats, const char *id)
 {
-        const struct local_check *check = local_check(beats->options.local, id);
+        const struct local_check *check = local_check(heartbeats->options.local, id);
 
         return check != NULL && check->ttl_ns > 0;
 }
 
 // Saved grants are not loaded while heartbeats are off, so they cannot be revoked either.
-static void require_enabled(const struct beats *beats, struct request *request)
+static void require_enabled(const struct heartbeats *heartbeats, struct request *request)
 {
-        if (beats->options.config->ports.beat < 0)
+        if (heartbeats->options.config->ports.beat < 0)
                 refuse(request, 403, "Heartbeats are disabled by ports.beat");
 }
 
 // returns  whether the request may go on.
-static bool open_port(struct beats *beats, struct request *request)
+static bool open_port(struct heartbeats *heartbeats, struct request *request)
 {
         struct local_result *result = &request->result;
 
-        require_enabled(beats, request);
-        if (!is_refused(request) && beats_listen(beats, result->text, sizeof(result->text)) < 0)
+        require_enabled(heartbeats, request);
+        if (!is_refused(request) &&
+            heartbeats_listen(heartbeats, result->text, sizeof(result->text)) < 0)
                 result->status = 500;
         return !is_refused(request);
 }
 
 // Leases a slot with a new key, to a host if the spec has members. returns  0 after a refusal.
-static uint32_t lease(struct beats *beats, struct request *request, const char *name,
+static uint32_t lease(struct heartbeats *heartbeats, struct request *request, const char *name,
                       uint64_t list_hash, struct beat_spec spec)
 {
-        const uint32_t slot = beats_take_slot(beats);
+        const uint32_t slot = heartbeats_take_slot(heartbeats);
         uint8_t random[sizeof(spec.key) + sizeof(spec.generation)];
         int ret = -EAGAIN;
 
@@ -136,35 +138,37 @@ static uint32_t lease(struct beats *beats, struct request *request, const char *
         if (getrandom(random, sizeof(random), GRND_NONBLOCK) == (ssize_t)sizeof(random)) {
                 memcpy(spec.key, random, sizeof(spec.key));
                 spec.generation = load_be32(random + sizeof(spec.key)) % INT32_MAX + 1;
-                ret = spec.member_count > 0 ? beats_lease_host(beats, slot, name, list_hash, &spec)
-                                            : beats_lease_check(beats, slot, name, spec);
+                ret = spec.member_count > 0
+                          ? heartbeats_lease_host(heartbeats, slot, name, list_hash, &spec)
+                          : heartbeats_lease_check(heartbeats, slot, name, spec);
         }
         if (ret == 0)
                 return slot;
-        beats_free_slot(beats, slot);
+        heartbeats_free_slot(heartbeats, slot);
         refuse(request, 500, "cannot grant a heartbeat slot: %s", strerror(-ret));
         return 0;
 }
 
-static uint32_t enrol_check(struct beats *beats, struct request *request, const char *id)
+static uint32_t enrol_check(struct heartbeats *heartbeats, struct request *request, const char *id)
 {
         uint32_t slot;
 
-        if (local_delegated_slot(beats->options.local, id, &slot))
+        if (local_delegated_slot(heartbeats->options.local, id, &slot))
                 return slot;
-        slot = lease(beats, request, id, 0, (struct beat_spec){0});
+        slot = lease(heartbeats, request, id, 0, (struct beat_spec){0});
         if (slot != 0)
-                beats_save_slot(beats, slot);
+                heartbeats_save_slot(heartbeats, slot);
         return slot;
 }
 
-void beats_grant_check(struct beats *beats, const char *check_id, beats_done_fn done, void *arg)
+void heartbeats_grant_check(struct heartbeats *heartbeats, const char *check_id,
+                            heartbeats_done_fn done, void *arg)
 {
         struct request *request = begin(done, arg);
 
-        require_ttl(beats, request, check_id);
-        finish(beats, request,
-               open_port(beats, request) ? enrol_check(beats, request, check_id) : 0);
+        require_ttl(heartbeats, request, check_id);
+        finish(heartbeats, request,
+               open_port(heartbeats, request) ? enrol_check(heartbeats, request, check_id) : 0);
 }
 
 static const char *id_at(const json_t *ids, size_t i)
@@ -183,65 +187,65 @@ static uint64_t hash_list(const json_t *ids)
         return lictor_load_le64(chain);
 }
 
-static uint32_t find_host(const struct beats *beats, const char *name)
+static uint32_t find_host(const struct heartbeats *heartbeats, const char *name)
 {
-        return (uint32_t)json_integer_value(json_object_get(beats->hosts, name));
+        return (uint32_t)json_integer_value(json_object_get(heartbeats->hosts, name));
 }
 
 // Under an unchanged list, checks may have been registered anew or have got other TTLs.
-static void update_host(struct beats *beats, uint32_t slot, const struct beat_member members[],
-                        const struct beat_spec *spec)
+static void update_host(struct heartbeats *heartbeats, uint32_t slot,
+                        const struct beat_member members[], const struct beat_spec *spec)
 {
         struct beat_view view;
         bool is_changed;
 
-        beat_table_read(beats->table, slot, &view);
+        beat_table_read(heartbeats->table, slot, &view);
         is_changed = view.spec.ttl_ms != spec->ttl_ms;
         if (is_changed)
-                beat_table_set_ttl(beats->table, slot, spec->ttl_ms);
+                beat_table_set_ttl(heartbeats->table, slot, spec->ttl_ms);
         for (uint32_t i = 0; i < spec->member_count && i < view.spec.member_count; i++) {
-                const struct beat_member old = beat_table_member(beats->table, slot, i);
+                const struct beat_member old = beat_table_member(heartbeats->table, slot, i);
 
                 if (old.slot == members[i].slot && old.generation == members[i].generation)
                         continue;
-                beat_table_set_member(beats->table, slot, i, members[i]);
+                beat_table_set_member(heartbeats->table, slot, i, members[i]);
                 is_changed = true;
         }
         if (is_changed)
-                beats_save_slot(beats, slot);
+                heartbeats_save_slot(heartbeats, slot);
 }
 
-static uint32_t enrol_host(struct beats *beats, struct request *request, const char *name,
+static uint32_t enrol_host(struct heartbeats *heartbeats, struct request *request, const char *name,
                            const json_t *ids)
 {
         struct beat_spec spec = {.ttl_ms = UINT32_MAX,
                                  .member_count = (uint32_t)json_array_size(ids)};
         struct beat_member members[LICTOR_BEAT_HOST_CHECKS] = {0};
         const uint64_t list_hash = hash_list(ids);
-        uint32_t slot = find_host(beats, name);
+        uint32_t slot = find_host(heartbeats, name);
 
         for (uint32_t i = 0; i < spec.member_count; i++) {
                 struct beat_view view;
 
-                if (!has_ttl(beats, id_at(ids, i)))
+                if (!has_ttl(heartbeats, id_at(ids, i)))
                         continue;
-                members[i].slot = enrol_check(beats, request, id_at(ids, i));
+                members[i].slot = enrol_check(heartbeats, request, id_at(ids, i));
                 if (members[i].slot == 0)
                         return 0;
-                beat_table_read(beats->table, members[i].slot, &view);
+                beat_table_read(heartbeats->table, members[i].slot, &view);
                 members[i].generation = view.spec.generation;
                 if (view.spec.ttl_ms < spec.ttl_ms)
                         spec.ttl_ms = view.spec.ttl_ms;
         }
         // Bitmaps that were made for the old list must not apply to the new one.
-        if (slot != 0 && beats->leases[slot].list_hash != list_hash) {
-                beats_end_lease(beats, slot);
+        if (slot != 0 && heartbeats->leases[slot].list_hash != list_hash) {
+                heartbeats_end_lease(heartbeats, slot);
                 slot = 0;
         }
         if (slot == 0)
-                slot = lease(beats, request, name, list_hash, spec);
+                slot = lease(heartbeats, request, name, list_hash, spec);
         if (slot != 0)
-                update_host(beats, slot, members, &spec);
+                update_host(heartbeats, slot, members, &spec);
         return slot;
 }
 
@@ -260,23 +264,23 @@ static void require_distinct(struct request *request, const json_t *ids)
 }
 
 // A new list must be complete. A grant is repeated as long as one of its checks is left.
-static void require_members(const struct beats *beats, struct request *request, const char *name,
-                            const json_t *ids)
+static void require_members(const struct heartbeats *heartbeats, struct request *request,
+                            const char *name, const json_t *ids)
 {
-        const uint32_t slot = find_host(beats, name);
+        const uint32_t slot = find_host(heartbeats, name);
         const size_t count = json_array_size(ids);
 
         for (size_t i = 0; i < count; i++)
-                request->missing_count += !has_ttl(beats, id_at(ids, i));
-        if (slot != 0 && beats->leases[slot].list_hash == hash_list(ids) &&
+                request->missing_count += !has_ttl(heartbeats, id_at(ids, i));
+        if (slot != 0 && heartbeats->leases[slot].list_hash == hash_list(ids) &&
             request->missing_count < count)
                 return;
         for (size_t i = 0; i < count && !is_refused(request); i++)
-                require_ttl(beats, request, id_at(ids, i));
+                require_ttl(heartbeats, request, id_at(ids, i));
 }
 
-void beats_grant_host(struct beats *beats, const char *name, const json_t *check_ids,
-                      beats_done_fn done, void *arg)
+void heartbeats_grant_host(struct heartbeats *heartbeats, const char *name, const json_t *check_ids,
+                           heartbeats_done_fn done, void *arg)
 {
         const size_t count = json_array_size(check_ids);
         struct request *request = begin(done, arg);
@@ -287,34 +291,37 @@ void beats_grant_host(struct beats *beats, const char *name, const json_t *check
                 refuse(request, 400, "Checks must list 1 to %u check IDs", LICTOR_BEAT_HOST_CHECKS);
         require_distinct(request, check_ids);
         if (!is_refused(request))
-                require_members(beats, request, name, check_ids);
-        finish(beats, request,
-               open_port(beats, request) ? enrol_host(beats, request, name, check_ids) : 0);
+                require_members(heartbeats, request, name, check_ids);
+        finish(heartbeats, request,
+               open_port(heartbeats, request) ? enrol_host(heartbeats, request, name, check_ids)
+                                              : 0);
 }
 
-static void finish_revocation(struct beats *beats, struct request *take_request)
+static void finish_revocation(struct heartbeats *heartbeats, struct request *take_request)
 {
-        require_enabled(beats, take_request);
-        finish(beats, take_request, 0);
+        require_enabled(heartbeats, take_request);
+        finish(heartbeats, take_request, 0);
 }
 
-void beats_revoke_check(struct beats *beats, const char *check_id, beats_done_fn done, void *arg)
+void heartbeats_revoke_check(struct heartbeats *heartbeats, const char *check_id,
+                             heartbeats_done_fn done, void *arg)
 {
         uint32_t slot;
 
-        if (local_delegated_slot(beats->options.local, check_id, &slot)) {
-                local_report_load(beats->options.local, beats->leases[slot].check, 0);
-                local_reclaim_ttl(beats->options.local, beats->leases[slot].check);
-                beats_end_lease(beats, slot);
+        if (local_delegated_slot(heartbeats->options.local, check_id, &slot)) {
+                local_report_load(heartbeats->options.local, heartbeats->leases[slot].check, 0);
+                local_reclaim_ttl(heartbeats->options.local, heartbeats->leases[slot].check);
+                heartbeats_end_lease(heartbeats, slot);
         }
-        finish_revocation(beats, begin(done, arg));
+        finish_revocation(heartbeats, begin(done, arg));
 }
 
-void beats_revoke_host(struct beats *beats, const char *name, beats_done_fn done, void *arg)
+void heartbeats_revoke_host(struct heartbeats *heartbeats, const char *name,
+                            heartbeats_done_fn done, void *arg)
 {
-        const uint32_t slot = find_host(beats, name);
+        const uint32_t slot = find_host(heartbeats, name);
 
         if (slot != 0)
-                beats_end_lease(beats, slot);
-        finish_revocation(beats, begin(done, arg));
+                heartbeats_end_lease(heartbeats, slot);
+        finish_revocation(heartbeats, begin(done, arg));
 }

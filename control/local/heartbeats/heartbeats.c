@@ -25,104 +25,106 @@ static uint32_t ttl_ms_of(int64_t ttl_ns)
         return ttl_ms < UINT32_MAX ? (uint32_t)ttl_ms : UINT32_MAX;
 }
 
-static void report_edge(struct beats *beats, uint32_t slot)
+static void report_edge(struct heartbeats *heartbeats, uint32_t slot)
 {
-        struct local_check_entry *check = beats->leases[slot].check;
+        struct local_check_entry *check = heartbeats->leases[slot].check;
         struct beat_view view;
 
         if (check == NULL)
                 return;
-        beat_table_read(beats->table, slot, &view);
+        beat_table_read(heartbeats->table, slot, &view);
         if (view.is_expired)
-                local_report_expiry(beats->options.local, check, view.edge_ns);
+                local_report_expiry(heartbeats->options.local, check, view.edge_ns);
         else if (health_of(view.spec.status) != local_entry_health(check))
-                local_report_edge(beats->options.local, check, health_of(view.spec.status), "",
+                local_report_edge(heartbeats->options.local, check, health_of(view.spec.status), "",
                                   view.edge_ns);
         if (view.spec.status == LICTOR_BEAT_CRITICAL)
-                local_confirm_edge(beats->options.local, check);
+                local_confirm_edge(heartbeats->options.local, check);
         // With the sequence saved, old datagrams cannot revive the check even after a crash.
         if (view.is_expired || view.spec.status == LICTOR_BEAT_CRITICAL) {
-                beats_save_slot(beats, slot);
-                beats->leases[slot].failed_review = beats->review_count + 1;
-                beats->wants_review = true;
+                heartbeats_save_slot(heartbeats, slot);
+                heartbeats->leases[slot].failed_review = heartbeats->review_count + 1;
+                heartbeats->wants_review = true;
         }
 }
 
-static bool is_current(const struct beats *beats, struct beat_member member)
+static bool is_current(const struct heartbeats *heartbeats, struct beat_member member)
 {
         struct beat_view view;
 
-        beat_table_read(beats->table, member.slot, &view);
+        beat_table_read(heartbeats->table, member.slot, &view);
         return view.spec.generation == member.generation;
 }
 
 // Ends the grant of a host without checks, and saves the sequence of one whose check has failed.
-static void review_host(struct beats *beats, uint32_t slot)
+static void review_host(struct heartbeats *heartbeats, uint32_t slot)
 {
         bool has_check = false, has_failure = false;
         struct beat_view view;
 
-        beat_table_read(beats->table, slot, &view);
+        beat_table_read(heartbeats->table, slot, &view);
         for (uint32_t i = 0; i < view.spec.member_count; i++) {
-                const struct beat_member member = beat_table_member(beats->table, slot, i);
+                const struct beat_member member = beat_table_member(heartbeats->table, slot, i);
 
-                if (member.slot >= beats->lease_count || beats->leases[member.slot].check == NULL)
+                if (member.slot >= heartbeats->lease_count ||
+                    heartbeats->leases[member.slot].check == NULL)
                         continue;
-                has_check = has_check || is_current(beats, member);
-                has_failure |= beats->leases[member.slot].failed_review == beats->review_count;
+                has_check = has_check || is_current(heartbeats, member);
+                has_failure |=
+                    heartbeats->leases[member.slot].failed_review == heartbeats->review_count;
         }
         if (!has_check)
-                beats_end_lease(beats, slot);
+                heartbeats_end_lease(heartbeats, slot);
         else if (has_failure)
-                beats_save_slot(beats, slot);
+                heartbeats_save_slot(heartbeats, slot);
 }
 
-static void review_hosts(struct beats *beats)
+static void review_hosts(struct heartbeats *heartbeats)
 {
-        void *at = json_object_iter(beats->hosts);
+        void *at = json_object_iter(heartbeats->hosts);
 
-        beats->review_count++;
+        heartbeats->review_count++;
         while (at != NULL) {
                 const uint32_t slot = (uint32_t)json_integer_value(json_object_iter_value(at));
 
-                at = json_object_iter_next(beats->hosts, at);
-                review_host(beats, slot);
+                at = json_object_iter_next(heartbeats->hosts, at);
+                review_host(heartbeats, slot);
         }
-        beats->wants_review = false;
+        heartbeats->wants_review = false;
 }
 
 static void on_edges(uv_async_t *async)
 {
-        struct beats *beats = async->data;
-        uint32_t slots[BEATS_SLICE];
-        const unsigned n = beat_table_take_edges(beats->table, slots, BEATS_SLICE);
+        struct heartbeats *heartbeats = async->data;
+        uint32_t slots[HEARTBEATS_SLICE];
+        const unsigned n = beat_table_take_edges(heartbeats->table, slots, HEARTBEATS_SLICE);
 
         for (unsigned i = 0; i < n; i++)
-                report_edge(beats, slots[i]);
-        if (n == BEATS_SLICE)
+                report_edge(heartbeats, slots[i]);
+        if (n == HEARTBEATS_SLICE)
                 uv_async_send(async);
 }
 
 // Loads may change with every datagram, so they are sampled.
 static void on_tick(uv_timer_t *timer)
 {
-        struct beats *beats = timer->data;
-        uint32_t slots[BEATS_SLICE];
-        const unsigned n = beat_table_take_loads(beats->table, slots, BEATS_SLICE);
+        struct heartbeats *heartbeats = timer->data;
+        uint32_t slots[HEARTBEATS_SLICE];
+        const unsigned n = beat_table_take_loads(heartbeats->table, slots, HEARTBEATS_SLICE);
 
         for (unsigned i = 0; i < n; i++) {
-                struct local_check_entry *check = beats->leases[slots[i]].check;
+                struct local_check_entry *check = heartbeats->leases[slots[i]].check;
                 struct beat_view view;
 
                 if (check == NULL)
                         continue;
-                beat_table_read(beats->table, slots[i], &view);
-                local_report_load(beats->options.local, check, view.load);
+                beat_table_read(heartbeats->table, slots[i], &view);
+                local_report_load(heartbeats->options.local, check, view.load);
         }
-        beats->tick_count++;
-        if (beats->wants_review && beats->tick_count % BEATS_FLUSH_TICKS == 0)
-                review_hosts(beats);
-        beats_save_tick(beats);
+        heartbeats->tick_count++;
+        if (heartbeats->wants_review && heartbeats->tick_count % HEARTBEATS_FLUSH_TICKS == 0)
+                review_hosts(heartbeats);
+        heartbeats_save_tick(heartbeats);
 }
 
 static void wake(void *async)
@@ -132,203 +134,209 @@ static void wake(void *async)
 
 static void on_renewed(void *arg, uint32_t slot, enum check_health health)
 {
-        const struct beats *beats = arg;
+        const struct heartbeats *heartbeats = arg;
 
-        beat_table_renew(beats->table, slot, status_of(health));
+        beat_table_renew(heartbeats->table, slot, status_of(health));
 }
 
 static void on_redefined(void *arg, uint32_t slot, int64_t ttl_ns)
 {
-        const struct beats *beats = arg;
+        const struct heartbeats *heartbeats = arg;
 
-        beat_table_set_ttl(beats->table, slot, ttl_ms_of(ttl_ns));
+        beat_table_set_ttl(heartbeats->table, slot, ttl_ms_of(ttl_ns));
 }
 
 static void on_removed(void *arg, uint32_t slot)
 {
-        beats_end_lease(arg, slot);
+        heartbeats_end_lease(arg, slot);
 }
 
-int beats_make_table(struct beats *beats)
+int heartbeats_make_table(struct heartbeats *heartbeats)
 {
-        const struct local_ttl_owner owner = {
-            .renewed = on_renewed, .redefined = on_redefined, .removed = on_removed, .arg = beats};
+        const struct local_ttl_owner owner = {.renewed = on_renewed,
+                                              .redefined = on_redefined,
+                                              .removed = on_removed,
+                                              .arg = heartbeats};
         struct beat_table *table;
         int ret;
 
-        if (beats->table != NULL)
+        if (heartbeats->table != NULL)
                 return 0;
-        table = beat_table_create(page_source_kernel(), wake, &beats->edges);
+        table = beat_table_create(page_source_kernel(), wake, &heartbeats->edges);
         if (table == NULL)
                 return -ENOMEM;
-        ret = uv_async_init(beats->options.loop, &beats->edges, on_edges);
+        ret = uv_async_init(heartbeats->options.loop, &heartbeats->edges, on_edges);
         if (ret < 0) {
                 beat_table_destroy(table);
                 return ret;
         }
-        beats->table = table;
-        uv_timer_init(beats->options.loop, &beats->timer);
-        beats->edges.data = beats->timer.data = beats;
-        uv_timer_start(&beats->timer, on_tick, BEATS_TICK_MS, BEATS_TICK_MS);
-        local_set_ttl_owner(beats->options.local, &owner);
-        beats_reach_slot(beats, 0);
+        heartbeats->table = table;
+        uv_timer_init(heartbeats->options.loop, &heartbeats->timer);
+        heartbeats->edges.data = heartbeats->timer.data = heartbeats;
+        uv_timer_start(&heartbeats->timer, on_tick, HEARTBEATS_TICK_MS, HEARTBEATS_TICK_MS);
+        local_set_ttl_owner(heartbeats->options.local, &owner);
+        heartbeats_reach_slot(heartbeats, 0);
         return 0;
 }
 
-void beats_reach_slot(struct beats *beats, uint32_t slot)
+void heartbeats_reach_slot(struct heartbeats *heartbeats, uint32_t slot)
 {
-        while (beats->lease_count <= slot) {
-                ARRAY_RESERVE(beats->leases, beats->lease_count, beats->lease_capacity);
-                beats->leases[beats->lease_count++] = (struct beats_lease){0};
+        while (heartbeats->lease_count <= slot) {
+                ARRAY_RESERVE(heartbeats->leases, heartbeats->lease_count,
+                              heartbeats->lease_capacity);
+                heartbeats->leases[heartbeats->lease_count++] = (struct heartbeats_lease){0};
         }
 }
 
-uint32_t beats_take_slot(struct beats *beats)
+uint32_t heartbeats_take_slot(struct heartbeats *heartbeats)
 {
-        uint32_t slot = beats->first_free;
+        uint32_t slot = heartbeats->first_free;
 
-        if (slot != 0 && beat_table_is_quiet(beats->table, beats->leases[slot].epoch)) {
-                beats->first_free = beats->leases[slot].next_free;
+        if (slot != 0 && beat_table_is_quiet(heartbeats->table, heartbeats->leases[slot].epoch)) {
+                heartbeats->first_free = heartbeats->leases[slot].next_free;
                 return slot;
         }
-        if (beats->lease_count == BEAT_SLOT_LIMIT)
+        if (heartbeats->lease_count == BEAT_SLOT_LIMIT)
                 return 0;
-        slot = (uint32_t)beats->lease_count;
-        beats_reach_slot(beats, slot);
+        slot = (uint32_t)heartbeats->lease_count;
+        heartbeats_reach_slot(heartbeats, slot);
         return slot;
 }
 
-void beats_free_slot(struct beats *beats, uint32_t slot)
+void heartbeats_free_slot(struct heartbeats *heartbeats, uint32_t slot)
 {
-        beats->leases[slot] = (struct beats_lease){.epoch = beat_table_remove(beats->table, slot)};
-        if (beats->first_free == 0)
-                beats->first_free = slot;
+        heartbeats->leases[slot] =
+            (struct heartbeats_lease){.epoch = beat_table_remove(heartbeats->table, slot)};
+        if (heartbeats->first_free == 0)
+                heartbeats->first_free = slot;
         else
-                beats->leases[beats->last_free].next_free = slot;
-        beats->last_free = slot;
+                heartbeats->leases[heartbeats->last_free].next_free = slot;
+        heartbeats->last_free = slot;
 }
 
-int beats_lease_check(struct beats *beats, uint32_t slot, const char *id, struct beat_spec spec)
+int heartbeats_lease_check(struct heartbeats *heartbeats, uint32_t slot, const char *id,
+                           struct beat_spec spec)
 {
         struct local_check_entry *check;
-        int ret = local_delegate_ttl(beats->options.local, id, slot, &check);
+        int ret = local_delegate_ttl(heartbeats->options.local, id, slot, &check);
 
         if (ret < 0)
                 return ret;
         spec.ttl_ms = ttl_ms_of(local_entry_check(check)->ttl_ns);
         spec.status = status_of(local_entry_health(check));
         // Only a host's slot needs memory.
-        (void)beat_table_put(beats->table, slot, &spec);
-        beats->leases[slot].check = check;
-        beats->used_count++;
+        (void)beat_table_put(heartbeats->table, slot, &spec);
+        heartbeats->leases[slot].check = check;
+        heartbeats->used_count++;
         return 0;
 }
 
-int beats_lease_host(struct beats *beats, uint32_t slot, const char *name, uint64_t list_hash,
-                     const struct beat_spec *spec)
+int heartbeats_lease_host(struct heartbeats *heartbeats, uint32_t slot, const char *name,
+                          uint64_t list_hash, const struct beat_spec *spec)
 {
         char *copy = strdup(name);
 
-        if (copy == NULL || beat_table_put(beats->table, slot, spec) < 0 ||
-            json_object_set_new_nocheck(beats->hosts, name, json_integer(slot)) < 0) {
+        if (copy == NULL || beat_table_put(heartbeats->table, slot, spec) < 0 ||
+            json_object_set_new_nocheck(heartbeats->hosts, name, json_integer(slot)) < 0) {
                 free(copy);
                 return -ENOMEM;
         }
-        beats->leases[slot] = (struct beats_lease){.host = copy, .list_hash = list_hash};
-        beats->used_count++;
+        heartbeats->leases[slot] = (struct heartbeats_lease){.host = copy, .list_hash = list_hash};
+        heartbeats->used_count++;
         return 0;
 }
 
-void beats_end_lease(struct beats *beats, uint32_t slot)
+void heartbeats_end_lease(struct heartbeats *heartbeats, uint32_t slot)
 {
-        char *host = beats->leases[slot].host;
+        char *host = heartbeats->leases[slot].host;
 
         if (host != NULL)
-                json_object_del(beats->hosts, host);
+                json_object_del(heartbeats->hosts, host);
         else
-                beats->wants_review = true;
+                heartbeats->wants_review = true;
         free(host);
-        beats->used_count--;
-        beats_free_slot(beats, slot);
-        beats_save_slot(beats, slot);
+        heartbeats->used_count--;
+        heartbeats_free_slot(heartbeats, slot);
+        heartbeats_save_slot(heartbeats, slot);
 }
 
-int beats_create(struct beats **out, const struct beats_options *options, char *error,
-                 size_t error_size)
+int heartbeats_create(struct heartbeats **out, const struct heartbeats_options *options,
+                      char *error, size_t error_size)
 {
-        struct beats *beats = memory_get_zeroed(1, sizeof(*beats));
+        struct heartbeats *heartbeats = memory_get_zeroed(1, sizeof(*heartbeats));
 
-        *out = beats;
-        beats->options = *options;
-        beats->hosts = json_object();
-        if (beats->hosts == NULL) {
+        *out = heartbeats;
+        heartbeats->options = *options;
+        heartbeats->hosts = json_object();
+        if (heartbeats->hosts == NULL) {
                 snprintf(error, error_size, "out of memory");
                 return -ENOMEM;
         }
         if (options->config->data_dir[0] == '\0' || options->config->ports.beat < 0)
                 return 0;
-        return beats_restore(beats, error, error_size);
+        return heartbeats_restore(heartbeats, error, error_size);
 }
 
-int beats_start(struct beats *beats, struct runtime *runtime, char *error, size_t error_size)
+int heartbeats_start(struct heartbeats *heartbeats, struct runtime *runtime, char *error,
+                     size_t error_size)
 {
-        beats->runtime = runtime;
-        if (beats->used_count == 0 && beats->options.config->ports.beat <= 0)
+        heartbeats->runtime = runtime;
+        if (heartbeats->used_count == 0 && heartbeats->options.config->ports.beat <= 0)
                 return 0;
-        return beats_listen(beats, error, error_size);
+        return heartbeats_listen(heartbeats, error, error_size);
 }
 
-static void free_beats(struct beats *beats)
+static void free_heartbeats(struct heartbeats *heartbeats)
 {
-        for (size_t i = 0; i < beats->lease_count; i++)
-                free(beats->leases[i].host);
+        for (size_t i = 0; i < heartbeats->lease_count; i++)
+                free(heartbeats->leases[i].host);
         for (size_t i = 0; i < RUNTIME_LCORE_MAX; i++)
-                free(beats->handlers[i]);
-        beat_table_destroy(beats->table);
-        json_decref(beats->hosts);
-        free(beats->checkpoint.bytes);
-        free(beats->leases);
-        free(beats);
+                free(heartbeats->handlers[i]);
+        beat_table_destroy(heartbeats->table);
+        json_decref(heartbeats->hosts);
+        free(heartbeats->checkpoint.bytes);
+        free(heartbeats->leases);
+        free(heartbeats);
 }
 
 static void on_timer_closed(uv_handle_t *timer)
 {
-        free_beats(timer->data);
+        free_heartbeats(timer->data);
 }
 
 static void on_edges_closed(uv_handle_t *edges)
 {
-        struct beats *beats = edges->data;
+        struct heartbeats *heartbeats = edges->data;
 
-        uv_close((uv_handle_t *)&beats->timer, on_timer_closed);
+        uv_close((uv_handle_t *)&heartbeats->timer, on_timer_closed);
 }
 
-void beats_destroy(struct beats *take_beats)
+void heartbeats_destroy(struct heartbeats *take_heartbeats)
 {
-        struct beats *beats = take_beats;
+        struct heartbeats *heartbeats = take_heartbeats;
 
-        if (beats == NULL)
+        if (heartbeats == NULL)
                 return;
-        if (beats->sockets != NULL) {
-                beat_sockets_close(beats->sockets);
-                beats_save_all(beats);
+        if (heartbeats->sockets != NULL) {
+                beat_sockets_close(heartbeats->sockets);
+                heartbeats_save_all(heartbeats);
         }
-        beats_journal_close(beats->journal);
-        if (beats->table == NULL) {
-                free_beats(beats);
+        heartbeats_journal_close(heartbeats->journal);
+        if (heartbeats->table == NULL) {
+                free_heartbeats(heartbeats);
                 return;
         }
-        local_set_ttl_owner(beats->options.local, NULL);
-        uv_timer_stop(&beats->timer);
-        uv_close((uv_handle_t *)&beats->edges, on_edges_closed);
+        local_set_ttl_owner(heartbeats->options.local, NULL);
+        uv_timer_stop(&heartbeats->timer);
+        uv_close((uv_handle_t *)&heartbeats->edges, on_edges_closed);
 }
 
-bool beats_figures(const struct beats *beats, struct beats_figures *out)
+bool heartbeats_metrics(const struct heartbeats *heartbeats, struct heartbeats_metrics *out)
 {
-        if (beats == NULL || beats->table == NULL)
+        if (heartbeats == NULL || heartbeats->table == NULL)
                 return false;
-        beat_table_counters(beats->table, &out->counters);
-        out->slot_count = beats->used_count;
-        out->bytes = beat_table_bytes(beats->table);
+        beat_table_counters(heartbeats->table, &out->counters);
+        out->slot_count = heartbeats->used_count;
+        out->bytes = beat_table_bytes(heartbeats->table);
         return true;
 }

@@ -8,10 +8,10 @@
 #include "control/local/services/local.h"
 #include "dataplane/heartbeat/beat.h"
 
-struct beats;
+struct heartbeats;
 
-// All borrowed until beats_destroy().
-struct beats_options {
+// All borrowed until heartbeats_destroy().
+struct heartbeats_options {
         uv_loop_t *loop;
         const struct log *log;
         const struct config *config;
@@ -23,36 +23,41 @@ struct beats_options {
  * @out     to be destroyed after a failure, too.
  * returns  0, or a negative errno with a line in @error.
  */
-int beats_create(struct beats **out, const struct beats_options *options, char *error,
-                 size_t error_size);
+int heartbeats_create(struct heartbeats **out, const struct heartbeats_options *options,
+                      char *error, size_t error_size);
 
 /** Receive on the runtime's lcores, too; at once if grants were saved. returns  as above. */
-int beats_start(struct beats *beats, struct runtime *runtime, char *error, size_t error_size);
+int heartbeats_start(struct heartbeats *heartbeats, struct runtime *runtime, char *error,
+                     size_t error_size);
 
 /** Save and free, in the loop's next turns. After runtime_stop(). NULL is allowed. */
-void beats_destroy(struct beats *take_beats);
+void heartbeats_destroy(struct heartbeats *take_heartbeats);
 
 /** @grant  borrowed; NULL after a refusal or a removal. Called once, perhaps before return. */
-typedef void (*beats_done_fn)(void *arg, const struct local_result *result, const json_t *grant);
+typedef void (*heartbeats_done_fn)(void *arg, const struct local_result *result,
+                                   const json_t *grant);
 
 /** Grant a TTL check a slot, or repeat its grant. @done  called once that is on the disk. */
-void beats_grant_check(struct beats *beats, const char *check_id, beats_done_fn done, void *arg);
+void heartbeats_grant_check(struct heartbeats *heartbeats, const char *check_id,
+                            heartbeats_done_fn done, void *arg);
 
 /** The same for a host's array of check ids. Another list under the same name gets another key. */
-void beats_grant_host(struct beats *beats, const char *name, const json_t *check_ids,
-                      beats_done_fn done, void *arg);
+void heartbeats_grant_host(struct heartbeats *heartbeats, const char *name, const json_t *check_ids,
+                           heartbeats_done_fn done, void *arg);
 
 /** Revoke a grant; success also when there was none, 403 with heartbeats off. The checks stay. */
-void beats_revoke_check(struct beats *beats, const char *check_id, beats_done_fn done, void *arg);
-void beats_revoke_host(struct beats *beats, const char *name, beats_done_fn done, void *arg);
+void heartbeats_revoke_check(struct heartbeats *heartbeats, const char *check_id,
+                             heartbeats_done_fn done, void *arg);
+void heartbeats_revoke_host(struct heartbeats *heartbeats, const char *name,
+                            heartbeats_done_fn done, void *arg);
 
-struct beats_figures {
+struct heartbeats_metrics {
         struct beat_counters counters;
         size_t slot_count;
         size_t bytes; // in the data plane
 };
 
-/** returns  false while heartbeats are not in use. @beats  may be NULL. */
-bool beats_figures(const struct beats *beats, struct beats_figures *out);
+/** returns  false while heartbeats are not in use. @heartbeats  may be NULL. */
+bool heartbeats_metrics(const struct heartbeats *heartbeats, struct heartbeats_metrics *out);
 
 #endif

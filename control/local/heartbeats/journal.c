@@ -19,7 +19,7 @@ struct batch {
         struct waiter *waiters;
 };
 
-struct beats_journal {
+struct heartbeats_journal {
         uv_work_t work;
         uv_loop_t *loop;
         const struct log *log;
@@ -32,9 +32,10 @@ struct beats_journal {
 
 static const struct raft_files *const files = &raft_posix_files;
 
-struct beats_journal *beats_journal_open(uv_loop_t *loop, const struct log *log, const char *path)
+struct heartbeats_journal *heartbeats_journal_open(uv_loop_t *loop, const struct log *log,
+                                                   const char *path)
 {
-        struct beats_journal *journal = memory_get_zeroed(1, sizeof(*journal));
+        struct heartbeats_journal *journal = memory_get_zeroed(1, sizeof(*journal));
 
         journal->work.data = journal;
         journal->loop = loop;
@@ -43,7 +44,7 @@ struct beats_journal *beats_journal_open(uv_loop_t *loop, const struct log *log,
         return journal;
 }
 
-int beats_journal_read(const struct beats_journal *journal, struct byte_buffer *out)
+int heartbeats_journal_read(const struct heartbeats_journal *journal, struct byte_buffer *out)
 {
         const int file = files->open(files->context, journal->path, RAFT_OPEN_READ);
         int64_t ret;
@@ -77,7 +78,7 @@ static int append(const char *path, const struct byte_buffer *buffer, uint64_t o
 
 static void write_batch(uv_work_t *work)
 {
-        struct beats_journal *journal = work->data;
+        struct heartbeats_journal *journal = work->data;
         const struct byte_buffer *buffer = &journal->writing.buffer;
 
         if (journal->writing.replaces)
@@ -106,7 +107,7 @@ static void retain(struct batch *tail, struct batch *failed)
         failed->buffer = later;
 }
 
-static void free_if_closed(struct beats_journal *journal)
+static void free_if_closed(struct heartbeats_journal *journal)
 {
         if (!journal->is_closing || journal->is_writing)
                 return;
@@ -116,7 +117,7 @@ static void free_if_closed(struct beats_journal *journal)
 
 static void on_written(uv_work_t *work, int status)
 {
-        struct beats_journal *journal = work->data;
+        struct heartbeats_journal *journal = work->data;
         struct batch written = journal->writing;
         const bool has_more = !is_empty(&journal->tail);
         const int result = journal->result;
@@ -131,7 +132,7 @@ static void on_written(uv_work_t *work, int status)
         free(written.buffer.bytes);
         journal->is_writing = false;
         if (has_more && (journal->tail.waiters != NULL || journal->is_closing))
-                beats_journal_flush(journal);
+                heartbeats_journal_flush(journal);
         free_if_closed(journal);
         while (written.waiters != NULL) {
                 struct waiter *waiter = written.waiters;
@@ -142,7 +143,7 @@ static void on_written(uv_work_t *work, int status)
         }
 }
 
-void beats_journal_flush(struct beats_journal *journal)
+void heartbeats_journal_flush(struct heartbeats_journal *journal)
 {
         if (journal->is_writing || is_empty(&journal->tail))
                 return;
@@ -152,12 +153,13 @@ void beats_journal_flush(struct beats_journal *journal)
         uv_queue_work(journal->loop, &journal->work, write_batch, on_written);
 }
 
-struct byte_buffer *beats_journal_tail(struct beats_journal *journal)
+struct byte_buffer *heartbeats_journal_tail(struct heartbeats_journal *journal)
 {
         return &journal->tail.buffer;
 }
 
-void beats_journal_replace(struct beats_journal *journal, struct byte_buffer *take_contents)
+void heartbeats_journal_replace(struct heartbeats_journal *journal,
+                                struct byte_buffer *take_contents)
 {
         free(journal->tail.buffer.bytes);
         journal->tail.buffer = *take_contents;
@@ -165,13 +167,13 @@ void beats_journal_replace(struct beats_journal *journal, struct byte_buffer *ta
         *take_contents = (struct byte_buffer){0};
 }
 
-void beats_journal_wait(struct beats_journal *journal, void (*done)(void *arg, int error),
-                        void *arg)
+void heartbeats_journal_wait(struct heartbeats_journal *journal, void (*done)(void *arg, int error),
+                             void *arg)
 {
         struct waiter *waiter;
         struct batch *last;
 
-        beats_journal_flush(journal);
+        heartbeats_journal_flush(journal);
         if (!journal->is_writing) {
                 done(arg, 0);
                 return;
@@ -182,11 +184,11 @@ void beats_journal_wait(struct beats_journal *journal, void (*done)(void *arg, i
         last->waiters = waiter;
 }
 
-void beats_journal_close(struct beats_journal *take_journal)
+void heartbeats_journal_close(struct heartbeats_journal *take_journal)
 {
         if (take_journal == NULL)
                 return;
         take_journal->is_closing = true;
-        beats_journal_flush(take_journal);
+        heartbeats_journal_flush(take_journal);
         free_if_closed(take_journal);
 }

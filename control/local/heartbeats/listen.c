@@ -27,89 +27,89 @@ static void choose_addresses(const struct config *config, struct config_listen *
                 memcpy(&out->addresses[out->count++], &loopback, sizeof(loopback));
 }
 
-static int bind_port(struct beats *beats, int wanted)
+static int bind_port(struct heartbeats *heartbeats, int wanted)
 {
         uint16_t port = (uint16_t)wanted;
         int ret;
 
         // On a DPDK port the kernel would not notice the clash.
-        if (wanted == beats->options.config->ports.dns)
+        if (wanted == heartbeats->options.config->ports.dns)
                 return -EADDRINUSE;
-        ret =
-            beat_sockets_open(beats->listen.addresses, beats->listen.count, &port, &beats->sockets);
+        ret = beat_sockets_open(heartbeats->listen.addresses, heartbeats->listen.count, &port,
+                                &heartbeats->sockets);
         if (ret < 0)
                 return ret;
-        if (beats->used_count > 0 && port != beats->port)
-                log_warn(beats->options.log, "agent",
+        if (heartbeats->used_count > 0 && port != heartbeats->port)
+                log_warn(heartbeats->options.log, "agent",
                          "The heartbeat port has changed; senders need their grants again: "
                          "old=%u new=%u",
-                         beats->port, port);
-        beats->port = port;
+                         heartbeats->port, port);
+        heartbeats->port = port;
         return 0;
 }
 
 // The HTTP port's number is the default since no other agent on the host has it.
-static int open_sockets(struct beats *beats)
+static int open_sockets(struct heartbeats *heartbeats)
 {
-        const struct config_ports *ports = &beats->options.config->ports;
+        const struct config_ports *ports = &heartbeats->options.config->ports;
 
-        choose_addresses(beats->options.config, &beats->listen);
+        choose_addresses(heartbeats->options.config, &heartbeats->listen);
         if (ports->beat > 0)
-                return bind_port(beats, ports->beat);
-        if (beats->used_count > 0 && bind_port(beats, beats->port) == 0)
+                return bind_port(heartbeats, ports->beat);
+        if (heartbeats->used_count > 0 && bind_port(heartbeats, heartbeats->port) == 0)
                 return 0;
-        if (ports->http > 0 && bind_port(beats, ports->http) == 0)
+        if (ports->http > 0 && bind_port(heartbeats, ports->http) == 0)
                 return 0;
-        return bind_port(beats, 0);
+        return bind_port(heartbeats, 0);
 }
 
 // Lcores keep the wheels where there are any. The sockets' lane is the last.
-static int start_lanes(struct beats *beats)
+static int start_lanes(struct heartbeats *heartbeats)
 {
         unsigned lcores = 0;
         int ret;
 
-        while (runtime_lcore(beats->runtime, lcores) != NULL)
+        while (runtime_lcore(heartbeats->runtime, lcores) != NULL)
                 lcores++;
-        if (!beats->has_lanes &&
-            beat_table_start(beats->table, lcores + 1, lcores > 0 ? lcores : 1) < 0)
+        if (!heartbeats->has_lanes &&
+            beat_table_start(heartbeats->table, lcores + 1, lcores > 0 ? lcores : 1) < 0)
                 return -ENOMEM;
-        beats->has_lanes = true;
+        heartbeats->has_lanes = true;
         for (unsigned i = 0; i < lcores; i++) {
-                free(beats->handlers[i]);
-                beats->handlers[i] =
-                    beat_handler_create(beat_table_lane(beats->table, i), beats->port);
-                if (beats->handlers[i] == NULL)
+                free(heartbeats->handlers[i]);
+                heartbeats->handlers[i] =
+                    beat_handler_create(beat_table_lane(heartbeats->table, i), heartbeats->port);
+                if (heartbeats->handlers[i] == NULL)
                         return -ENOMEM;
         }
-        ret = beat_sockets_serve(beats->sockets, beat_table_lane(beats->table, lcores));
+        ret = beat_sockets_serve(heartbeats->sockets, beat_table_lane(heartbeats->table, lcores));
         for (unsigned i = 0; ret == 0 && i < lcores; i++)
-                worker_add_handler(runtime_lcore(beats->runtime, i), beats->handlers[i]);
+                worker_add_handler(runtime_lcore(heartbeats->runtime, i), heartbeats->handlers[i]);
         return ret;
 }
 
-int beats_listen(struct beats *beats, char *error, size_t error_size)
+int heartbeats_listen(struct heartbeats *heartbeats, char *error, size_t error_size)
 {
         int ret;
 
-        if (beats->sockets != NULL)
+        if (heartbeats->sockets != NULL)
                 return 0;
-        ret = beats_make_table(beats);
+        ret = heartbeats_make_table(heartbeats);
         if (ret == 0)
-                ret = open_sockets(beats);
+                ret = open_sockets(heartbeats);
         if (ret == 0)
-                ret = start_lanes(beats);
+                ret = start_lanes(heartbeats);
         if (ret < 0) {
-                beat_sockets_close(beats->sockets);
-                beats->sockets = NULL;
+                beat_sockets_close(heartbeats->sockets);
+                heartbeats->sockets = NULL;
                 snprintf(error, error_size,
                          "Failed to listen for heartbeats (ports.beat, addresses.beat): %s",
                          strerror(-ret));
                 return ret;
         }
-        log_info(beats->options.log, "agent", "Listening for heartbeats: port=%u network=udp",
-                 beats->port);
-        beats_save_all(beats);
+        log_info(heartbeats->options.log, "agent", "Listening for heartbeats: port=%u network=udp",
+                 heartbeats->port);
+        heartbeats_save_all(heartbeats);
         return 0;
 }
 
@@ -142,14 +142,14 @@ static void add_listener(json_t *list, const struct sockaddr_storage *address,
                 add_address(list, advertised);
 }
 
-json_t *beats_addresses(const struct beats *beats)
+json_t *heartbeats_addresses(const struct heartbeats *heartbeats)
 {
-        const struct config *config = beats->options.config;
+        const struct config *config = heartbeats->options.config;
         json_t *list = json_array();
         const char *text;
 
-        for (size_t i = 0; i < beats->listen.count; i++)
-                add_listener(list, &beats->listen.addresses[i], config->advertise_address);
+        for (size_t i = 0; i < heartbeats->listen.count; i++)
+                add_listener(list, &heartbeats->listen.addresses[i], config->advertise_address);
         for (size_t i = 0; i < config->dataplane.port_count; i++)
                 for (size_t a = 0;
                      (text = network_config_address(&config->dataplane.ports[i], a)) != NULL; a++)

@@ -9,28 +9,28 @@
 #define MAGIC_SIZE (sizeof(MAGIC) - 1)
 
 static const struct pack_field fields[] = {
-    PACK_FIELD(struct beats_record, slot, "slot", PACK_U32),
-    PACK_FIELD(struct beats_record, generation, "gen", PACK_U32),
-    PACK_FIELD(struct beats_record, port, "port", PACK_U16),
-    PACK_FIELD(struct beats_record, sequence, "seq", PACK_U64),
-    PACK_FIELD(struct beats_record, key, "key", PACK_BYTES),
-    PACK_FIELD(struct beats_record, name, "name", PACK_BYTES),
-    PACK_FIELD(struct beats_record, members, "members", PACK_BYTES),
-    PACK_FIELD(struct beats_record, ttl_ms, "ttl", PACK_U32),
-    PACK_FIELD(struct beats_record, list_hash, "list", PACK_U64),
+    PACK_FIELD(struct heartbeats_record, slot, "slot", PACK_U32),
+    PACK_FIELD(struct heartbeats_record, generation, "gen", PACK_U32),
+    PACK_FIELD(struct heartbeats_record, port, "port", PACK_U16),
+    PACK_FIELD(struct heartbeats_record, sequence, "seq", PACK_U64),
+    PACK_FIELD(struct heartbeats_record, key, "key", PACK_BYTES),
+    PACK_FIELD(struct heartbeats_record, name, "name", PACK_BYTES),
+    PACK_FIELD(struct heartbeats_record, members, "members", PACK_BYTES),
+    PACK_FIELD(struct heartbeats_record, ttl_ms, "ttl", PACK_U32),
+    PACK_FIELD(struct heartbeats_record, list_hash, "list", PACK_U64),
 };
 
-void beats_header_write(struct byte_buffer *out)
+void heartbeats_header_write(struct byte_buffer *out)
 {
-        uint8_t header[BEATS_HEADER_SIZE] = MAGIC;
+        uint8_t header[HEARTBEATS_HEADER_SIZE] = MAGIC;
 
-        store_be32(header + MAGIC_SIZE, BEATS_FILE_VERSION);
+        store_be32(header + MAGIC_SIZE, HEARTBEATS_FILE_VERSION);
         byte_buffer_append(out, header, sizeof(header));
 }
 
-uint32_t beats_header_version(const struct byte_buffer *file)
+uint32_t heartbeats_header_version(const struct byte_buffer *file)
 {
-        if (file->len < BEATS_HEADER_SIZE || memcmp(file->bytes, MAGIC, MAGIC_SIZE) != 0)
+        if (file->len < HEARTBEATS_HEADER_SIZE || memcmp(file->bytes, MAGIC, MAGIC_SIZE) != 0)
                 return 0;
         return load_be32(file->bytes + MAGIC_SIZE);
 }
@@ -42,7 +42,7 @@ static uint64_t checksum(const uint8_t *bytes, size_t length)
         return lictor_siphash64(no_key, bytes, length);
 }
 
-void beats_record_write(struct byte_buffer *out, const struct beats_record *record)
+void heartbeats_record_write(struct byte_buffer *out, const struct heartbeats_record *record)
 {
         const size_t start = out->len;
 
@@ -50,27 +50,27 @@ void beats_record_write(struct byte_buffer *out, const struct beats_record *reco
         pack_put_uint(out, checksum(out->bytes + start, out->len - start));
 }
 
-static bool fits(const struct beats_record *record)
+static bool fits(const struct heartbeats_record *record)
 {
         const struct pack_slice members = record->members;
 
         if (record->slot == 0 || record->slot >= BEAT_SLOT_LIMIT ||
-            members.length % BEATS_MEMBER_SIZE != 0 ||
-            members.length / BEATS_MEMBER_SIZE > LICTOR_BEAT_HOST_CHECKS)
+            members.length % HEARTBEATS_MEMBER_SIZE != 0 ||
+            members.length / HEARTBEATS_MEMBER_SIZE > LICTOR_BEAT_HOST_CHECKS)
                 return false;
-        for (size_t at = 0; at < members.length; at += BEATS_MEMBER_SIZE)
+        for (size_t at = 0; at < members.length; at += HEARTBEATS_MEMBER_SIZE)
                 if (load_be32(members.bytes + at) >= BEAT_SLOT_LIMIT)
                         return false;
         return record->generation == 0 ||
                (record->key.length == LICTOR_BEAT_KEY_SIZE && record->name.length > 0);
 }
 
-int beats_record_read(struct msgpack_reader *reader, struct beats_record *out)
+int heartbeats_record_read(struct msgpack_reader *reader, struct heartbeats_record *out)
 {
         const uint8_t *start = reader->at;
         uint64_t computed, saved;
 
-        *out = (struct beats_record){0};
+        *out = (struct heartbeats_record){0};
         if (pack_get_struct(reader, fields, ARRAY_LEN(fields), out) < 0 || !fits(out))
                 return -EBADMSG;
         computed = checksum(start, (size_t)(reader->at - start));

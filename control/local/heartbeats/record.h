@@ -6,13 +6,13 @@
 #include "control/base/msgpack/pack.h"
 
 // The file begins with a magic text and its version; dataplane/heartbeat/README.md has the format.
-#define BEATS_FILE_VERSION 1u
-#define BEATS_HEADER_SIZE  12u
+#define HEARTBEATS_FILE_VERSION 1u
+#define HEARTBEATS_HEADER_SIZE  12u
 
 // A host's member: its slot and its generation, big-endian.
-#define BEATS_MEMBER_SIZE 8u
+#define HEARTBEATS_MEMBER_SIZE 8u
 
-struct beats_record {
+struct heartbeats_record {
         uint32_t slot;
         uint32_t generation; // 0: the slot is free
         uint16_t port;
@@ -25,18 +25,18 @@ struct beats_record {
 };
 
 /** Append the file's header. */
-void beats_header_write(struct byte_buffer *out);
+void heartbeats_header_write(struct byte_buffer *out);
 
 /** The version in a file's header, or 0 if it has no header. */
-uint32_t beats_header_version(const struct byte_buffer *file);
+uint32_t heartbeats_header_version(const struct byte_buffer *file);
 
 /** Append a record. */
-void beats_record_write(struct byte_buffer *out, const struct beats_record *record);
+void heartbeats_record_write(struct byte_buffer *out, const struct heartbeats_record *record);
 
 /**
  * Read a record, whose slices point into the reader's bytes.
  * returns  0, or -EBADMSG when it is torn, damaged or would not fit the table.
  */
-int beats_record_read(struct msgpack_reader *reader, struct beats_record *out);
+int heartbeats_record_read(struct msgpack_reader *reader, struct heartbeats_record *out);
 
 #endif

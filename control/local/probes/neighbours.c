@@ -48,7 +48,7 @@ struct neighbours {
         int interface_index;
         int fd;
         void *tree;
-        struct deadlines deadlines;
+        struct timer_heap deadlines;
         uint64_t quiet_until_ms;
         unsigned references; // the two handles, and a batch under way
         uv_poll_t poll;
@@ -74,7 +74,7 @@ static struct neighbour *find(const struct neighbours *table, const struct addre
 
 static void rearm(struct neighbours *table)
 {
-        const struct deadline *first = deadlines_first(&table->deadlines);
+        const struct deadline *first = timer_heap_first(&table->deadlines);
         const uint64_t now_ms = uv_now(table->timer.loop);
 
         if (first != NULL && table->batch_count == 0)
@@ -84,7 +84,7 @@ static void rearm(struct neighbours *table)
 
 static void ask_in(struct neighbour *n, uint64_t after_ms)
 {
-        deadlines_set(&n->table->deadlines, &n->deadline, uv_now(n->table->timer.loop) + after_ms);
+        timer_heap_set(&n->table->deadlines, &n->deadline, uv_now(n->table->timer.loop) + after_ms);
 }
 
 static void unreference(struct neighbours *table)
@@ -92,7 +92,7 @@ static void unreference(struct neighbours *table)
         if (--table->references > 0)
                 return;
         close(table->fd);
-        deadlines_fini(&table->deadlines);
+        timer_heap_fini(&table->deadlines);
         free(table);
 }
 
@@ -139,7 +139,7 @@ static void on_timer(uv_timer_t *timer)
 
         table->interface_index = (int)if_nametoindex(table->interface);
         while (table->batch_count < BATCH_MAX &&
-               (first = deadlines_first(&table->deadlines)) != NULL &&
+               (first = timer_heap_first(&table->deadlines)) != NULL &&
                first->at_ms <= uv_now(timer->loop)) {
                 struct neighbour *n = first->owner;
 
@@ -323,7 +323,7 @@ void neighbour_release(struct neighbour *take_neighbour)
 {
         if (take_neighbour == NULL || --take_neighbour->references > 0)
                 return;
-        deadlines_clear(&take_neighbour->table->deadlines, &take_neighbour->deadline);
+        timer_heap_clear(&take_neighbour->table->deadlines, &take_neighbour->deadline);
         tdelete(take_neighbour, &take_neighbour->table->tree, compare);
         free(take_neighbour);
 }

@@ -56,7 +56,7 @@ int local_delegate_ttl(struct local_state *local, const char *check_id, uint32_t
                 return -EEXIST;
         edge->is_delegated = true;
         edge->slot = slot;
-        deadlines_clear(&local->deadlines, &entry->ttl);
+        timer_heap_clear(&local->deadlines, &entry->ttl);
         // A check that was registered as passing may never see an edge, and without a saved state
         // it would be critical after a restart. One in the configuration gets its status from
         // there.
@@ -208,7 +208,7 @@ void edges_expire(struct local_state *local, struct local_check_entry *entry)
         local_confirm_edge(local, entry);
 }
 
-void local_edge_figures(const struct local_state *local, struct local_edge_figures *out)
+void local_edge_metrics(const struct local_state *local, struct local_edge_metrics *out)
 {
         *out = local->edges.figures;
         out->backlog = local->edges.waiting.count + local->edges.unpushed.count;

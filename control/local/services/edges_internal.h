@@ -75,11 +75,11 @@ struct local_edges {
         uv_timer_t period_timer; // ages failures, while there is a share
         uint32_t period;
         uint64_t period_index, previous_index; // the store's, when this period and the last began
-        struct ordered_index *groups; // struct panic_group by service name; NULL without a share
+        struct btree *groups; // struct panic_group by service name; NULL without a share
         struct log_limit panic_told;
         uint64_t told_until_ms; // the end of the second that the next two count in
         unsigned told, untold[CHECK_CRITICAL + 1];
-        struct local_edge_figures figures;
+        struct local_edge_metrics figures;
         struct histogram edge_to_answer;
 };
 

@@ -24,10 +24,10 @@
 // The instances of one service.
 struct panic_group {
         size_t own, own_down;
-        struct edge_queue failed;     // those of own_down that use up the share, oldest first
-        uint64_t since_index;         // other nodes' failures count after this index
-        size_t settled_failed;        // the lowest failed.count in this round
-        size_t others, others_failed; // on other nodes, when the round began
+        struct edge_queue failed; // those of own_down that use up the share, oldest first
+        uint64_t since_index;     // other nodes' failures count after this index
+        size_t settled_failed;    // the lowest failed.count in this round
+        size_t others, follow_datacenters_failed; // on other nodes, when the round began
         uint64_t round_end_ms, review_ms;
         size_t reviewed_failed; // all that had failed at the last review
         struct edge_queue held;
@@ -44,7 +44,7 @@ static struct panic_group *get_group(struct local_edges *edges, const char *name
         uint8_t *key = (uint8_t *)group->name;
 
         text_put_lower(key, name);
-        known = ordered_index_get(edges->groups, key, len);
+        known = btree_get(edges->groups, key, len);
         if (known != NULL) {
                 free(group);
                 return known;
@@ -52,7 +52,7 @@ static struct panic_group *get_group(struct local_edges *edges, const char *name
         group->name_len = len;
         edge_queue_init(&group->held);
         edge_queue_init(&group->failed);
-        ordered_index_set(edges->groups, key, len, group);
+        btree_set(edges->groups, key, len, group);
         return group;
 }
 
@@ -92,7 +92,7 @@ void edges_uncount_instance(struct local_state *local, struct local_service_entr
                 return;
         release_held(local, group, SIZE_MAX);
         edge_queue_leave(&group->panicking);
-        ordered_index_remove(local->edges.groups, (const uint8_t *)group->name, group->name_len);
+        btree_remove(local->edges.groups, (const uint8_t *)group->name, group->name_len);
         free(group);
 }
 
@@ -145,14 +145,14 @@ void edges_set_panic_share(struct local_state *local, double share)
 
         edges->panic_share = share;
         if (limits && edges->groups == NULL) {
-                edges->groups = ordered_index_create();
+                edges->groups = btree_create();
                 uv_timer_start(&edges->period_timer, on_period, PERIOD_MS, PERIOD_MS);
                 for (size_t i = 0; i < local->service_count; i++)
                         edges_count_instance(local, local->services[i]);
         } else if (!limits && edges->groups != NULL) {
                 for (size_t i = 0; i < local->service_count; i++)
                         edges_uncount_instance(local, local->services[i]);
-                ordered_index_destroy(edges->groups);
+                btree_destroy(edges->groups);
                 edges->groups = NULL;
                 uv_timer_stop(&edges->period_timer);
         }
@@ -205,7 +205,7 @@ static void begin_round(const struct local_state *local, struct panic_group *gro
                 forget_old_failures(&local->edges, group);
         group->round_end_ms = local->now_ms + ROUND_MS;
         group->settled_failed = group->failed.count;
-        group->others = group->others_failed = 0;
+        group->others = group->follow_datacenters_failed = 0;
         if (store == NULL)
                 return;
         store_instances(store, group->name, &it);
@@ -216,7 +216,7 @@ static void begin_round(const struct local_state *local, struct panic_group *gro
                         group->others++;
                 } else if (has_failed_since(store, &instance->service, group->since_index)) {
                         group->others++;
-                        group->others_failed++;
+                        group->follow_datacenters_failed++;
                 }
         }
 }
@@ -229,7 +229,7 @@ static size_t room_of(const struct local_state *local, struct panic_group *group
         if (local->now_ms >= group->round_end_ms)
                 begin_round(local, group);
         total = total_of(group);
-        down = group->settled_failed + group->others_failed;
+        down = group->settled_failed + group->follow_datacenters_failed;
         // In binary 0.29 * 100 is just below 29.
         allowed = (size_t)(local->edges.panic_share * (double)total + 1e-6);
         // One failure is no reason to doubt the prober, however small the service.
@@ -251,7 +251,7 @@ static void begin_panic(struct local_state *local, struct panic_group *group)
 
         edge_queue_add(&edges->panicking, &group->panicking, group);
         group->review_ms = group->round_end_ms;
-        group->reviewed_failed = group->failed.count + group->others_failed;
+        group->reviewed_failed = group->failed.count + group->follow_datacenters_failed;
         edges->figures.panics++;
         edges->panic_told.interval_ms = TOLD_INTERVAL_MS;
         group->is_told = log_limit_allow(&edges->panic_told, local->now_ms, &others);
@@ -259,8 +259,8 @@ static void begin_panic(struct local_state *local, struct panic_group *group)
                 log_warn(local->options.log, "agent",
                          "Too many instances fail at once, the rest keep their last state: "
                          "service=%s critical=%zu instances=%zu panic_share=%g others=%llu",
-                         group->name, group->failed.count + group->others_failed, total_of(group),
-                         edges->panic_share, (unsigned long long)others);
+                         group->name, group->failed.count + group->follow_datacenters_failed,
+                         total_of(group), edges->panic_share, (unsigned long long)others);
 }
 
 bool edges_hold(struct local_state *local, struct check_edge *edge)
@@ -293,7 +293,7 @@ static void review(struct local_state *local, struct panic_group *group)
                 return;
         room = room_of(local, group);
         group->review_ms = local->now_ms + ROUND_MS;
-        group->reviewed_failed = group->failed.count + group->others_failed;
+        group->reviewed_failed = group->failed.count + group->follow_datacenters_failed;
         if (group->reviewed_failed >= down_before)
                 release_held(local, group, room);
 }

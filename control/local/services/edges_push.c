@@ -58,7 +58,7 @@ void edges_stop_listening(struct local_state *local)
 
 void edges_queue_push(struct local_state *local, struct check_edge *edge)
 {
-        deadlines_clear(&local->deadlines, &edge->entry->push);
+        timer_heap_clear(&local->deadlines, &edge->entry->push);
         edge_queue_add(&local->edges.unpushed, &edge->unpushed, edge);
         edges_want_turn(local);
 }

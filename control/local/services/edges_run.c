@@ -133,7 +133,7 @@ void edges_tick(struct local_state *local, uint64_t now_ms)
 
         local->now_ms = now_ms;
         // A file costs more than all the rest of an edge, so the catalog comes first.
-        if (!local_durable_is_busy(local))
+        if (!local_disk_is_busy(local))
                 save_states(local, is_behind ? 1 : EDGE_TICK_BURST);
         edges_step_loads(local);
         edges_review_held(local);

@@ -39,7 +39,7 @@ int local_create(struct local_state **out, const struct local_options *options)
                 ret = -ENOMEM;
                 goto free_local;
         }
-        ret = local_durable_create(local);
+        ret = local_disk_create(local);
         if (ret < 0)
                 goto free_local;
         ret = uv_timer_init(options->loop, &local->timer);
@@ -70,7 +70,7 @@ close_timers:
         close_timers(local);
         return ret;
 free_local:
-        local_durable_destroy(local);
+        local_disk_destroy(local);
         free(local->node_id);
         free(local->data_dir);
         free(local);
@@ -82,7 +82,7 @@ void local_release(struct local_state *local)
         if (--local->reference_count > 0)
                 return;
         local_free_tables(local);
-        local_durable_destroy(local);
+        local_disk_destroy(local);
         json_decref(local->expiries);
         watch_hub_destroy(local->watches);
         record_release(local->node != NULL ? &local->node->head : NULL);
@@ -153,7 +153,7 @@ void local_register_with_sidecar(struct local_state *local, const json_t *defini
                                                local->options.probes};
         const char *id = definition_service_id(definition);
         struct local_result refusal = {0};
-        struct local_receipt *receipt;
+        struct local_ack *receipt;
 
         touch_clock(local);
         if (definition_check_service(definition, &rules, &refusal) < 0 ||
@@ -161,19 +161,19 @@ void local_register_with_sidecar(struct local_state *local, const json_t *defini
                 fail(done, arg, refusal.status, "%s", refusal.text);
                 return;
         }
-        receipt = local_receipt_begin(local, done, arg);
+        receipt = local_ack_begin(local, done, arg);
         if (local_find_service(local, id) == NULL)
-                local_receipt_add(receipt, id, "");
+                local_ack_add(receipt, id, "");
         if (local_put_service(local, definition, false, replace_checks) < 0 ||
             (sidecar != NULL && local_put_service(local, sidecar, false, replace_checks) < 0)) {
-                local_receipt_refuse(receipt);
+                local_ack_refuse(receipt);
                 return;
         }
-        local_receipt_save(receipt);
+        local_ack_save(receipt);
         if (sidecar != NULL)
                 local_push_service(local, local_find_service(local, definition_service_id(sidecar)),
                                    NULL, NULL);
-        local_push_service(local, local_find_service(local, id), local_receipt_pushed, receipt);
+        local_push_service(local, local_find_service(local, id), local_ack_pushed, receipt);
 }
 
 void local_register_check(struct local_state *local, const json_t *definition, local_done_fn done,
@@ -184,7 +184,7 @@ void local_register_check(struct local_state *local, const json_t *definition, l
         const char *service_id = json_schema_string(definition, "ServiceID");
         const char *id = definition_check_id(definition);
         struct local_result refusal = {0};
-        struct local_receipt *receipt;
+        struct local_ack *receipt;
 
         touch_clock(local);
         if (definition_check_check(definition, &rules, &refusal) < 0) {
@@ -195,15 +195,15 @@ void local_register_check(struct local_state *local, const json_t *definition, l
                 fail(done, arg, 404, "ServiceID \"%.120s\" does not exist", service_id);
                 return;
         }
-        receipt = local_receipt_begin(local, done, arg);
+        receipt = local_ack_begin(local, done, arg);
         if (local_find_check(local, id) == NULL)
-                local_receipt_add(receipt, "", id);
+                local_ack_add(receipt, "", id);
         if (local_put_check(local, definition, false) < 0) {
-                local_receipt_refuse(receipt);
+                local_ack_refuse(receipt);
                 return;
         }
-        local_receipt_save(receipt);
-        local_push_check(local, local_find_check(local, id), local_receipt_pushed, receipt);
+        local_ack_save(receipt);
+        local_push_check(local, local_find_check(local, id), local_ack_pushed, receipt);
 }
 
 static void fail_unknown(local_done_fn done, void *arg, const char *kind, const char *id)
@@ -217,7 +217,7 @@ void local_deregister_service(struct local_state *local, const char *id, local_d
                               void *arg)
 {
         struct local_service_entry *entry = local_find_service(local, id);
-        struct local_receipt *receipt;
+        struct local_ack *receipt;
 
         touch_clock(local);
         if (id[0] == '\0') {
@@ -227,23 +227,23 @@ void local_deregister_service(struct local_state *local, const char *id, local_d
                          id);
                 succeed(done, arg);
         } else {
-                receipt = local_receipt_begin(local, done, arg);
+                receipt = local_ack_begin(local, done, arg);
                 local_forget_service(local, entry);
-                local_receipt_save(receipt);
-                local_push_removal(local, id, "", local_receipt_pushed, receipt);
+                local_ack_save(receipt);
+                local_push_removal(local, id, "", local_ack_pushed, receipt);
         }
 }
 
 static void remove_check(struct local_state *local, struct local_check_entry *entry,
                          local_done_fn done, void *arg)
 {
-        struct local_receipt *receipt = local_receipt_begin(local, done, arg);
+        struct local_ack *receipt = local_ack_begin(local, done, arg);
         struct check_record *record = entry->record;
 
         record_take(&record->head);
         local_forget_check(local, entry);
-        local_receipt_save(receipt);
-        local_push_removal(local, "", record->check.id, local_receipt_pushed, receipt);
+        local_ack_save(receipt);
+        local_push_removal(local, "", record->check.id, local_ack_pushed, receipt);
         record_release(&record->head);
 }
 
@@ -329,23 +329,23 @@ void local_note_state(struct local_state *local, struct local_check_entry *entry
                 return;
         }
         if (done != NULL) {
-                struct local_receipt *receipt = local_receipt_begin(local, done, arg);
+                struct local_ack *receipt = local_ack_begin(local, done, arg);
 
                 local_files_save_state(local, entry);
-                local_receipt_save(receipt);
-                done = local_receipt_pushed;
+                local_ack_save(receipt);
+                done = local_ack_pushed;
                 arg = receipt;
         } else {
                 local_files_save_state(local, entry);
         }
         if (!wait) {
-                deadlines_clear(&local->deadlines, &entry->push);
+                timer_heap_clear(&local->deadlines, &entry->push);
                 local_push_check(local, entry, done, arg);
                 return;
         }
         if (entry->push.slot == 0) {
-                deadlines_set(&local->deadlines, &entry->push,
-                              local->now_ms + local_output_delay_ms(local));
+                timer_heap_set(&local->deadlines, &entry->push,
+                               local->now_ms + local_output_delay_ms(local));
                 local_rearm_timer(local);
         }
         succeed(done, arg);
@@ -367,15 +367,15 @@ static void begin_maintenance(struct local_state *local, const char *check_id,
                               const char *service_id, const char *reason, const char *token,
                               local_done_fn done, void *arg)
 {
-        struct local_receipt *receipt = local_receipt_begin(local, done, arg);
+        struct local_ack *receipt = local_ack_begin(local, done, arg);
 
-        local_receipt_add(receipt, "", check_id);
+        local_ack_add(receipt, "", check_id);
         if (local_put_maintenance(local, check_id, service_id, reason, token) < 0) {
-                local_receipt_refuse(receipt);
+                local_ack_refuse(receipt);
                 return;
         }
-        local_receipt_save(receipt);
-        local_push_check(local, local_find_check(local, check_id), local_receipt_pushed, receipt);
+        local_ack_save(receipt);
+        local_push_check(local, local_find_check(local, check_id), local_ack_pushed, receipt);
 }
 
 static void change_maintenance(struct local_state *local, const char *check_id,

@@ -19,7 +19,7 @@
 #include "raft/files/files.h"
 
 struct local_state;
-struct names;
+struct hosts;
 struct probes;
 struct watch_hub;
 
@@ -36,7 +36,7 @@ enum local_token {
 struct local_options {
         uv_loop_t *loop;
         struct log_proposer *proposer; // borrowed for the state's life, like all below
-        struct names *names;
+        struct hosts *hosts;
         struct probes *probes; // NULL: the control thread runs all checks
         const struct log *log;
         const char *node_id;
@@ -135,11 +135,11 @@ const struct local_check *local_check(const struct local_state *local, const cha
 void local_counts(const struct local_state *local, size_t *services, size_t *checks, size_t *ttls);
 
 /* Counted since the start. */
-struct local_figures {
+struct local_metrics {
         uint64_t sync_failures; /* changes that the catalog did not take */
         uint64_t check_changes; /* of a check's status */
 };
-void local_figures(const struct local_state *local, struct local_figures *out);
+void local_metrics(const struct local_state *local, struct local_metrics *out);
 
 /** Set the number of nodes in the cluster; anti-entropy is less frequent in a larger one. */
 void local_set_cluster_size(struct local_state *local, size_t node_count);

@@ -8,7 +8,7 @@
 
 // Two things have to happen before a client is told that its change was made: the catalog has it,
 // or has not answered for a while, and the disk has it.
-struct local_receipt {
+struct local_ack {
         struct local_state *local;
         struct local_result result;
         local_done_fn done;
@@ -20,16 +20,16 @@ struct local_receipt {
         struct deadline patience; // with the disk
 };
 
-struct local_receipt *local_receipt_begin(struct local_state *local, local_done_fn done, void *arg)
+struct local_ack *local_ack_begin(struct local_state *local, local_done_fn done, void *arg)
 {
-        struct local_receipt *receipt = memory_get(sizeof(*receipt));
+        struct local_ack *receipt = memory_get(sizeof(*receipt));
 
-        *receipt = (struct local_receipt){.local = local,
-                                          .result = {.status = 200},
-                                          .done = done,
-                                          .arg = arg,
-                                          .from = local_durable_added(local),
-                                          .waiting_for = 2};
+        *receipt = (struct local_ack){.local = local,
+                                      .result = {.status = 200},
+                                      .done = done,
+                                      .arg = arg,
+                                      .from = local_disk_added(local),
+                                      .waiting_for = 2};
         receipt->patience = (struct deadline){.kind = LOCAL_DEADLINE_DISK, .owner = receipt};
         local->reference_count++;
         return receipt;
@@ -42,14 +42,13 @@ static char *copy(const char *id)
         return size > 1 ? memcpy(memory_get(size), id, size) : NULL;
 }
 
-void local_receipt_add(struct local_receipt *receipt, const char *new_service_id,
-                       const char *new_check_id)
+void local_ack_add(struct local_ack *receipt, const char *new_service_id, const char *new_check_id)
 {
         receipt->service_id = copy(new_service_id);
         receipt->check_id = copy(new_check_id);
 }
 
-static void answer(struct local_receipt *receipt)
+static void answer(struct local_ack *receipt)
 {
         local_done_fn done = receipt->done;
 
@@ -58,9 +57,9 @@ static void answer(struct local_receipt *receipt)
                 done(receipt->arg, &receipt->result);
 }
 
-void local_receipt_lose_patience(void *arg)
+void local_ack_lose_patience(void *arg)
 {
-        struct local_receipt *receipt = arg;
+        struct local_ack *receipt = arg;
 
         receipt->result.status = 500;
         snprintf(
@@ -71,19 +70,19 @@ void local_receipt_lose_patience(void *arg)
         answer(receipt);
 }
 
-static void finish(struct local_receipt *receipt)
+static void finish(struct local_ack *receipt)
 {
         if (--receipt->waiting_for > 0)
                 return;
         answer(receipt);
-        deadlines_clear(&receipt->local->deadlines, &receipt->patience);
+        timer_heap_clear(&receipt->local->deadlines, &receipt->patience);
         local_release(receipt->local);
         free(receipt->service_id);
         free(receipt->check_id);
         free(receipt);
 }
 
-void local_receipt_refuse(struct local_receipt *take_receipt)
+void local_ack_refuse(struct local_ack *take_receipt)
 {
         take_receipt->result = (struct local_result){.status = 500, .text = "out of memory"};
         take_receipt->waiting_for = 1;
@@ -92,7 +91,7 @@ void local_receipt_refuse(struct local_receipt *take_receipt)
 
 // A client that is told of a failure must not find the service registered; unless it was registered
 // again meanwhile.
-static void take_back(const struct local_receipt *receipt)
+static void take_back(const struct local_ack *receipt)
 {
         struct local_state *local = receipt->local;
         const char *service_id = receipt->service_id != NULL ? receipt->service_id : "";
@@ -114,7 +113,7 @@ static void take_back(const struct local_receipt *receipt)
 
 static void on_saved(void *arg, int error)
 {
-        struct local_receipt *receipt = arg;
+        struct local_ack *receipt = arg;
 
         if (error < 0) {
                 receipt->result.status = 500;
@@ -126,21 +125,22 @@ static void on_saved(void *arg, int error)
         finish(receipt);
 }
 
-void local_receipt_save(struct local_receipt *receipt)
+void local_ack_save(struct local_ack *receipt)
 {
         struct local_state *local = receipt->local;
 
-        receipt->to = local_durable_added(local);
+        receipt->to = local_disk_added(local);
         if (receipt->to != receipt->from) {
-                deadlines_set(&local->deadlines, &receipt->patience, local->now_ms + LOCAL_DISK_MS);
+                timer_heap_set(&local->deadlines, &receipt->patience,
+                               local->now_ms + LOCAL_DISK_MS);
                 local_rearm_timer(local);
         }
-        local_durable_wait(local, receipt->from, on_saved, receipt);
+        local_disk_wait(local, receipt->from, on_saved, receipt);
 }
 
-void local_receipt_pushed(void *arg, const struct local_result *result)
+void local_ack_pushed(void *arg, const struct local_result *result)
 {
-        struct local_receipt *receipt = arg;
+        struct local_ack *receipt = arg;
 
         if (receipt->result.status == 200)
                 receipt->result = *result;

@@ -23,7 +23,7 @@ static const char *service_of(const struct local_check_entry *entry)
 
 static void arm(struct local_state *local, struct local_check_entry *entry, uint64_t after_ms)
 {
-        deadlines_set(&local->deadlines, &entry->alias, local->now_ms + after_ms);
+        timer_heap_set(&local->deadlines, &entry->alias, local->now_ms + after_ms);
         local_rearm_timer(local);
 }
 
@@ -38,7 +38,7 @@ void local_stop_alias(struct local_state *local, struct local_check_entry *entry
 {
         struct local_check_entry **link = &local->aliases;
 
-        deadlines_clear(&local->deadlines, &entry->alias);
+        timer_heap_clear(&local->deadlines, &entry->alias);
         while (*link != NULL && *link != entry)
                 link = &(*link)->next_alias;
         if (*link != NULL)

@@ -84,7 +84,7 @@ static int fill_check(struct local_state *local, const char *id, const json_t *d
         entry->reap_after_ms =
             json_schema_int(definition, "DeregisterCriticalServiceAfter") / 1000000;
         entry->marked = true;
-        deadlines_clear(&local->deadlines, &entry->push);
+        timer_heap_clear(&local->deadlines, &entry->push);
         set_record(local, entry, record);
         edges_note_definition(local, entry, is_new);
         local_arm_ttl(local, entry);
@@ -97,7 +97,7 @@ static int fill_check(struct local_state *local, const char *id, const json_t *d
                 local_files_remove_check_definition(local, id);
         else
                 local_files_save_check(local, entry);
-        entry->saved = local_durable_added(local);
+        entry->saved = local_disk_added(local);
         return 0;
 }
 
@@ -294,7 +294,7 @@ static int fill_service(struct local_state *local, const json_t *definition, boo
                 local_files_remove_service(local, id);
         else
                 local_files_save_service(local, entry);
-        entry->saved = local_durable_added(local);
+        entry->saved = local_disk_added(local);
         watch_notify(local->watches, LOCAL_WATCH_SERVICE, id, strlen(id));
         local_report_proxy(local, entry);
         local_touch_aliases(local, id);

@@ -32,7 +32,7 @@ int local_checks_open(struct local_state *local)
 {
         const struct check_engine_options options = {
             .loop = local->options.loop,
-            .names = local->options.names,
+            .hosts = local->options.hosts,
             .log = local->options.log,
             .on_result = on_result,
             .arg = local,

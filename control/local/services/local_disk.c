@@ -30,7 +30,7 @@ struct waiter {
         void *arg;
 };
 
-struct local_durable {
+struct local_disk {
         uv_work_t work;
         struct local_state *local;
         struct batch waiting, running;
@@ -40,7 +40,7 @@ struct local_durable {
         struct waiter *waiters, **last_waiter;
 };
 
-int local_durable_create(struct local_state *local)
+int local_disk_create(struct local_state *local)
 {
         local->durable = calloc(1, sizeof(*local->durable));
         if (local->durable == NULL)
@@ -60,9 +60,9 @@ static void clear(struct batch *batch)
         batch->count = 0;
 }
 
-void local_durable_destroy(struct local_state *local)
+void local_disk_destroy(struct local_state *local)
 {
-        struct local_durable *durable = local->durable;
+        struct local_disk *durable = local->durable;
 
         if (durable == NULL)
                 return;
@@ -116,7 +116,7 @@ static bool is_same_folder(const char *a, const char *b)
 
 static void make_batch(uv_work_t *work)
 {
-        struct local_durable *durable = work->data;
+        struct local_disk *durable = work->data;
         const struct raft_files *files = durable->local->options.files;
         struct change *changes = durable->running.changes;
         bool is_changed = false;
@@ -138,9 +138,9 @@ static void make_batch(uv_work_t *work)
         }
 }
 
-static void begin(struct local_durable *durable);
+static void begin(struct local_disk *durable);
 
-void local_durable_report(const struct local_state *local, const char *path, int error)
+void local_disk_report(const struct local_state *local, const char *path, int error)
 {
         if (!local->durable->failed)
                 log_error(local->options.log, "agent",
@@ -149,7 +149,7 @@ void local_durable_report(const struct local_state *local, const char *path, int
         local->durable->failed = true;
 }
 
-static void report(struct local_durable *durable)
+static void report(struct local_disk *durable)
 {
         const struct local_state *local = durable->local;
         bool is_written = false;
@@ -160,7 +160,7 @@ static void report(struct local_durable *durable)
                 is_written = is_written || change->kind != LOCAL_FILE_REMOVE;
                 if (change->result == 0)
                         continue;
-                local_durable_report(local, change->path, change->result);
+                local_disk_report(local, change->path, change->result);
                 return;
         }
         // A full disk lets files be removed.
@@ -170,7 +170,7 @@ static void report(struct local_durable *durable)
         durable->failed = false;
 }
 
-static void note_errors(struct local_durable *durable)
+static void note_errors(struct local_disk *durable)
 {
         for (size_t i = 0; i < durable->running.count; i++) {
                 int result = durable->running.changes[i].result;
@@ -184,7 +184,7 @@ static void note_errors(struct local_durable *durable)
 }
 
 // Waiters stand in the order of what they wait for.
-static void answer_waiters(struct local_durable *durable)
+static void answer_waiters(struct local_disk *durable)
 {
         while (durable->waiters != NULL && durable->waiters->to <= durable->ended) {
                 struct waiter *waiter = durable->waiters;
@@ -199,7 +199,7 @@ static void answer_waiters(struct local_durable *durable)
 
 static void on_made(uv_work_t *work, int status)
 {
-        struct local_durable *durable = work->data;
+        struct local_disk *durable = work->data;
         struct local_state *local = durable->local;
 
         (void)status;
@@ -213,7 +213,7 @@ static void on_made(uv_work_t *work, int status)
         local_release(local);
 }
 
-static void begin(struct local_durable *durable)
+static void begin(struct local_disk *durable)
 {
         struct batch waiting = durable->waiting;
 
@@ -225,10 +225,10 @@ static void begin(struct local_durable *durable)
         uv_queue_work(durable->local->options.loop, &durable->work, make_batch, on_made);
 }
 
-void local_durable_add(const struct local_state *local, enum local_file_change kind,
-                       char *take_path, char *take_text)
+void local_disk_add(const struct local_state *local, enum local_file_change kind, char *take_path,
+                    char *take_text)
 {
-        struct local_durable *durable = local->durable;
+        struct local_disk *durable = local->durable;
         struct batch *batch = &durable->waiting;
 
         ARRAY_RESERVE(batch->changes, batch->count, batch->capacity);
@@ -239,20 +239,19 @@ void local_durable_add(const struct local_state *local, enum local_file_change k
                 begin(durable);
 }
 
-bool local_durable_is_busy(const struct local_state *local)
+bool local_disk_is_busy(const struct local_state *local)
 {
         return local->durable->is_running;
 }
 
-uint64_t local_durable_added(const struct local_state *local)
+uint64_t local_disk_added(const struct local_state *local)
 {
         return local->durable->added;
 }
 
-void local_durable_wait(const struct local_state *local, uint64_t from, local_saved_fn done,
-                        void *arg)
+void local_disk_wait(const struct local_state *local, uint64_t from, local_saved_fn done, void *arg)
 {
-        struct local_durable *durable = local->durable;
+        struct local_disk *durable = local->durable;
         struct waiter *waiter;
 
         if (durable->added == from) {

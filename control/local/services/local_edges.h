@@ -74,14 +74,14 @@ void local_confirm_edge(struct local_state *local, struct local_check_entry *ent
  */
 void local_report_load(struct local_state *local, struct local_check_entry *entry, uint8_t load);
 
-struct local_edge_figures {
+struct local_edge_metrics {
         uint64_t applied, batches, panics; // since the start
         size_t backlog;                    // edges not yet sent to the catalog
         size_t held, panicking_services;   // by dataplane.panic_share
 };
 
 /** The figures for metrics. */
-void local_edge_figures(const struct local_state *local, struct local_edge_figures *out);
+void local_edge_metrics(const struct local_state *local, struct local_edge_metrics *out);
 
 /** The times from an edge's stamp until this agent's DNS had it; borrowed for the state's life. */
 const struct histogram *local_edge_to_answer(const struct local_state *local);

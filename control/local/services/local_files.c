@@ -108,12 +108,11 @@ static void save(const struct local_state *local, enum local_file_change how, ch
         char *text = take_content != NULL ? json_dumps(take_content, JSON_COMPACT) : NULL;
 
         if (take_path == NULL || text == NULL) {
-                local_durable_report(local, take_path != NULL ? take_path : local->data_dir,
-                                     -ENOMEM);
+                local_disk_report(local, take_path != NULL ? take_path : local->data_dir, -ENOMEM);
                 free(take_path);
                 free(text);
         } else {
-                local_durable_add(local, how, take_path, text);
+                local_disk_add(local, how, take_path, text);
         }
         json_decref(take_content);
 }
@@ -185,7 +184,7 @@ static void remove_file(const struct local_state *local, const char *folder, con
         char *path = is_kept(local) ? path_of(local, folder, id) : NULL;
 
         if (path != NULL)
-                local_durable_add(local, LOCAL_FILE_REMOVE, path, NULL);
+                local_disk_add(local, LOCAL_FILE_REMOVE, path, NULL);
 }
 
 void local_files_remove_service(const struct local_state *local, const char *id)
@@ -272,7 +271,7 @@ static int load_file(struct local_state *local, const struct kept_kind *kind, co
         int ret = read_file(path, &content);
 
         if (ret < 0)
-                return access_explain(path, ret, error, error_size);
+                return file_access_explain(path, ret, error, error_size);
         if (content != NULL &&
             json_schema_apply(kind->schema, JSON_SCHEMA_IGNORE_UNKNOWN,
                               json_object_get(content, kind->member), &definition, problem) == 0) {
@@ -297,7 +296,7 @@ static int load_folder(struct local_state *local, const struct kept_kind *kind, 
                 return -ENOMEM;
         dir = opendir(path);
         if (dir == NULL)
-                ret = access_explain(path, -errno, error, error_size);
+                ret = file_access_explain(path, -errno, error, error_size);
         while (ret == 0 && (entry = readdir(dir)) != NULL) {
                 char *file;
 

@@ -33,7 +33,7 @@ struct local_service_entry {
         json_t *definition;
         bool from_config;
         bool marked;         // contained in the configuration being applied
-        uint64_t saved;      // the change of files that saved it, by local_durable_added()
+        uint64_t saved;      // the change of files that saved it, by local_disk_added()
         uint32_t generation; // of the last change
         uint32_t pushed;     // the generation in the catalog
         struct local_check_entry *checks;
@@ -118,7 +118,7 @@ struct local_state {
         struct watch_hub *watches;
         local_proxy_fn report_proxy; // may be NULL
         void *report_proxy_arg;
-        struct deadlines deadlines;
+        struct timer_heap deadlines;
         bool is_held;   // by local_hold_deadlines()
         bool is_behind; // the last burst left deadlines that were due
         struct local_edges edges;
@@ -129,10 +129,10 @@ struct local_state {
         uv_timer_t sync_timer;  // for anti-entropy
         uint64_t retry_ms;      // the next wait
         uint64_t random;
-        struct local_figures figures;
+        struct local_metrics figures;
         struct log_limit failures_told;
         size_t cluster_size;
-        struct local_durable *durable;
+        struct local_disk *durable;
         json_t *expiries;       // when TTLs expire; only while loading
         size_t reference_count; // one for each timer and each running proposal
         bool closing;
@@ -141,7 +141,7 @@ struct local_state {
 // local.c
 void local_release(struct local_state *local);
 
-// local_report.c: tell the operator that the catalog did not take a change, or that a check has
+// local_log.c: tell the operator that the catalog did not take a change, or that a check has
 // another status now. @how  "is", or "missed TTL, is".
 void local_report_failure(struct local_state *local, const char *what, const char *error);
 void local_report_change(struct local_state *local, struct local_check_entry *entry,
@@ -218,7 +218,7 @@ void local_push_all(struct local_state *local);
 // Ends a client's wait after LOCAL_ANSWER_MS; @push  owns the deadline.
 void local_push_answer(void *push);
 
-// local_sync.c: anti-entropy.
+// local_anti_entropy.c: anti-entropy.
 // The factor of that random time in a cluster of this size.
 unsigned local_sync_scale(size_t node_count);
 // Schedules anti-entropy after a short wait, which doubles each time.
@@ -228,7 +228,7 @@ uint64_t local_retry_delay_ms(struct local_state *local);
 // The delay of a change that concerns only the output.
 uint64_t local_output_delay_ms(struct local_state *local);
 
-// local_durable.c: changes files in another thread, in order.
+// local_disk.c: changes files in another thread, in order.
 enum local_file_change {
         LOCAL_FILE_PUT,    // write it durably, whole or not at all
         LOCAL_FILE_HASTY,  // write it whole or not at all; a power cut may cost it
@@ -237,36 +237,35 @@ enum local_file_change {
 // @error  0 or a negative errno.
 typedef void (*local_saved_fn)(void *arg, int error);
 
-int local_durable_create(struct local_state *local);
-void local_durable_destroy(struct local_state *local);
+int local_disk_create(struct local_state *local);
+void local_disk_destroy(struct local_state *local);
 // @take_path, @take_text  from malloc; the text only of LOCAL_FILE_PUT.
-void local_durable_add(const struct local_state *local, enum local_file_change kind,
-                       char *take_path, char *take_text);
+void local_disk_add(const struct local_state *local, enum local_file_change kind, char *take_path,
+                    char *take_text);
 // Whether changes have not been made yet.
-bool local_durable_is_busy(const struct local_state *local);
+bool local_disk_is_busy(const struct local_state *local);
 // How many changes have been added so far.
-uint64_t local_durable_added(const struct local_state *local);
+uint64_t local_disk_added(const struct local_state *local);
 // Calls done() once all changes added since there were @from are durable, or with the first error;
 // at once when there are none.
-void local_durable_wait(const struct local_state *local, uint64_t from, local_saved_fn done,
-                        void *arg);
+void local_disk_wait(const struct local_state *local, uint64_t from, local_saved_fn done,
+                     void *arg);
 // Logs that a file cannot be saved: once, until it works again, as with a full disk all fail.
-void local_durable_report(const struct local_state *local, const char *path, int error);
+void local_disk_report(const struct local_state *local, const char *path, int error);
 
-// local_receipt.c: answers a change once the catalog and the disk have it.
-struct local_receipt;
+// local_ack.c: answers a change once the catalog and the disk have it.
+struct local_ack;
 // Call it before the change. @done  may be NULL.
-struct local_receipt *local_receipt_begin(struct local_state *local, local_done_fn done, void *arg);
+struct local_ack *local_ack_begin(struct local_state *local, local_done_fn done, void *arg);
 // Names a new service and check, removed again when they cannot be saved. "" for none.
-void local_receipt_add(struct local_receipt *receipt, const char *new_service_id,
-                       const char *new_check_id);
-// Call it after the change and before the push, whose local_done_fn is local_receipt_pushed().
-void local_receipt_save(struct local_receipt *receipt);
-void local_receipt_pushed(void *receipt, const struct local_result *result);
+void local_ack_add(struct local_ack *receipt, const char *new_service_id, const char *new_check_id);
+// Call it after the change and before the push, whose local_done_fn is local_ack_pushed().
+void local_ack_save(struct local_ack *receipt);
+void local_ack_pushed(void *receipt, const struct local_result *result);
 // Ends the client's wait after LOCAL_DISK_MS; @receipt  owns the deadline.
-void local_receipt_lose_patience(void *receipt);
+void local_ack_lose_patience(void *receipt);
 // The change was not made for want of memory: answers that, in place of the two above.
-void local_receipt_refuse(struct local_receipt *take_receipt);
+void local_ack_refuse(struct local_ack *take_receipt);
 
 // local_time.c: TTLs, and the removal of critical services.
 void local_arm_ttl(struct local_state *local, struct local_check_entry *entry);

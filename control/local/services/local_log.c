@@ -47,7 +47,7 @@ bool local_count_change(struct local_state *local, struct local_check_entry *ent
 
 static void await_settling(struct local_state *local, struct local_check_entry *entry)
 {
-        deadlines_set(&local->deadlines, &entry->settle, entry->changes_until_ms);
+        timer_heap_set(&local->deadlines, &entry->settle, entry->changes_until_ms);
         local_rearm_timer(local);
 }
 
@@ -85,7 +85,7 @@ void local_report_settled(struct local_state *local, struct local_check_entry *e
                           check->id, entry->changes, shorten(check->output, told));
 }
 
-void local_figures(const struct local_state *local, struct local_figures *out)
+void local_metrics(const struct local_state *local, struct local_metrics *out)
 {
         *out = local->figures;
 }

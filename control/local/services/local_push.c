@@ -73,7 +73,7 @@ void local_push_answer(void *push)
 static void finish(struct push *push)
 {
         answer(push);
-        deadlines_clear(&push->local->deadlines, &push->patience);
+        timer_heap_clear(&push->local->deadlines, &push->patience);
         if (push->is_of_walk) {
                 push->local->walk.in_flight--;
                 walk_on(push->local);
@@ -135,7 +135,7 @@ static struct push *make_push(struct local_state *local, const char *service_id,
         if (push->service_id == NULL || push->check_id == NULL)
                 goto free_push;
         if (done != NULL)
-                deadlines_set(&local->deadlines, &push->patience, local->now_ms + LOCAL_ANSWER_MS);
+                timer_heap_set(&local->deadlines, &push->patience, local->now_ms + LOCAL_ANSWER_MS);
         local_rearm_timer(local);
         push->is_of_walk = local->walk.is_stepping;
         local->walk.in_flight += push->is_of_walk;

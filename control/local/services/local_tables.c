@@ -173,10 +173,10 @@ void local_drop_check_entry(struct local_state *local, struct local_check_entry 
         edges_note_removal(local, entry);
         unlink_check(local, entry);
         take_out(local, (void **)local->checks, &local->check_count, entry);
-        deadlines_clear(&local->deadlines, &entry->ttl);
-        deadlines_clear(&local->deadlines, &entry->reap);
-        deadlines_clear(&local->deadlines, &entry->settle);
-        deadlines_clear(&local->deadlines, &entry->push);
+        timer_heap_clear(&local->deadlines, &entry->ttl);
+        timer_heap_clear(&local->deadlines, &entry->reap);
+        timer_heap_clear(&local->deadlines, &entry->settle);
+        timer_heap_clear(&local->deadlines, &entry->push);
         record_release(entry->record != NULL ? &entry->record->head : NULL);
         json_decref(entry->definition);
         free(entry);
@@ -195,7 +195,7 @@ void local_free_tables(struct local_state *local)
         free(local->checks);
         free(local->services);
         free(local->removals);
-        deadlines_fini(&local->deadlines);
+        timer_heap_fini(&local->deadlines);
 }
 
 const struct catalog_service *local_next_service(const struct local_state *local, size_t *cursor)

@@ -6,7 +6,7 @@
 
 static void arm(struct local_state *local, struct deadline *deadline, uint64_t at_ms)
 {
-        deadlines_set(&local->deadlines, deadline, at_ms);
+        timer_heap_set(&local->deadlines, deadline, at_ms);
         local_rearm_timer(local);
 }
 
@@ -15,7 +15,7 @@ void local_arm_ttl(struct local_state *local, struct local_check_entry *entry)
         int64_t ttl_ms = entry->view.ttl_ns / 1000000;
 
         if (entry->view.ttl_ns <= 0 || (entry->edge != NULL && entry->edge->is_delegated))
-                deadlines_clear(&local->deadlines, &entry->ttl);
+                timer_heap_clear(&local->deadlines, &entry->ttl);
         else
                 arm(local, &entry->ttl, local->now_ms + (uint64_t)(ttl_ms > 0 ? ttl_ms : 1));
 }
@@ -26,7 +26,7 @@ void local_arm_reap(struct local_state *local, struct local_check_entry *entry)
         int64_t after_ms = entry->reap_after_ms;
 
         if (after_ms <= 0 || !is_critical || entry->record->check.service_id[0] == '\0') {
-                deadlines_clear(&local->deadlines, &entry->reap);
+                timer_heap_clear(&local->deadlines, &entry->reap);
                 return;
         }
         // The time counts from when the check became critical.
@@ -111,7 +111,7 @@ static void run_one(struct local_state *local, const struct deadline *due)
                 local_push_answer(due->owner);
                 break;
         case LOCAL_DEADLINE_DISK:
-                local_receipt_lose_patience(due->owner);
+                local_ack_lose_patience(due->owner);
                 break;
         }
 }
@@ -122,16 +122,16 @@ void local_run_deadlines(struct local_state *local, uint64_t now_ms)
 
         local->now_ms = now_ms;
         for (unsigned i = 0; i < LOCAL_DEADLINE_BURST; i++) {
-                struct deadline *due = deadlines_first(&local->deadlines);
+                struct deadline *due = timer_heap_first(&local->deadlines);
 
                 if (due == NULL || due->at_ms > now_ms) {
                         local->is_behind = false;
                         return;
                 }
-                deadlines_clear(&local->deadlines, due);
+                timer_heap_clear(&local->deadlines, due);
                 run_one(local, due);
         }
-        next = deadlines_first(&local->deadlines);
+        next = timer_heap_first(&local->deadlines);
         local->is_behind = next != NULL && next->at_ms <= now_ms;
 }
 
@@ -146,7 +146,7 @@ static void on_timer(uv_timer_t *timer)
 
 void local_rearm_timer(struct local_state *local)
 {
-        const struct deadline *first = deadlines_first(&local->deadlines);
+        const struct deadline *first = timer_heap_first(&local->deadlines);
         uint64_t now_ms = uv_now(local->options.loop);
 
         if (local->closing || first == NULL)

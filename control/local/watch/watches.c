@@ -23,7 +23,7 @@ struct watched {
         struct watch_plan *plan;
         struct watch_handler handler;
         uv_timer_t rest;
-        struct ask *ask; // a query, or the request to an HTTP handler
+        struct http_call *ask; // a query, or the request to an HTTP handler
         struct process *process;
         struct watch_news news; // the input of the running handler
         char output[OUTPUT_MAX + 1];
@@ -200,7 +200,7 @@ static int run_program(struct watched *watched, char *error, size_t error_size)
         return ret;
 }
 
-static void on_told(void *arg, const struct ask_answer *answer)
+static void on_told(void *arg, const struct http_call_response *answer)
 {
         struct watched *watched = arg;
         const struct log *log = watched->watches->options.log;
@@ -226,17 +226,17 @@ static int tell(struct watched *watched)
 {
         const struct watch_handler *handler = &watched->handler;
         json_t *headers = json_array();
-        const struct ask_spec spec = {.path = handler->url,
-                                      .method = handler->method,
-                                      .headers = headers,
-                                      .body = watched->news.text,
-                                      .body_len = watched->news.length + 1,
-                                      .timeout_ms = handler->timeout_ms,
-                                      .body_max = OUTPUT_MAX,
-                                      .keep_tail = true,
-                                      .tls_skip_verify = handler->tls_skip_verify,
-                                      .done = on_told,
-                                      .arg = watched};
+        const struct http_call_spec spec = {.path = handler->url,
+                                            .method = handler->method,
+                                            .headers = headers,
+                                            .body = watched->news.text,
+                                            .body_len = watched->news.length + 1,
+                                            .timeout_ms = handler->timeout_ms,
+                                            .body_max = OUTPUT_MAX,
+                                            .keep_tail = true,
+                                            .tls_skip_verify = handler->tls_skip_verify,
+                                            .done = on_told,
+                                            .arg = watched};
         int ret = -ENOMEM;
 
         if (headers != NULL &&
@@ -245,7 +245,7 @@ static int tell(struct watched *watched)
                                                         (unsigned long long)watched->news.index)) ==
                 0 &&
             json_array_extend(headers, handler->headers) == 0)
-                ret = ask_begin(watched->watches->options.asker, &spec, &watched->ask);
+                ret = http_call_begin(watched->watches->options.http_client, &spec, &watched->ask);
         json_decref(headers);
         return ret;
 }
@@ -267,7 +267,7 @@ static void run_handler(struct watched *watched)
         go_on(watched);
 }
 
-static void on_answer(void *arg, const struct ask_answer *answer)
+static void on_answer(void *arg, const struct http_call_response *answer)
 {
         struct watched *watched = arg;
         char why[512];
@@ -300,17 +300,17 @@ static void query(struct watched *watched)
 {
         const struct watches_options *options = &watched->watches->options;
         char *path = watch_plan_path(watched->plan);
-        const struct ask_spec spec = {.own = options->own,
-                                      .path = path,
-                                      .method = "GET",
-                                      .token = watch_plan_token(watched->plan),
-                                      .timeout_ms = QUERY_TIMEOUT_MS,
-                                      .body_max = ANSWER_MAX,
-                                      .done = on_answer,
-                                      .arg = watched};
+        const struct http_call_spec spec = {.own = options->own,
+                                            .path = path,
+                                            .method = "GET",
+                                            .token = watch_plan_token(watched->plan),
+                                            .timeout_ms = QUERY_TIMEOUT_MS,
+                                            .body_max = ANSWER_MAX,
+                                            .done = on_answer,
+                                            .arg = watched};
 
-        if (path == NULL || ask_begin(options->asker, &spec, &watched->ask) < 0)
-                rest(watched, late_curl_error());
+        if (path == NULL || http_call_begin(options->http_client, &spec, &watched->ask) < 0)
+                rest(watched, dlopen_curl_error());
         free(path);
 }
 
@@ -335,7 +335,7 @@ static void stop(struct watched *watched)
         uv_timer_stop(&watched->rest);
         if (handling)
                 return;
-        ask_cancel(watched->ask);
+        http_call_cancel(watched->ask);
         watched->ask = NULL;
         close_watched(watched);
 }
@@ -411,7 +411,7 @@ void watches_destroy(struct watches *take_watches)
 
                 if (watched->process != NULL)
                         process_abandon(watched->process);
-                ask_cancel(watched->ask);
+                http_call_cancel(watched->ask);
                 uv_timer_stop(&watched->rest);
                 close_watched(watched);
         }

@@ -20,8 +20,8 @@ struct watches;
 struct watches_options {
         uv_loop_t *loop; /* borrowed for their life, like all here */
         const struct log *log;
-        struct asker *asker;
-        const struct ask_target *own; /* NULL: the agent has no HTTP API */
+        struct http_client *http_client;
+        const struct http_target *own; /* NULL: the agent has no HTTP API */
 };
 
 /** Begin without watches. returns  0 or -ENOMEM. */

@@ -14,11 +14,11 @@
 
 static void add_follower(struct metric_list *list, const struct agent *agent)
 {
-        struct follower_state state;
+        struct feed_client_state state;
         struct relay_stats calls;
 
-        remote_copy_state(agent, &state);
-        remote_call_stats(agent, &calls);
+        rpc_client_copy_state(agent, &state);
+        rpc_client_call_stats(agent, &calls);
         // Without a copy yet there is no age to tell.
         if (state.age_ms != UINT64_MAX)
                 metric_add(list, METRIC_GAUGE, "lictor.follower.age_milliseconds",
@@ -40,7 +40,7 @@ struct figure {
         uint64_t value;
 };
 
-static void add_figures(struct metric_list *list, const struct figure figures[], size_t count,
+static void add_metrics(struct metric_list *list, const struct figure figures[], size_t count,
                         const char *network)
 {
         for (size_t i = 0; i < count; i++) {
@@ -68,7 +68,7 @@ static void add_member_events(struct metric_list *list, const struct serf_event_
              events->flaps},
         };
 
-        add_figures(list, figures, ARRAY_LEN(figures), network);
+        add_metrics(list, figures, ARRAY_LEN(figures), network);
 }
 
 static void add_pool(struct metric_list *list, const struct members *members, enum member_pool pool,
@@ -124,7 +124,7 @@ static void add_pool(struct metric_list *list, const struct members *members, en
              serf_now.query_queue},
         };
 
-        add_figures(list, figures, ARRAY_LEN(figures), network);
+        add_metrics(list, figures, ARRAY_LEN(figures), network);
 }
 
 static void add_consul_calls(struct metric_list *list, const struct agent *agent)
@@ -145,7 +145,7 @@ static void add_consul_calls(struct metric_list *list, const struct agent *agent
             {METRIC_GAUGE, "lictor.rpc.waiting", "Calls not answered yet.", calls.calls_open},
         };
 
-        add_figures(list, figures, ARRAY_LEN(figures), NULL);
+        add_metrics(list, figures, ARRAY_LEN(figures), NULL);
 }
 
 static void add_subscriptions(struct metric_list *list, const struct agent *agent)
@@ -172,7 +172,7 @@ static void add_subscriptions(struct metric_list *list, const struct agent *agen
              stats.subscriptions.aborted},
         };
 
-        add_figures(list, figures, ARRAY_LEN(figures), NULL);
+        add_metrics(list, figures, ARRAY_LEN(figures), NULL);
         metric_label(metric_add(list, METRIC_GAUGE, "consul.grpc.server.connections",
                                 "Connections with gRPC open.", stats.grpc.connections_open),
                      "server_type", "internal");
@@ -181,10 +181,10 @@ static void add_subscriptions(struct metric_list *list, const struct agent *agen
 static void add_server_port(struct metric_list *list, const struct agent *agent)
 {
         struct demux_counters port;
-        struct remote_serve_stats served;
+        struct api_relay_server_stats served;
 
         demux_counters(server_demux(agent->server), &port);
-        remote_serve_stats(agent->serving, &served);
+        api_relay_server_stats(agent->serving, &served);
         const struct figure figures[] = {
             {METRIC_COUNTER, "lictor.server_port.accepted", "Connections to the server port.",
              port.accepted},
@@ -207,7 +207,7 @@ static void add_server_port(struct metric_list *list, const struct agent *agent)
              served.feed.dropped},
         };
 
-        add_figures(list, figures, ARRAY_LEN(figures), NULL);
+        add_metrics(list, figures, ARRAY_LEN(figures), NULL);
 }
 
 static void add_datacenters(struct metric_list *list, const struct agent *agent)
@@ -240,7 +240,7 @@ void metrics_add_cluster(struct metric_list *list, const struct agent *agent)
                 add_pool(list, agent->members, MEMBER_WAN, "wan");
         }
         add_datacenters(list, agent);
-        if (agent->follower != NULL || agent->front != NULL)
+        if (agent->feed_client != NULL || agent->follow != NULL)
                 add_follower(list, agent);
         if (agent->server != NULL && agent->serving != NULL)
                 add_server_port(list, agent);

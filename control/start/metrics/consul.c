@@ -194,7 +194,7 @@ static void add_expiry(struct metric_list *list, const char *name, const char *h
 static void add_leader(struct metric_list *list, const struct agent *agent)
 {
         const struct summary *reconcile = server_reconcile_times(agent->server);
-        json_t *authority = server_leads(agent->server) ? authority_load(agent->store) : NULL;
+        json_t *authority = server_leads(agent->server) ? agent_ca_load(agent->store) : NULL;
 
         if (reconcile != NULL)
                 metric_add_summary(list, "consul.leader.reconcile",
@@ -239,7 +239,7 @@ int metrics_dns_work(const struct agent *agent, struct dns_work *out)
 
 static void add_dns(struct metric_list *list, const struct agent *agent)
 {
-        const struct telemetry_figures *sampled = telemetry_figures(agent);
+        const struct telemetry_metrics *sampled = telemetry_metrics(agent);
         struct dns_tcp_stats tcp = {0};
         struct metric *metric;
         struct dns_work work;
@@ -380,7 +380,7 @@ void metrics_add_consul(struct metric_list *list, const struct agent *agent)
                 add_replication(list, server_raft_node(agent->server));
                 metric_add_summary(list, "consul.raft.leader.lastContact",
                                    "Milliseconds by which a follower's answer is overdue.",
-                                   &telemetry_figures(agent)->follower_contact);
+                                   &telemetry_metrics(agent)->feed_client_contact);
         }
         if (agent->server != NULL && agent->api != NULL)
                 add_queries(list, api_query_counts(agent->api));
@@ -395,7 +395,7 @@ void metrics_add_consul(struct metric_list *list, const struct agent *agent)
         }
         if (agent->consul != NULL)
                 add_calls(list, agent->consul);
-        tokens_report(agent->tokens, add_copy, list);
+        acl_resolver_report(agent->acl_resolver, add_copy, list);
         add_version(list);
         metrics_add_host(list, agent);
 }

@@ -4,12 +4,12 @@
 
 void metrics_add_edges(struct metric_list *list, const struct agent *agent)
 {
-        struct local_edge_figures edges;
+        struct local_edge_metrics edges;
         struct metric *metric;
 
         if (agent->local == NULL)
                 return;
-        local_edge_figures(agent->local, &edges);
+        local_edge_metrics(agent->local, &edges);
         if (edges.applied + edges.backlog + edges.panics == 0)
                 return;
         metric_add(list, METRIC_COUNTER, "lictor.health.edges",

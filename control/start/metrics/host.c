@@ -89,11 +89,11 @@ static int init(void *state, const struct agent *agent, char *error, size_t erro
         return setting_bool(agent->config->merged, "telemetry.enable_host_metrics", false);
 }
 
-const struct chore_kind chore_host_metrics = {.interval_ms = 10000,
-                                              .state_size = sizeof(struct host),
-                                              .init = init,
-                                              .work = take_sample,
-                                              .done = keep_sample};
+const struct periodic_job_kind periodic_job_host_metrics = {.interval_ms = 10000,
+                                                            .state_size = sizeof(struct host),
+                                                            .init = init,
+                                                            .work = take_sample,
+                                                            .done = keep_sample};
 
 static void add_bytes(struct metric_list *list, const char *name, uint64_t bytes)
 {
@@ -160,7 +160,7 @@ static void add_disk(struct metric_list *list, const struct host *host)
 
 void metrics_add_host(struct metric_list *list, const struct agent *agent)
 {
-        const struct host *host = chore_state(agent, &chore_host_metrics);
+        const struct host *host = periodic_job_state(agent, &periodic_job_host_metrics);
 
         if (host == NULL || host->latest.system.totalram == 0)
                 return;

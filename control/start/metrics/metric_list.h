@@ -30,7 +30,7 @@ void metrics_add_answers(struct metric_list *list, const struct agent *agent);
 void metrics_add_edges(struct metric_list *list, const struct agent *agent);
 
 /** Add the figures of heartbeats, once they are in use. */
-void metrics_add_beats(struct metric_list *list, const struct agent *agent);
+void metrics_add_heartbeats(struct metric_list *list, const struct agent *agent);
 
 /** Add the figures of probes by lcores, once there have been any. */
 void metrics_add_probes(struct metric_list *list, const struct agent *agent);

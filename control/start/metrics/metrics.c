@@ -366,7 +366,7 @@ int metrics_gather(const struct agent *agent, struct metric **out, size_t *count
         if (agent->server != NULL)
                 add_raft(&list, agent->server);
         metrics_add_answers(&list, agent);
-        metrics_add_beats(&list, agent);
+        metrics_add_heartbeats(&list, agent);
         metrics_add_cluster(&list, agent);
         metrics_add_edges(&list, agent);
         metrics_add_consul(&list, agent);

@@ -23,9 +23,9 @@ static void add_loop(struct metric_list *list, const struct loop_meter *meter)
 
 static void add_local(struct metric_list *list, const struct local_state *local)
 {
-        struct local_figures figures;
+        struct local_metrics figures;
 
-        local_figures(local, &figures);
+        local_metrics(local, &figures);
         metric_add(list, METRIC_COUNTER, "lictor.local.sync_failures",
                    "Services and checks that the catalog did not take, tried again later.",
                    figures.sync_failures);
@@ -73,7 +73,7 @@ void metrics_add_process(struct metric_list *list, const struct agent *agent)
                    "Log lines dropped where nobody read them.", log_dropped(agent->log));
         metric_add(list, METRIC_COUNTER, "lictor.telemetry.failures",
                    "Times metrics could not be sent to a sink.",
-                   telemetry_figures(agent)->sink_failures);
+                   telemetry_metrics(agent)->sink_failures);
         add_standard(list, agent, pages * page, descriptors);
         if (agent->local != NULL)
                 add_local(list, agent->local);

@@ -129,9 +129,9 @@ static void fini(void *state)
         json_decref(((struct watched *)state)->certificates);
 }
 
-const struct chore_kind chore_auto_reload = {.interval_ms = 500,
-                                             .state_size = sizeof(struct watched),
-                                             .init = init,
-                                             .work = poll_files,
-                                             .done = reload_if_changed,
-                                             .fini = fini};
+const struct periodic_job_kind periodic_job_auto_reload = {.interval_ms = 500,
+                                                           .state_size = sizeof(struct watched),
+                                                           .init = init,
+                                                           .work = poll_files,
+                                                           .done = reload_if_changed,
+                                                           .fini = fini};

@@ -81,8 +81,8 @@ static void log_failure(void *state, struct agent *agent)
                           strerror(-last_seen->result));
 }
 
-const struct chore_kind chore_last_seen = {.interval_ms = HOUR_NS / 1000000,
-                                           .state_size = sizeof(struct last_seen),
-                                           .init = init,
-                                           .work = write_time,
-                                           .done = log_failure};
+const struct periodic_job_kind periodic_job_last_seen = {.interval_ms = HOUR_NS / 1000000,
+                                                         .state_size = sizeof(struct last_seen),
+                                                         .init = init,
+                                                         .work = write_time,
+                                                         .done = log_failure};

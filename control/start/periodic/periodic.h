@@ -9,26 +9,27 @@
 struct agent;
 
 /**
- * Start the chores that the configuration asks for.
+ * Start the periodic jobs that the configuration asks for.
  * returns  0, or a negative errno with @error for the operator.
  */
-int chores_start(struct agent *agent, char *error, size_t error_size);
+int periodic_start(struct agent *agent, char *error, size_t error_size);
 /** Stop them. The loop's next turns free them. */
-void chores_stop(struct agent *agent);
+void periodic_stop(struct agent *agent);
 
-struct chore_kind {
+struct periodic_job_kind {
         uint64_t interval_ms;
         size_t state_size; /* the state begins zeroed */
-        /* returns  1 when the chore is wanted, 0 when not, or as chores_start(). */
+        /* returns  1 when the periodic job is wanted, 0 when not, or as periodic_start(). */
         int (*init)(void *state, const struct agent *agent, char *error, size_t error_size);
         void (*work)(void *state);                      /* in the pool */
         void (*done)(void *state, struct agent *agent); /* after each work, unless stopped */
         void (*fini)(void *state);                      /* may be NULL */
 };
 
-extern const struct chore_kind chore_auto_reload, chore_last_seen, chore_host_metrics;
+extern const struct periodic_job_kind periodic_job_auto_reload, periodic_job_last_seen,
+    periodic_job_host_metrics;
 
-/** The state of a chore; NULL when it does not run. */
-const void *chore_state(const struct agent *agent, const struct chore_kind *kind);
+/** The state of a periodic job; NULL when it does not run. */
+const void *periodic_job_state(const struct agent *agent, const struct periodic_job_kind *kind);
 
 #endif

@@ -10,7 +10,7 @@
 
 #define LINE_INTERVAL_MS 60000u
 
-enum { LATE = FRAME_VERDICT_COUNT, FULL, UNSENT, KERNEL, REASON_COUNT };
+enum { DLOPEN = FRAME_VERDICT_COUNT, FULL, UNSENT, KERNEL, REASON_COUNT };
 
 struct drop_report {
         struct log_limit limit;
@@ -47,7 +47,7 @@ static void sum_up(struct drop_report *report, const struct runtime *runtime,
 
                 for (unsigned v = FRAME_DROP_SHORT; v < FRAME_VERDICT_COUNT; v++)
                         sums[v] += c->frames[v];
-                sums[LATE] += c->punt_dropped_late;
+                sums[DLOPEN] += c->punt_dropped_late;
                 sums[FULL] += c->punt_dropped_full;
                 sums[UNSENT] += c->send_dropped;
                 sums[KERNEL] += c->exception_dropped;

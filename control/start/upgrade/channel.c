@@ -22,7 +22,7 @@ socklen_t channel_address(pid_t agent, struct sockaddr_un *out)
 int channel_send(int fd, const struct upgrade_message *message,
                  const struct descriptor_list *descriptors)
 {
-        _Alignas(struct cmsghdr) uint8_t control[CMSG_SPACE(HERITAGE_FD_MAX * sizeof(int))] = {0};
+        _Alignas(struct cmsghdr) uint8_t control[CMSG_SPACE(FD_STORE_FD_MAX * sizeof(int))] = {0};
         uint8_t head[UPGRADE_HEAD_BYTES + UPGRADE_NAME_MAX];
         struct iovec pieces[] = {{head, upgrade_message_head(message, head)},
                                  {(void *)(uintptr_t)message->body, message->body_length}};

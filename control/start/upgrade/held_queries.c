@@ -17,7 +17,7 @@ static_assert(sizeof(struct flat_address) == QUERY_AT - SOURCE_AT, "other releas
 
 struct held_question {
         TAILQ_ENTRY(held_question) link;
-        struct deputy *deputy;
+        struct held_queries *held_queries;
         bool is_sent;
         void (*done)(void *arg, const uint8_t *answer, size_t len);
         void *arg;
@@ -25,13 +25,13 @@ struct held_question {
         uint8_t body[];
 };
 
-static void send_more(struct deputy *deputy)
+static void send_more(struct held_queries *held_queries)
 {
-        struct held_question *held = TAILQ_FIRST(&deputy->questions);
+        struct held_question *held = TAILQ_FIRST(&held_queries->questions);
 
-        for (unsigned i = 0; i < WINDOW && held != NULL && deputy->channel >= 0; i++) {
-                if (!held->is_sent && channel_send(deputy->channel, &held->message, NULL) < 0)
-                        deputy->channel = -1;
+        for (unsigned i = 0; i < WINDOW && held != NULL && held_queries->channel >= 0; i++) {
+                if (!held->is_sent && channel_send(held_queries->channel, &held->message, NULL) < 0)
+                        held_queries->channel = -1;
                 held->is_sent = true;
                 held = TAILQ_NEXT(held, link);
         }
@@ -44,13 +44,13 @@ static void *hold(void *arg, struct dns_job *job,
         const size_t length = QUERY_AT + query->length;
         struct held_question *held =
             length <= UPGRADE_BODY_MAX ? malloc(sizeof(*held) + length) : NULL;
-        struct deputy *deputy = arg;
+        struct held_queries *held_queries = arg;
 
         if (held == NULL)
                 return NULL;
-        *held = (struct held_question){.deputy = deputy, .done = done, .arg = job};
+        *held = (struct held_question){.held_queries = held_queries, .done = done, .arg = job};
         held->message = (struct upgrade_message){.type = UPGRADE_QUESTION,
-                                                 .number = ++deputy->last_id,
+                                                 .number = ++held_queries->last_id,
                                                  .body = held->body,
                                                  .body_length = length};
         memcpy(held->message.name, job->transport == DNS_TCP ? "tcp" : "udp", sizeof("tcp"));
@@ -58,8 +58,8 @@ static void *hold(void *arg, struct dns_job *job,
         held->body[HAS_SOURCE_AT] = job->has_source;
         memcpy(held->body + SOURCE_AT, &job->source, sizeof(job->source));
         memcpy(held->body + QUERY_AT, query->data, query->length);
-        TAILQ_INSERT_TAIL(&deputy->questions, held, link);
-        send_more(deputy);
+        TAILQ_INSERT_TAIL(&held_queries->questions, held, link);
+        send_more(held_queries);
         return held;
 }
 
@@ -67,41 +67,42 @@ static void forget(void *take_held)
 {
         struct held_question *held = take_held;
 
-        TAILQ_REMOVE(&held->deputy->questions, held, link);
+        TAILQ_REMOVE(&held->held_queries->questions, held, link);
         free(held);
 }
 
-void deputy_start(struct deputy *deputy, struct dns_resolver *resolver)
+void held_queries_start(struct held_queries *held_queries, struct dns_resolver *resolver)
 {
-        TAILQ_INIT(&deputy->questions);
-        deputy->channel = -1;
-        dns_resolver_delegate(resolver, &(struct dns_deputy){deputy, hold, forget});
+        TAILQ_INIT(&held_queries->questions);
+        held_queries->channel = -1;
+        dns_resolver_delegate(resolver, &(struct dns_held_queries){held_queries, hold, forget});
 }
 
-void deputy_connect(struct deputy *deputy, int channel)
+void held_queries_connect(struct held_queries *held_queries, int channel)
 {
-        for (struct held_question *held = TAILQ_FIRST(&deputy->questions); held != NULL;
+        for (struct held_question *held = TAILQ_FIRST(&held_queries->questions); held != NULL;
              held = TAILQ_NEXT(held, link))
                 held->is_sent = false;
-        deputy->channel = channel;
-        send_more(deputy);
+        held_queries->channel = channel;
+        send_more(held_queries);
 }
 
-void deputy_take_answer(struct deputy *deputy, const struct upgrade_message *message)
+void held_queries_take_answer(struct held_queries *held_queries,
+                              const struct upgrade_message *message)
 {
-        struct held_question *held = TAILQ_FIRST(&deputy->questions);
+        struct held_question *held = TAILQ_FIRST(&held_queries->questions);
 
         while (held != NULL && held->message.number != message->number)
                 held = TAILQ_NEXT(held, link);
         if (held == NULL)
                 return;
-        TAILQ_REMOVE(&deputy->questions, held, link);
-        send_more(deputy);
+        TAILQ_REMOVE(&held_queries->questions, held, link);
+        send_more(held_queries);
         held->done(held->arg, message->body, message->body_length);
         free(held);
 }
 
-struct deputy_job {
+struct held_queries_job {
         struct dns_job job;
         const int *channel;
         uint32_t id;
@@ -110,7 +111,7 @@ struct deputy_job {
 
 static void on_resolved(struct dns_job *done)
 {
-        struct deputy_job *job = (struct deputy_job *)done;
+        struct held_queries_job *job = (struct held_queries_job *)done;
         const struct upgrade_message answer = {
             .type = UPGRADE_ANSWER,
             .number = job->id,
@@ -122,10 +123,11 @@ static void on_resolved(struct dns_job *done)
         free(job);
 }
 
-void deputy_answer(struct dns_resolver *resolver, const int *channel,
-                   const struct upgrade_message *question)
+void held_queries_answer(struct dns_resolver *resolver, const int *channel,
+                         const struct upgrade_message *question)
 {
-        struct deputy_job *job = question->body_length >= QUERY_AT ? calloc(1, sizeof(*job)) : NULL;
+        struct held_queries_job *job =
+            question->body_length >= QUERY_AT ? calloc(1, sizeof(*job)) : NULL;
         const uint8_t *body = question->body;
 
         if (job == NULL)

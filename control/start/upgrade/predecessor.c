@@ -64,7 +64,7 @@ static void kill_successor(const struct upgrade *u)
 
 static void hang_up(struct upgrade *u)
 {
-        deputy_connect(&u->deputy, -1);
+        held_queries_connect(&u->held_queries, -1);
         channel_close(&u->watch, &u->channel);
         u->successor = 0;
 }
@@ -109,7 +109,7 @@ static void recover(struct upgrade *u)
         u->rollback_count++;
 }
 
-static void send_item(void *arg, const char *name, const struct heritage_item *item)
+static void send_item(void *arg, const char *name, const struct fd_store_item *item)
 {
         struct upgrade_message message = {
             .type = UPGRADE_ITEM, .body = item->bytes, .body_length = item->length};
@@ -133,11 +133,11 @@ static void let_proceed(struct upgrade *u, const json_t *state)
 
 static void let_start(struct upgrade *u)
 {
-        const struct heritage_sink sink = {send_item, u};
+        const struct fd_store_sink sink = {send_item, u};
 
         enter(u, PHASE_STARTING, u->timeout_ms);
         for (size_t i = 0; i < u->retirement.socket_count; i++)
-                heritage_give(&sink, HERITAGE_SOCKET, NULL, 0, u->retirement.sockets[i]);
+                fd_store_give(&sink, FD_STORE_SOCKET, NULL, 0, u->retirement.sockets[i]);
         handover_describe(&sink);
         let_proceed(u, u->retirement.state);
 }
@@ -146,7 +146,7 @@ static void yield(struct upgrade *u, const char *device)
 {
         const bool is_silent = *device == '\0' && u->agent->config->dataplane.port_count > 0;
 
-        if (runtime_yield(u->agent->runtime, device, &(struct heritage_sink){send_item, u}) < 0) {
+        if (runtime_yield(u->agent->runtime, device, &(struct fd_store_sink){send_item, u}) < 0) {
                 fail(u, "a port's driver hangs");
                 return;
         }
@@ -181,7 +181,7 @@ static void take_message(struct upgrade *u, const struct upgrade_message *m)
 
         snprintf(text, sizeof(text), "%.*s", (int)m->body_length, (const char *)m->body);
         if (m->type == UPGRADE_ANSWER) {
-                deputy_take_answer(&u->deputy, m);
+                held_queries_take_answer(&u->held_queries, m);
         } else if (m->type == UPGRADE_FAILED) {
                 fail(u, text);
         } else if (m->type == UPGRADE_HELLO && u->phase == PHASE_PREPARING) {
@@ -191,7 +191,7 @@ static void take_message(struct upgrade *u, const struct upgrade_message *m)
                 enter(u, PHASE_RETIRING, NO_LIMIT);
         } else if (m->type == UPGRADE_CAUGHT_UP && u->phase == PHASE_STARTING) {
                 enter(u, PHASE_FLUSHING, FLUSH_MAX_MS);
-                deputy_connect(&u->deputy, u->channel);
+                held_queries_connect(&u->held_queries, u->channel);
         } else if (m->type == UPGRADE_CLAIM && u->phase == PHASE_SWITCHING) {
                 yield(u, m->name);
         } else if (m->type == UPGRADE_SERVING && u->phase == PHASE_SWITCHING) {
@@ -311,7 +311,7 @@ static void on_tick(uv_timer_t *tick)
                         let_start(u);
                 break;
         case PHASE_FLUSHING:
-                if (!is_late && !TAILQ_EMPTY(&u->deputy.questions))
+                if (!is_late && !TAILQ_EMPTY(&u->held_queries.questions))
                         break;
                 enter(u, PHASE_SWITCHING, u->timeout_ms);
                 let_proceed(u, NULL);
@@ -376,7 +376,7 @@ void upgrade_begin(struct upgrade *u, uint64_t timeout_ms)
                 if (agent->retired || !upgrade_dns_is_ready(agent))
                         launch(u, false);
                 else
-                        remote_wait(agent, on_checked, u);
+                        rpc_client_wait(agent, on_checked, u);
         }
 }
 
@@ -429,7 +429,7 @@ void upgrade_stop(struct upgrade *u)
         u->is_stopped = true;
         if (!has_handed_over(u)) {
                 kill_successor(u);
-                heritage_set_shared(false);
+                fd_store_set_shared(false);
         }
         forget_successor(u);
         requests_close(u);

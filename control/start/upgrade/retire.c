@@ -22,7 +22,8 @@
 
 bool upgrade_dns_is_ready(const struct agent *agent)
 {
-        return !plane_zone(agent->dataplane)->unready && own_rights_of_dns(agent) != acl_nobody();
+        return !plane_zone(agent->dataplane)->unready &&
+               agent_identity_of_dns(agent) != acl_nobody();
 }
 
 int upgrade_joined_pools(const struct agent *agent)
@@ -44,7 +45,7 @@ int upgrade_joined_pools(const struct agent *agent)
 }
 
 // A socket that cannot be kept is bound anew by the successor.
-static void keep_socket(void *arg, const char *name, const struct heritage_item *item)
+static void keep_socket(void *arg, const char *name, const struct fd_store_item *item)
 {
         struct retirement *r = arg;
         int *sockets = reallocarray(r->sockets, r->socket_count + 1, sizeof(*sockets));
@@ -70,15 +71,15 @@ static void stop_control_plane(struct upgrade *upgrade)
         struct retirement *r = &upgrade->retirement;
         struct agent *agent = upgrade->agent;
 
-        r->state =
-            json_pack("{s:b, s:i, s:o*, s:O*, s:o*, s:o*}", "Ready", upgrade_dns_is_ready(agent),
-                      "Pools", upgrade_joined_pools(agent), "Checks",
-                      local_check_states(agent->local), "Tokens", tokens_given(agent->tokens),
-                      "DrainKeys", health_answers_drain_keys(agent->health_answers), "GossipKeys",
-                      members_hand_over_keys(agent->members));
-        heritage_give_sockets(&(struct heritage_sink){keep_socket, r});
-        heritage_set_shared(true);
-        deputy_start(&upgrade->deputy, agent->dns_resolver);
+        r->state = json_pack("{s:b, s:i, s:o*, s:O*, s:o*, s:o*}", "Ready",
+                             upgrade_dns_is_ready(agent), "Pools", upgrade_joined_pools(agent),
+                             "Checks", local_check_states(agent->local), "Tokens",
+                             acl_resolver_given(agent->acl_resolver), "DrainKeys",
+                             health_answers_drain_keys(agent->health_answers), "GossipKeys",
+                             members_hand_over_keys(agent->members));
+        fd_store_give_sockets(&(struct fd_store_sink){keep_socket, r});
+        fd_store_set_shared(true);
+        held_queries_start(&upgrade->held_queries, agent->dns_resolver);
         runtime_drop_handlers(agent->runtime);
         agent_retire(agent);
 }

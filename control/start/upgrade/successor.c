@@ -33,14 +33,14 @@ static struct {
 
 static void keep_item(struct upgrade_packet *packet)
 {
-        struct heritage_item item = {.descriptors = packet->descriptors,
+        struct fd_store_item item = {.descriptors = packet->descriptors,
                                      .length = packet->message.body_length};
 
         if (item.length > sizeof(item.bytes))
                 return;
         memcpy(item.bytes, packet->message.body, item.length);
         packet->descriptors.count = 0;
-        if (heritage_add(packet->message.name, &item) < 0)
+        if (fd_store_add(packet->message.name, &item) < 0)
                 successor_fail("out of memory");
 }
 
@@ -60,7 +60,7 @@ static void receive(bool waits)
         } else if (packet.message.type == UPGRADE_ITEM) {
                 keep_item(&packet);
         } else if (packet.message.type == UPGRADE_QUESTION && self.resolver != NULL) {
-                deputy_answer(self.resolver, &self.channel, &packet.message);
+                held_queries_answer(self.resolver, &self.channel, &packet.message);
         } else if (packet.message.type == UPGRADE_FRAME && self.runtime != NULL) {
                 runtime_send_reply(self.runtime, packet.message.number, packet.message.body,
                                    packet.message.body_length);
@@ -169,7 +169,7 @@ int successor_build_config(const struct config_input *input, struct config **out
 
         if (self.offer != NULL) {
                 own.merged = json_object_get(self.offer, "Settings");
-                own.own_address = json_text(self.offer, "Address");
+                own.advertise_address = json_text(self.offer, "Address");
                 own.salvage_log = false;
         }
         ret = config_build(&own, out, report);
@@ -210,7 +210,7 @@ static int check(const struct config *config, const struct port_error *error)
         if (config->tls.is_automatic)
                 zone_set_destroy(successor_take_zones());
         else if (ret == 0)
-                ret = start_check(config, error->text, error->size);
+                ret = start_validate(config, error->text, error->size);
         return ret < 0
                    ? ret
                    : runtime_prepare(&config->dataplane, json_text(self.offer, "IOVAMode"), error);
@@ -225,7 +225,7 @@ int successor_prepare(const struct config *config, char *error, size_t error_siz
         ret = check(config, &(struct port_error){error, error_size});
         if (ret < 0)
                 return ret;
-        heritage_set_shared(true);
+        fd_store_set_shared(true);
         handover_expect(claim);
         report_and_wait(UPGRADE_PREPARED, "", NULL);
         snprintf(error, error_size, "the old process did not hand over");
@@ -276,9 +276,9 @@ int successor_catch_up(struct agent *agent, char *error, size_t error_size)
         return agent->stopping ? -ECANCELED : 0;
 }
 
-static void free_heritage(void)
+static void free_fd_store(void)
 {
-        heritage_clear();
+        fd_store_clear();
         zone_set_destroy(successor_take_zones());
         json_decref(self.offer);
         json_decref(self.state);
@@ -294,8 +294,8 @@ int successor_serve(struct agent *agent, char *error, size_t error_size)
         self.runtime = agent->runtime;
         // The loop stands still, so no write is acknowledged while the old table still answers.
         report_and_wait(UPGRADE_SERVING, "", NULL);
-        heritage_set_shared(false);
-        free_heritage();
+        fd_store_set_shared(false);
+        free_fd_store();
         local_hold_deadlines(agent->local, false);
         return 0;
 }
@@ -321,5 +321,5 @@ void successor_end(void)
         if (self.offer != NULL)
                 self.channel = -1;
         channel_close(&self.watch, &self.channel);
-        free_heritage();
+        free_fd_store();
 }

@@ -36,7 +36,7 @@ struct retirement {
 };
 
 // Questions that need servers, held for the successor.
-struct deputy {
+struct held_queries {
         TAILQ_HEAD(held_questions, held_question) questions; // those sent come first
         uint32_t last_id;
         int channel; // -1 while nobody can answer
@@ -78,7 +78,7 @@ struct upgrade {
         char version[64];   // the successor's
         char failure[1024]; // of the requested upgrade
         struct retirement retirement;
-        struct deputy deputy;
+        struct held_queries held_queries;
         struct upgrade_requests requests;
 };
 
@@ -120,13 +120,14 @@ int upgrade_joined_pools(const struct agent *agent);
 bool retire_step(struct upgrade *upgrade);
 void retire_fini(struct retirement *retirement);
 
-// deputy.c
-void deputy_start(struct deputy *deputy, struct dns_resolver *resolver);
+// held_queries.c
+void held_queries_start(struct held_queries *held_queries, struct dns_resolver *resolver);
 // Sends all held questions, again if need be. @channel  -1: holds them.
-void deputy_connect(struct deputy *deputy, int channel);
-void deputy_take_answer(struct deputy *deputy, const struct upgrade_message *message);
+void held_queries_connect(struct held_queries *held_queries, int channel);
+void held_queries_take_answer(struct held_queries *held_queries,
+                              const struct upgrade_message *message);
 // The successor's side. @channel  read when the answer is due.
-void deputy_answer(struct dns_resolver *resolver, const int *channel,
-                   const struct upgrade_message *question);
+void held_queries_answer(struct dns_resolver *resolver, const int *channel,
+                         const struct upgrade_message *question);
 
 #endif

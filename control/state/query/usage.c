@@ -12,7 +12,7 @@ static const char *const mesh_kinds[] = {"api-gateway",   "connect-native",
                                          "connect-proxy", "ingress-gateway",
                                          "mesh-gateway",  "terminating-gateway"};
 
-json_t *census_usage(const struct store *s)
+json_t *usage_count(const struct store *s)
 {
         json_int_t counts[ARRAY_LEN(mesh_kinds)] = {0}, billable = 0;
         const struct service_record *record;
@@ -115,7 +115,7 @@ static json_t *summarize(const struct store *s, enum store_table table,
         return summaries;
 }
 
-json_t *census_health(const struct store *s)
+json_t *usage_count_health(const struct store *s)
 {
         return json_pack("{s:o, s:o, s:o}", "Nodes",
                          summarize(s, STORE_NODES, store_nodes, sample_node), "Services",

@@ -8,9 +8,9 @@
 struct store;
 
 /** Nodes, services, and instances by kind. returns  the caller's; NULL without memory. */
-json_t *census_usage(const struct store *s);
+json_t *usage_count(const struct store *s);
 
 /** Nodes, and services and checks by name, counted by health. returns  likewise. */
-json_t *census_health(const struct store *s);
+json_t *usage_count_health(const struct store *s);
 
 #endif

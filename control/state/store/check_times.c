@@ -18,11 +18,11 @@ void store_set_time(struct store *s, uint64_t unix_ms)
         s->time_ms = unix_ms <= CHECK_TIME_MAX_MS ? unix_ms : 0;
 }
 
-size_t check_times_encode(const struct ordered_frozen *checks, uint64_t checks_index,
+size_t check_times_encode(const struct btree_frozen *checks, uint64_t checks_index,
                           struct byte_buffer *out)
 {
-        const size_t count = ordered_frozen_count(checks);
-        struct ordered_frozen_cursor cursor = {0};
+        const size_t count = btree_frozen_count(checks);
+        struct btree_frozen_cursor cursor = {0};
         size_t row_count = 0;
 
         for (size_t first = 0; first < count; first += BLOCK_CHECKS) {
@@ -30,7 +30,7 @@ size_t check_times_encode(const struct ordered_frozen *checks, uint64_t checks_i
                 bool has_time = false;
 
                 for (size_t i = first; i < count && i < first + BLOCK_CHECKS; i++) {
-                        const struct check_record *check = ordered_frozen_next(checks, &cursor);
+                        const struct check_record *check = btree_frozen_next(checks, &cursor);
 
                         has_time = has_time || check->since_ms != 0;
                         at += snprintf(at, TIME_TEXT_MAX, "%" PRIx64 " ",
@@ -48,7 +48,7 @@ size_t check_times_encode(const struct ordered_frozen *checks, uint64_t checks_i
 }
 
 void check_times_decode(const struct setting_record *row, uint64_t checks_index,
-                        const struct ordered_entry checks[], size_t count)
+                        const struct btree_entry checks[], size_t count)
 {
         const char *at = row->setting.value;
         size_t first;

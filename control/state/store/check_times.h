@@ -25,11 +25,11 @@ static inline bool check_times_reserve(const char *name)
 }
 
 /** Append the rows, but none for blocks without a known time. returns  how many. */
-size_t check_times_encode(const struct ordered_frozen *checks, uint64_t checks_index,
+size_t check_times_encode(const struct btree_frozen *checks, uint64_t checks_index,
                           struct byte_buffer *out);
 
 /** Give the times of a row to checks that are being read. @checks  all, in order. */
 void check_times_decode(const struct setting_record *row, uint64_t checks_index,
-                        const struct ordered_entry checks[], size_t count);
+                        const struct btree_entry checks[], size_t count);
 
 #endif

@@ -67,7 +67,7 @@ bool store_expects_more(const struct store *s)
 void store_begin(struct store *s, uint64_t index)
 {
         while (s->former != NULL)
-                store_settle(s);
+                store_background_step(s);
         assert(s->open_index == 0 && !s->telling && index > 0);
         s->open_index = index;
 }
@@ -160,7 +160,7 @@ static void mark_instance(struct store *s, const struct store_change *c, uint64_
 {
         const struct service_record *after = c->after.service;
         const struct service_record *before = c->before.service;
-        struct ordered_index *marks = s->tables.service_marks;
+        struct btree *marks = s->tables.service_marks;
 
         // The new row first, so that an update does not look like the removal of the last instance.
         if (after != NULL) {

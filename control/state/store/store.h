@@ -73,7 +73,7 @@ int store_session_check_id(const char *id, struct store_error *error);
  * be closed.
  */
 struct store_iter {
-        struct ordered_cursor cursor;
+        struct btree_cursor cursor;
 };
 
 /** Begin a walk, which is empty for unknown names. */
@@ -333,14 +333,14 @@ void store_state_discard(struct store_state *take_state);
 uint64_t store_state_index(const struct store_state *state);
 
 /**
- * Replace the present state in constant time. All watches fire. The rest is done by store_settle()
- * in small steps: the heir takes over, listeners are told the rows that differ, the old state is
- * freed.
+ * Replace the present state in constant time. All watches fire. The rest is done by
+ * store_background_step() in small steps: the heir takes over, listeners are told the rows that
+ * differ, the old state is freed.
  */
 void store_adopt(struct store *s, struct store_state *take_state);
 
 /** Do one step, below a millisecond. returns  whether there may be more. */
-bool store_settle(struct store *s);
+bool store_background_step(struct store *s);
 
 /** Whether listeners have yet to be told. Beginning a command completes that first.
  */

@@ -20,7 +20,7 @@ void store_set_heir(struct store *s, const struct store_heir *heir)
 void store_adopt(struct store *s, struct store_state *take_state)
 {
         while (store_is_settling(s))
-                store_settle(s);
+                store_background_step(s);
         assert(s->open_index == 0 && !s->telling);
         s->former = memory_get_zeroed(1, sizeof(*s->former));
         s->former->tables = s->tables;
@@ -53,7 +53,7 @@ static void tell_differences(struct store *s)
                 store_tell(s, s->tables.applied_index);
 }
 
-bool store_settle(struct store *s)
+bool store_background_step(struct store *s)
 {
         struct store_settling *t = &s->settling;
 

@@ -37,7 +37,7 @@ static bool row_equal(union store_row a, union store_row b)
 
 static void step(struct store_side *side)
 {
-        side->row.record = ordered_cursor_next(&side->cursor, &side->key, &side->key_len);
+        side->row.record = btree_cursor_next(&side->cursor, &side->key, &side->key_len);
 }
 
 static int order_sides(const struct store_side *a, const struct store_side *b)
@@ -51,15 +51,15 @@ static int order_sides(const struct store_side *a, const struct store_side *b)
         return order != 0 ? order : (a->key_len > b->key_len) - (a->key_len < b->key_len);
 }
 
-void store_sides_begin(struct store *s, enum store_table table, const struct ordered_index *old,
-                       const struct ordered_index *new)
+void store_sides_begin(struct store *s, enum store_table table, const struct btree *old,
+                       const struct btree *new)
 {
         struct store_settling *t = &s->settling;
 
         t->table = table;
         t->walking = true;
-        ordered_index_seek(old, NULL, 0, &t->old.cursor);
-        ordered_index_seek(new, NULL, 0, &t->new.cursor);
+        btree_seek(old, NULL, 0, &t->old.cursor);
+        btree_seek(new, NULL, 0, &t->new.cursor);
         step(&t->old);
         step(&t->new);
 }

@@ -2,7 +2,7 @@
 
 void store_coordinates(const struct store *s, struct store_iter *it)
 {
-        ordered_index_seek(s->tables.coordinates, NULL, 0, &it->cursor);
+        btree_seek(s->tables.coordinates, NULL, 0, &it->cursor);
 }
 
 void store_coordinates_of_node(const struct store *s, const char *node, struct store_iter *it)
@@ -12,7 +12,7 @@ void store_coordinates_of_node(const struct store *s, const char *node, struct s
 
 const struct coordinate_record *store_next_coordinate(struct store_iter *it)
 {
-        return ordered_cursor_next(&it->cursor, NULL, NULL);
+        return btree_cursor_next(&it->cursor, NULL, NULL);
 }
 
 bool store_set_coordinate(struct store *s, const struct catalog_coordinate *coordinate)

@@ -16,7 +16,7 @@ void store_documents(const struct store *s, const char *kind, struct store_iter 
 
 const struct document_record *store_next_document(struct store_iter *it)
 {
-        return ordered_cursor_next(&it->cursor, NULL, NULL);
+        return btree_cursor_next(&it->cursor, NULL, NULL);
 }
 
 uint64_t store_documents_index(const struct store *s, const char *kind)

@@ -107,11 +107,10 @@ static size_t strip_tables(struct store_tables *t, size_t limit)
 {
         for (int table = 0; table < STORE_TABLE_COUNT && limit > 0; table++)
                 for (unsigned i = 0; i < store_table_index_count((enum store_table)table); i++)
-                        limit = ordered_index_strip(
-                            *store_table_index_at(t, (enum store_table)table, i),
-                            i == 0 ? release_record : NULL, limit);
-        limit = ordered_index_strip(t->node_marks, free, limit);
-        return ordered_index_strip(t->service_marks, free, limit);
+                        limit = btree_strip(*store_table_index_at(t, (enum store_table)table, i),
+                                            i == 0 ? release_record : NULL, limit);
+        limit = btree_strip(t->node_marks, free, limit);
+        return btree_strip(t->service_marks, free, limit);
 }
 
 static size_t collect_tables(struct store *s, size_t limit)
@@ -142,10 +141,10 @@ size_t store_collect(struct store *s, size_t limit)
                 limit--;
         }
         for (int i = 0; i < STORE_TABLE_COUNT; i++)
-                limit = ordered_index_collect(
-                    *store_table_index_at(&s->tables, (enum store_table)i, 0), limit);
-        limit = ordered_index_collect(s->tables.node_marks, limit);
-        limit = ordered_index_collect(s->tables.service_marks, limit);
+                limit =
+                    btree_collect(*store_table_index_at(&s->tables, (enum store_table)i, 0), limit);
+        limit = btree_collect(s->tables.node_marks, limit);
+        limit = btree_collect(s->tables.service_marks, limit);
         return collect_tables(s, limit);
 }
 
@@ -161,9 +160,9 @@ struct store_snapshot *store_snapshot_gather(struct store *s)
         s->newest = h;
         for (int i = 0; i < STORE_TABLE_COUNT; i++)
                 h->rows[i] =
-                    ordered_index_freeze(*store_table_index_at(&s->tables, (enum store_table)i, 0));
-        h->node_marks = ordered_index_freeze(s->tables.node_marks);
-        h->service_marks = ordered_index_freeze(s->tables.service_marks);
+                    btree_freeze(*store_table_index_at(&s->tables, (enum store_table)i, 0));
+        h->node_marks = btree_freeze(s->tables.node_marks);
+        h->service_marks = btree_freeze(s->tables.service_marks);
         memcpy(h->table_index, s->tables.table_index, sizeof(h->table_index));
         h->vanished_index = s->tables.vanished_index;
         h->applied_index = s->tables.applied_index;
@@ -205,9 +204,9 @@ void store_snapshot_release(struct store_snapshot *h)
                 h->older->newer = h->newer;
         // The old indexes are needed until the snapshot has released their leaves.
         for (int i = 0; i < STORE_TABLE_COUNT; i++)
-                ordered_frozen_release(h->rows[i]);
-        ordered_frozen_release(h->node_marks);
-        ordered_frozen_release(h->service_marks);
+                btree_frozen_release(h->rows[i]);
+        btree_frozen_release(h->node_marks);
+        btree_frozen_release(h->service_marks);
         move_retired(&h->records, h->older != NULL ? &h->older->records : &s->garbage_records);
         move_retired(&h->marks, h->older != NULL ? &h->older->marks : &s->garbage_marks);
         pass_old_tables(h);
@@ -223,20 +222,20 @@ struct store_mark *store_mark_create(const uint8_t *key, size_t key_len, uint64_
         return mark;
 }
 
-void store_mark_add(struct ordered_index *marks, const uint8_t *key, size_t key_len, uint64_t index)
+void store_mark_add(struct btree *marks, const uint8_t *key, size_t key_len, uint64_t index)
 {
         struct store_mark *mark;
 
-        if (ordered_index_get(marks, key, key_len) != NULL)
+        if (btree_get(marks, key, key_len) != NULL)
                 return;
         mark = store_mark_create(key, key_len, index);
-        ordered_index_set(marks, mark->key, key_len, mark);
+        btree_set(marks, mark->key, key_len, mark);
 }
 
-struct store_mark *store_mark_change(struct store *s, struct ordered_index *marks,
-                                     const uint8_t *key, size_t key_len, uint64_t index)
+struct store_mark *store_mark_change(struct store *s, struct btree *marks, const uint8_t *key,
+                                     size_t key_len, uint64_t index)
 {
-        struct store_mark *mark = ordered_index_get(marks, key, key_len);
+        struct store_mark *mark = btree_get(marks, key, key_len);
         struct store_mark *copy;
 
         if (mark == NULL)
@@ -244,7 +243,7 @@ struct store_mark *store_mark_change(struct store *s, struct ordered_index *mark
         if (is_held(s, mark->index)) {
                 copy = memory_get(sizeof(*copy) + key_len);
                 memcpy(copy, mark, sizeof(*copy) + key_len);
-                ordered_index_set(marks, copy->key, key_len, copy);
+                btree_set(marks, copy->key, key_len, copy);
                 retire_mark(s, mark);
                 mark = copy;
         }
@@ -252,8 +251,7 @@ struct store_mark *store_mark_change(struct store *s, struct ordered_index *mark
         return mark;
 }
 
-void store_mark_drop(struct store *s, struct ordered_index *marks, const uint8_t *key,
-                     size_t key_len)
+void store_mark_drop(struct store *s, struct btree *marks, const uint8_t *key, size_t key_len)
 {
-        retire_mark(s, ordered_index_remove(marks, key, key_len));
+        retire_mark(s, btree_remove(marks, key, key_len));
 }

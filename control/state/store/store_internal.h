@@ -20,30 +20,30 @@ struct store_mark {
 
 /* The tables' indexes, and two of marks. */
 struct store_tables {
-        struct ordered_index *nodes;
-        struct ordered_index *nodes_by_id;
-        struct ordered_index *nodes_by_address;
-        struct ordered_index *services;         /* by node, id */
-        struct ordered_index *services_by_name; /* by name, node, id */
-        struct ordered_index *services_by_address;
-        struct ordered_index *services_in_mesh;
-        struct ordered_index *checks;             /* by node, check id */
-        struct ordered_index *checks_by_instance; /* by node, service id, check id */
-        struct ordered_index *checks_by_service;  /* by service name, node, check id */
-        struct ordered_index *queries;            /* by id */
-        struct ordered_index *queries_by_name;
-        struct ordered_index *queries_by_service;
-        struct ordered_index *sessions;            /* by id */
-        struct ordered_index *sessions_by_node;    /* by node, id */
-        struct ordered_index *kv;                  /* by key */
-        struct ordered_index *kv_by_session;       /* locked ones by session, key */
-        struct ordered_index *tombstones;          /* by key */
-        struct ordered_index *tombstones_by_index; /* by index, key */
-        struct ordered_index *coordinates;         /* by node, segment */
-        struct ordered_index *settings;            /* by name */
-        struct ordered_index *documents;           /* by kind, name */
-        struct ordered_index *node_marks;
-        struct ordered_index *service_marks;
+        struct btree *nodes;
+        struct btree *nodes_by_id;
+        struct btree *nodes_by_address;
+        struct btree *services;         /* by node, id */
+        struct btree *services_by_name; /* by name, node, id */
+        struct btree *services_by_address;
+        struct btree *services_in_mesh;
+        struct btree *checks;             /* by node, check id */
+        struct btree *checks_by_instance; /* by node, service id, check id */
+        struct btree *checks_by_service;  /* by service name, node, check id */
+        struct btree *queries;            /* by id */
+        struct btree *queries_by_name;
+        struct btree *queries_by_service;
+        struct btree *sessions;            /* by id */
+        struct btree *sessions_by_node;    /* by node, id */
+        struct btree *kv;                  /* by key */
+        struct btree *kv_by_session;       /* locked ones by session, key */
+        struct btree *tombstones;          /* by key */
+        struct btree *tombstones_by_index; /* by index, key */
+        struct btree *coordinates;         /* by node, segment */
+        struct btree *settings;            /* by name */
+        struct btree *documents;           /* by kind, name */
+        struct btree *node_marks;
+        struct btree *service_marks;
         uint64_t table_index[STORE_TABLE_COUNT];
         uint64_t vanished_index; /* when a service name was last removed */
         uint64_t applied_index;
@@ -91,9 +91,9 @@ struct store_retired {
 struct store_snapshot {
         struct store *store;
         struct store_snapshot *older, *newer;
-        struct ordered_frozen *rows[STORE_TABLE_COUNT];
-        struct ordered_frozen *node_marks;
-        struct ordered_frozen *service_marks;
+        struct btree_frozen *rows[STORE_TABLE_COUNT];
+        struct btree_frozen *node_marks;
+        struct btree_frozen *service_marks;
         uint64_t table_index[STORE_TABLE_COUNT];
         uint64_t vanished_index;
         uint64_t applied_index;
@@ -110,7 +110,7 @@ struct store_state {
 
 /* One of two versions of a table that are compared. */
 struct store_side {
-        struct ordered_cursor cursor;
+        struct btree_cursor cursor;
         union store_row row;
         const uint8_t *key;
         size_t key_len;
@@ -173,8 +173,8 @@ void store_note(struct store *s, enum store_table table, union store_row before,
 void store_touch(struct store *s, enum store_watch_kind kind, const uint8_t *key, size_t key_len);
 
 /** Begin to compare two versions of a table. */
-void store_sides_begin(struct store *s, enum store_table table, const struct ordered_index *old,
-                       const struct ordered_index *new);
+void store_sides_begin(struct store *s, enum store_table table, const struct btree *old,
+                       const struct btree *new);
 /**
  * Compare up to @limit rows and add the differences to the journal.
  * returns  the unused part of @limit, above 0 at the end.
@@ -206,11 +206,10 @@ size_t store_collect(struct store *s, size_t limit);
 
 /** A table's indexes; the first orders snapshots. */
 unsigned store_table_index_count(enum store_table table);
-struct ordered_index **store_table_index_at(struct store_tables *t, enum store_table table,
-                                            unsigned i);
+struct btree **store_table_index_at(struct store_tables *t, enum store_table table, unsigned i);
 
 /** A row's keys in its table's indexes, empty where it is not in one. @row  may be NULL. */
-void store_row_keys(union store_row row, struct ordered_entry keys[STORE_INDEX_MAX]);
+void store_row_keys(union store_row row, struct btree_entry keys[STORE_INDEX_MAX]);
 
 void store_delete_coordinates(struct store *s, const char *node);
 
@@ -226,18 +225,16 @@ void store_invalidate_node(struct store *s, const char *node);
  * further changes, or NULL when it is missing; remove one. @marks  one of the store's indexes.
  */
 struct store_mark *store_mark_create(const uint8_t *key, size_t key_len, uint64_t index);
-void store_mark_add(struct ordered_index *marks, const uint8_t *key, size_t key_len,
-                    uint64_t index);
-struct store_mark *store_mark_change(struct store *s, struct ordered_index *marks,
-                                     const uint8_t *key, size_t key_len, uint64_t index);
-void store_mark_drop(struct store *s, struct ordered_index *marks, const uint8_t *key,
-                     size_t key_len);
+void store_mark_add(struct btree *marks, const uint8_t *key, size_t key_len, uint64_t index);
+struct store_mark *store_mark_change(struct store *s, struct btree *marks, const uint8_t *key,
+                                     size_t key_len, uint64_t index);
+void store_mark_drop(struct store *s, struct btree *marks, const uint8_t *key, size_t key_len);
 
 /** Look up a key that consists of parts. */
-void *store_find(const struct ordered_index *ix, const char *const parts[], size_t part_count);
+void *store_find(const struct btree *ix, const char *const parts[], size_t part_count);
 
 /** Begin a walk over the keys that begin with these parts. */
-void store_seek(const struct ordered_index *ix, const char *const parts[], size_t part_count,
+void store_seek(const struct btree *ix, const char *const parts[], size_t part_count,
                 struct store_iter *it);
 
 #endif

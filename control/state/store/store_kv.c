@@ -6,35 +6,34 @@
 
 const struct kv_record *store_kv_get(const struct store *s, const char *key)
 {
-        return ordered_index_get(s->tables.kv, (const uint8_t *)key, strlen(key));
+        return btree_get(s->tables.kv, (const uint8_t *)key, strlen(key));
 }
 
 void store_kv(const struct store *s, const char *prefix, struct store_iter *it)
 {
-        ordered_index_seek_prefix(s->tables.kv, (const uint8_t *)prefix, strlen(prefix),
-                                  &it->cursor);
+        btree_seek_prefix(s->tables.kv, (const uint8_t *)prefix, strlen(prefix), &it->cursor);
 }
 
 void store_kv_of_session(const struct store *s, const char *id, struct store_iter *it)
 {
         // With the NUL between session and key.
-        ordered_index_seek_prefix(s->tables.kv_by_session, (const uint8_t *)id, strlen(id) + 1,
-                                  &it->cursor);
+        btree_seek_prefix(s->tables.kv_by_session, (const uint8_t *)id, strlen(id) + 1,
+                          &it->cursor);
 }
 
 const struct kv_record *store_next_kv(struct store_iter *it)
 {
-        return ordered_cursor_next(&it->cursor, NULL, NULL);
+        return btree_cursor_next(&it->cursor, NULL, NULL);
 }
 
-static uint64_t largest_index(const struct ordered_index *ix, const char *prefix)
+static uint64_t largest_index(const struct btree *ix, const char *prefix)
 {
         const struct record *row;
-        struct ordered_cursor c;
+        struct btree_cursor c;
         uint64_t largest = 0;
 
-        ordered_index_seek_prefix(ix, (const uint8_t *)prefix, strlen(prefix), &c);
-        while ((row = ordered_cursor_next(&c, NULL, NULL)) != NULL)
+        btree_seek_prefix(ix, (const uint8_t *)prefix, strlen(prefix), &c);
+        while ((row = btree_cursor_next(&c, NULL, NULL)) != NULL)
                 if (row->modify_index > largest)
                         largest = row->modify_index;
         return largest;
@@ -56,10 +55,10 @@ uint64_t store_kv_prefix_index(const struct store *s, const char *prefix)
 uint64_t store_oldest_tombstone(const struct store *s)
 {
         const struct record *row;
-        struct ordered_cursor c;
+        struct btree_cursor c;
 
-        ordered_index_seek(s->tables.tombstones_by_index, NULL, 0, &c);
-        row = ordered_cursor_next(&c, NULL, NULL);
+        btree_seek(s->tables.tombstones_by_index, NULL, 0, &c);
+        row = btree_cursor_next(&c, NULL, NULL);
         return row != NULL ? row->modify_index : UINT64_MAX;
 }
 
@@ -152,8 +151,8 @@ static void delete_row(struct store *s, const struct kv_record *row)
         union store_row before = {.kv = row};
         union store_row tombstone, earlier;
 
-        earlier.tombstone = ordered_index_get(s->tables.tombstones,
-                                              (const uint8_t *)kv_record_key(row), row->key_len);
+        earlier.tombstone =
+            btree_get(s->tables.tombstones, (const uint8_t *)kv_record_key(row), row->key_len);
         tombstone.tombstone = tombstone_record_create(kv_record_key(row), s->open_index);
         store_put(s, STORE_KV, before, NO_ROW);
         store_put(s, STORE_TOMBSTONES, earlier, tombstone);
@@ -195,12 +194,12 @@ void store_kv_delete_tree(struct store *s, const char *prefix)
 
 void store_kv_reap(struct store *s, uint64_t index)
 {
-        struct ordered_cursor c;
+        struct btree_cursor c;
         union store_row row;
 
         for (;;) {
-                ordered_index_seek(s->tables.tombstones_by_index, NULL, 0, &c);
-                row.tombstone = ordered_cursor_next(&c, NULL, NULL);
+                btree_seek(s->tables.tombstones_by_index, NULL, 0, &c);
+                row.tombstone = btree_cursor_next(&c, NULL, NULL);
                 if (row.tombstone == NULL || row.record->modify_index > index)
                         return;
                 store_put(s, STORE_TOMBSTONES, row, NO_ROW);

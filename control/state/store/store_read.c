@@ -3,24 +3,24 @@
 #include "lictor/bytes.h"
 #include <string.h>
 
-void *store_find(const struct ordered_index *ix, const char *const parts[], size_t part_count)
+void *store_find(const struct btree *ix, const char *const parts[], size_t part_count)
 {
         struct record_key key;
         void *found;
 
         record_key_make(&key, parts, part_count, RECORD_KEY_OPEN);
-        found = ordered_index_get(ix, key.bytes, key.len);
+        found = btree_get(ix, key.bytes, key.len);
         record_key_fini(&key);
         return found;
 }
 
-void store_seek(const struct ordered_index *ix, const char *const parts[], size_t part_count,
+void store_seek(const struct btree *ix, const char *const parts[], size_t part_count,
                 struct store_iter *it)
 {
         struct record_key key;
 
         record_key_make(&key, parts, part_count, RECORD_KEY_CLOSED);
-        ordered_index_seek_prefix(ix, key.bytes, key.len, &it->cursor);
+        btree_seek_prefix(ix, key.bytes, key.len, &it->cursor);
         record_key_fini(&key);
 }
 
@@ -31,18 +31,17 @@ const struct node_record *store_node_get(const struct store *s, const char *name
 
 const struct node_record *store_node_get_by_id(const struct store *s, const char *id)
 {
-        return ordered_index_get(s->tables.nodes_by_id, (const uint8_t *)id, strlen(id));
+        return btree_get(s->tables.nodes_by_id, (const uint8_t *)id, strlen(id));
 }
 
 const struct node_record *store_node_get_by_id_prefix(const struct store *s, const char *prefix)
 {
         const struct node_record *found;
-        struct ordered_cursor cursor;
+        struct btree_cursor cursor;
 
-        ordered_index_seek_prefix(s->tables.nodes_by_id, (const uint8_t *)prefix, strlen(prefix),
-                                  &cursor);
-        found = ordered_cursor_next(&cursor, NULL, NULL);
-        if (found != NULL && ordered_cursor_next(&cursor, NULL, NULL) != NULL)
+        btree_seek_prefix(s->tables.nodes_by_id, (const uint8_t *)prefix, strlen(prefix), &cursor);
+        found = btree_cursor_next(&cursor, NULL, NULL);
+        if (found != NULL && btree_cursor_next(&cursor, NULL, NULL) != NULL)
                 return NULL;
         return found;
 }
@@ -75,12 +74,12 @@ const struct query_record *store_query_find(const struct store *s, const char *n
 
 void store_nodes(const struct store *s, struct store_iter *it)
 {
-        ordered_index_seek(s->tables.nodes, NULL, 0, &it->cursor);
+        btree_seek(s->tables.nodes, NULL, 0, &it->cursor);
 }
 
 void store_services(const struct store *s, struct store_iter *it)
 {
-        ordered_index_seek(s->tables.services_by_name, NULL, 0, &it->cursor);
+        btree_seek(s->tables.services_by_name, NULL, 0, &it->cursor);
 }
 
 void store_services_of_node(const struct store *s, const char *node, struct store_iter *it)
@@ -103,7 +102,7 @@ void store_mesh_instances(const struct store *s, const char *service, struct sto
 
 void store_checks(const struct store *s, struct store_iter *it)
 {
-        ordered_index_seek(s->tables.checks, NULL, 0, &it->cursor);
+        btree_seek(s->tables.checks, NULL, 0, &it->cursor);
 }
 
 void store_checks_of_node(const struct store *s, const char *node, struct store_iter *it)
@@ -126,7 +125,7 @@ void store_checks_of_service(const struct store *s, const char *service, struct 
 
 void store_queries(const struct store *s, struct store_iter *it)
 {
-        ordered_index_seek(s->tables.queries, NULL, 0, &it->cursor);
+        btree_seek(s->tables.queries, NULL, 0, &it->cursor);
 }
 
 void store_queries_of_service(const struct store *s, const char *service, struct store_iter *it)
@@ -136,39 +135,39 @@ void store_queries_of_service(const struct store *s, const char *service, struct
 
 const struct node_record *store_next_node(struct store_iter *it)
 {
-        return ordered_cursor_next(&it->cursor, NULL, NULL);
+        return btree_cursor_next(&it->cursor, NULL, NULL);
 }
 
 const struct service_record *store_next_service(struct store_iter *it)
 {
-        return ordered_cursor_next(&it->cursor, NULL, NULL);
+        return btree_cursor_next(&it->cursor, NULL, NULL);
 }
 
 const struct check_record *store_next_check(struct store_iter *it)
 {
-        return ordered_cursor_next(&it->cursor, NULL, NULL);
+        return btree_cursor_next(&it->cursor, NULL, NULL);
 }
 
 const struct query_record *store_next_query(struct store_iter *it)
 {
-        return ordered_cursor_next(&it->cursor, NULL, NULL);
+        return btree_cursor_next(&it->cursor, NULL, NULL);
 }
 
 void store_service_names(const struct store *s, struct store_iter *it)
 {
-        ordered_index_seek(s->tables.services_by_name, NULL, 0, &it->cursor);
+        btree_seek(s->tables.services_by_name, NULL, 0, &it->cursor);
 }
 
 const char *store_next_service_name(struct store_iter *it)
 {
-        const struct service_record *first = ordered_cursor_next(&it->cursor, NULL, NULL);
-        struct ordered_cursor rest;
+        const struct service_record *first = btree_cursor_next(&it->cursor, NULL, NULL);
+        struct btree_cursor rest;
 
         if (first == NULL)
                 return NULL;
         // All keys of this name begin with it and a NUL; the next name comes after them.
-        ordered_index_seek_prefix(it->cursor.index, first->name_key,
-                                  first->name_key_len - first->instance_key_len, &rest);
+        btree_seek_prefix(it->cursor.index, first->name_key,
+                          first->name_key_len - first->instance_key_len, &rest);
         it->cursor.leaf = rest.end_leaf;
         it->cursor.slot = rest.end_slot;
         return first->service.name;
@@ -177,13 +176,13 @@ const char *store_next_service_name(struct store_iter *it)
 void store_nodes_by_address(const struct store *s, const uint8_t *key, size_t key_len,
                             struct store_iter *it)
 {
-        ordered_index_seek_prefix(s->tables.nodes_by_address, key, key_len, &it->cursor);
+        btree_seek_prefix(s->tables.nodes_by_address, key, key_len, &it->cursor);
 }
 
 void store_services_by_address(const struct store *s, const uint8_t *key, size_t key_len,
                                struct store_iter *it)
 {
-        ordered_index_seek_prefix(s->tables.services_by_address, key, key_len, &it->cursor);
+        btree_seek_prefix(s->tables.services_by_address, key, key_len, &it->cursor);
 }
 
 enum store_health store_health_of(const char *status)
@@ -229,8 +228,8 @@ enum store_health store_instance_health(const struct store *s, const struct serv
         struct store_iter it;
 
         // The keys of its checks begin with the instance's key and its NUL.
-        ordered_index_seek_prefix(s->tables.checks_by_instance, service->instance_key,
-                                  service->instance_key_len + 1, &it.cursor);
+        btree_seek_prefix(s->tables.checks_by_instance, service->instance_key,
+                          service->instance_key_len + 1, &it.cursor);
         worst = worst_of(&it, STORE_PASSING, ignored);
         store_checks_of_instance(s, service->service.node, "", &it);
         return worst_of(&it, worst, ignored);
@@ -273,11 +272,10 @@ uint64_t store_node_index(const struct store *s, const char *node)
 
 size_t store_count(const struct store *s, enum store_table table)
 {
-        return ordered_index_count(
-            *store_table_index_at((struct store_tables *)&s->tables, table, 0));
+        return btree_count(*store_table_index_at((struct store_tables *)&s->tables, table, 0));
 }
 
 size_t store_service_name_count(const struct store *s)
 {
-        return ordered_index_count(s->tables.service_marks);
+        return btree_count(s->tables.service_marks);
 }

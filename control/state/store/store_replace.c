@@ -43,7 +43,7 @@ void store_restore_state(struct store *s, uint64_t index, struct store_state *ta
 static void settle_all(struct store *s)
 {
         while (store_is_settling(s))
-                store_settle(s);
+                store_background_step(s);
 }
 
 int store_snapshot_read(struct store *s, const uint8_t *bytes, size_t len)
@@ -131,15 +131,15 @@ int store_load(struct store *s, const struct record *take_record)
         };
         enum store_table table = tables[take_record->kind];
         union store_row after = {.record = take_record}, before;
-        struct ordered_entry keys[STORE_INDEX_MAX];
+        struct btree_entry keys[STORE_INDEX_MAX];
 
         store_row_keys(after, keys);
         if (keys[0].key_len == 0 || !has_owner(s, after)) {
                 record_release(take_record);
                 return -ENOENT;
         }
-        before.record = ordered_index_get(*store_table_index_at(&s->tables, table, 0), keys[0].key,
-                                          keys[0].key_len);
+        before.record =
+            btree_get(*store_table_index_at(&s->tables, table, 0), keys[0].key, keys[0].key_len);
         store_put(s, table, before, after);
         if (table == STORE_DOCUMENTS)
                 store_advance_kind(s, after.document->document.kind);

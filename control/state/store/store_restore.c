@@ -12,7 +12,7 @@
 
 // The rows of one table as they are read, ascending by their main key.
 struct rows {
-        struct ordered_entry *entries;
+        struct btree_entry *entries;
         size_t count;
         size_t capacity;
         size_t at; // the result of the last search, near which the next one begins
@@ -26,22 +26,22 @@ struct source {
         bool in_tables; // the tables own the rows read last
 };
 
-static void add_row(struct rows *rows, const struct ordered_entry *entry)
+static void add_row(struct rows *rows, const struct btree_entry *entry)
 {
         ARRAY_RESERVE(rows->entries, rows->count, rows->capacity);
         rows->entries[rows->count++] = *entry;
 }
 
-static int order_at(const struct rows *rows, size_t i, const struct ordered_entry *probe)
+static int order_at(const struct rows *rows, size_t i, const struct btree_entry *probe)
 {
-        return ordered_entry_compare(&rows->entries[i], probe);
+        return btree_entry_compare(&rows->entries[i], probe);
 }
 
 // Whether there is a row of this key. Rows refer to others in nearly the same order, so an
 // exponential search from the last result is fast.
 static bool has_row(struct rows *rows, const uint8_t *key, size_t key_len)
 {
-        struct ordered_entry probe = {key, NULL, (uint32_t)key_len};
+        struct btree_entry probe = {key, NULL, (uint32_t)key_len};
         size_t low = 0, high = rows->count, step = 1, at = rows->at;
 
         if (high == 0)
@@ -124,7 +124,7 @@ static bool has_owner(struct source *src, union store_row row)
 }
 
 // Rows must be in ascending order and have their owner.
-static bool row_fits(struct source *src, const struct rows *rows, const struct ordered_entry *key)
+static bool row_fits(struct source *src, const struct rows *rows, const struct btree_entry *key)
 {
         return key->key_len > 0 && (rows->count == 0 || order_at(rows, rows->count - 1, key) < 0) &&
                has_owner(src, (union store_row){.record = key->value});
@@ -236,7 +236,7 @@ static int decode_row(struct source *src, enum store_table table, uint64_t creat
 
 static int read_rows(struct source *src, enum store_table table)
 {
-        struct ordered_entry keys[STORE_INDEX_MAX];
+        struct btree_entry keys[STORE_INDEX_MAX];
         struct rows *rows = &src->rows[table];
         uint64_t count, create_index, modify_index;
         union store_row row;
@@ -267,23 +267,23 @@ static int read_rows(struct source *src, enum store_table table)
 }
 
 static void build(struct source *src, enum store_table table, unsigned i,
-                  const struct ordered_entry entries[], size_t count)
+                  const struct btree_entry entries[], size_t count)
 {
-        struct ordered_index **at = store_table_index_at(src->tables, table, i);
+        struct btree **at = store_table_index_at(src->tables, table, i);
 
-        ordered_index_destroy(*at);
-        *at = ordered_index_build(entries, count);
+        btree_destroy(*at);
+        *at = btree_build(entries, count);
 }
 
 // Builds a table's indexes, the main one, which owns the rows, last.
 static int build_indexes(struct source *src, enum store_table table)
 {
         const struct rows *rows = &src->rows[table];
-        struct ordered_entry *entries = memory_get(rows->count * sizeof(entries[0]));
+        struct btree_entry *entries = memory_get(rows->count * sizeof(entries[0]));
         int ret = 0;
 
         for (unsigned i = 1; i < store_table_index_count(table) && ret == 0; i++) {
-                struct ordered_entry keys[STORE_INDEX_MAX];
+                struct btree_entry keys[STORE_INDEX_MAX];
                 size_t count = 0;
 
                 for (size_t n = 0; n < rows->count; n++) {
@@ -291,9 +291,9 @@ static int build_indexes(struct source *src, enum store_table table)
                         if (keys[i].key_len > 0)
                                 entries[count++] = keys[i];
                 }
-                ordered_entries_sort(entries, count);
+                btree_entries_sort(entries, count);
                 for (size_t n = 1; n < count && ret == 0; n++)
-                        if (ordered_entry_compare(&entries[n - 1], &entries[n]) == 0)
+                        if (btree_entry_compare(&entries[n - 1], &entries[n]) == 0)
                                 ret = -EBADMSG;
                 if (ret == 0)
                         build(src, table, i, entries, count);
@@ -324,14 +324,14 @@ static int read_table(struct source *src, enum store_table table)
 static struct store_mark *read_mark(struct source *src, struct rows *marks, const uint8_t *key,
                                     size_t key_len)
 {
-        struct ordered_entry entry;
+        struct btree_entry entry;
         struct store_mark *mark;
         uint64_t index;
 
         if (msgpack_get_uint(&src->reader, &index) < 0 || index > src->tables->applied_index)
                 return NULL;
         mark = store_mark_create(key, key_len, index);
-        entry = (struct ordered_entry){mark->key, mark, mark->key_len};
+        entry = (struct btree_entry){mark->key, mark, mark->key_len};
         add_row(marks, &entry);
         return mark;
 }
@@ -350,10 +350,10 @@ static int read_service_marks(struct source *src, struct rows *marks)
 {
         const struct service_record *service;
         struct store_mark *mark = NULL;
-        struct ordered_cursor c;
+        struct btree_cursor c;
 
-        ordered_index_seek(src->tables->services_by_name, NULL, 0, &c);
-        while ((service = ordered_cursor_next(&c, NULL, NULL)) != NULL) {
+        btree_seek(src->tables->services_by_name, NULL, 0, &c);
+        while ((service = btree_cursor_next(&c, NULL, NULL)) != NULL) {
                 size_t len = service->name_key_len - service->instance_key_len - 1;
 
                 if (mark == NULL || mark->key_len != len ||
@@ -366,15 +366,15 @@ static int read_service_marks(struct source *src, struct rows *marks)
         return 0;
 }
 
-static int read_marks(struct source *src, struct ordered_index **out,
+static int read_marks(struct source *src, struct btree **out,
                       int (*read)(struct source *src, struct rows *marks))
 {
         struct rows marks = {0};
         int ret = read(src, &marks);
 
         // Also after a failure, so that the rows are freed with the index.
-        ordered_index_destroy(*out);
-        *out = ordered_index_build(marks.entries, marks.count);
+        btree_destroy(*out);
+        *out = btree_build(marks.entries, marks.count);
         free(marks.entries);
         return ret;
 }

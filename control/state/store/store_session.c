@@ -16,7 +16,7 @@ const struct session_record *store_session_get(const struct store *s, const char
 
 void store_sessions(const struct store *s, struct store_iter *it)
 {
-        ordered_index_seek(s->tables.sessions, NULL, 0, &it->cursor);
+        btree_seek(s->tables.sessions, NULL, 0, &it->cursor);
 }
 
 void store_sessions_of_node(const struct store *s, const char *node, struct store_iter *it)
@@ -26,7 +26,7 @@ void store_sessions_of_node(const struct store *s, const char *node, struct stor
 
 const struct session_record *store_next_session(struct store_iter *it)
 {
-        return ordered_cursor_next(&it->cursor, NULL, NULL);
+        return btree_cursor_next(&it->cursor, NULL, NULL);
 }
 
 int store_session_check_id(const char *id, struct store_error *error)

@@ -17,7 +17,7 @@ const uint8_t store_snapshot_magic[8] = {'L', 'I', 'C', 'T', 'O', 'R', 'S', 'T'}
 struct part {
         store_keep_fn keep;
         const void *arg;
-        struct ordered_index *nodes, *instances, *service_names;
+        struct btree *nodes, *instances, *service_names;
 };
 
 struct sink {
@@ -79,13 +79,13 @@ static void encode_row(struct byte_buffer *out, const union store_row *row)
         }
 }
 
-static bool has_key(const struct ordered_index *index, const uint8_t *key, unsigned names)
+static bool has_key(const struct btree *index, const uint8_t *key, unsigned names)
 {
         size_t len = 0;
 
         while (names-- > 0)
                 len += strlen((const char *)key + len) + 1;
-        return ordered_index_get(index, key, len - 1) != NULL;
+        return btree_get(index, key, len - 1) != NULL;
 }
 
 // Tables come in order, so a row's node and service have been decided before it.
@@ -100,26 +100,25 @@ static bool select_row(const struct part *part, union store_row row)
         if (!part->keep(part->arg, row.record))
                 return false;
         if (row.record->kind == RECORD_NODE)
-                ordered_index_set(part->nodes, row.node->name_key, row.node->name_key_len, mark);
+                btree_set(part->nodes, row.node->name_key, row.node->name_key_len, mark);
         if (row.record->kind != RECORD_SERVICE)
                 return true;
         if (!has_key(part->nodes, row.service->instance_key, 1))
                 return false;
-        ordered_index_set(part->instances, row.service->instance_key, row.service->instance_key_len,
-                          mark);
-        ordered_index_set(part->service_names, row.service->name_key,
-                          strlen((const char *)row.service->name_key), mark);
+        btree_set(part->instances, row.service->instance_key, row.service->instance_key_len, mark);
+        btree_set(part->service_names, row.service->name_key,
+                  strlen((const char *)row.service->name_key), mark);
         return true;
 }
 
-static int write_selected(struct sink *sink, const struct ordered_frozen *rows)
+static int write_selected(struct sink *sink, const struct btree_frozen *rows)
 {
         struct byte_buffer selected = BYTE_BUFFER_INIT;
-        struct ordered_frozen_cursor c = {0};
+        struct btree_frozen_cursor c = {0};
         union store_row row;
         size_t count = 0;
 
-        while ((row.record = ordered_frozen_next(rows, &c)) != NULL) {
+        while ((row.record = btree_frozen_next(rows, &c)) != NULL) {
                 if (!select_row(sink->part, row))
                         continue;
                 encode_row(&selected, &row);
@@ -134,10 +133,10 @@ static int write_selected(struct sink *sink, const struct ordered_frozen *rows)
 
 static int write_rows(struct sink *sink, const struct store_snapshot *h, enum store_table table)
 {
-        const struct ordered_frozen *rows = h->rows[table];
+        const struct btree_frozen *rows = h->rows[table];
         struct byte_buffer times = BYTE_BUFFER_INIT;
-        size_t count = ordered_frozen_count(rows);
-        struct ordered_frozen_cursor c = {0};
+        size_t count = btree_frozen_count(rows);
+        struct btree_frozen_cursor c = {0};
         union store_row row;
         int ret = 0;
 
@@ -145,7 +144,7 @@ static int write_rows(struct sink *sink, const struct store_snapshot *h, enum st
                 count +=
                     check_times_encode(h->rows[STORE_CHECKS], h->table_index[STORE_CHECKS], &times);
         msgpack_put_uint(&sink->buffer, count);
-        while (ret == 0 && (row.record = ordered_frozen_next(rows, &c)) != NULL) {
+        while (ret == 0 && (row.record = btree_frozen_next(rows, &c)) != NULL) {
                 encode_row(&sink->buffer, &row);
                 ret = flush(sink, FLUSH_LEN);
         }
@@ -155,13 +154,13 @@ static int write_rows(struct sink *sink, const struct store_snapshot *h, enum st
         return ret;
 }
 
-static int write_marks(struct sink *sink, const struct ordered_frozen *marks)
+static int write_marks(struct sink *sink, const struct btree_frozen *marks)
 {
-        struct ordered_frozen_cursor c = {0};
+        struct btree_frozen_cursor c = {0};
         const struct store_mark *mark;
         int ret = 0;
 
-        while (ret == 0 && (mark = ordered_frozen_next(marks, &c)) != NULL) {
+        while (ret == 0 && (mark = btree_frozen_next(marks, &c)) != NULL) {
                 msgpack_put_uint(&sink->buffer, mark->index);
                 ret = flush(sink, FLUSH_LEN);
         }
@@ -175,9 +174,8 @@ static int write_all_marks(struct sink *sink, const struct store_snapshot *h)
 
         if (part != NULL) {
                 // Nobody blocks on a part, so the index of the whole will do for each name.
-                for (size_t i = ordered_index_count(part->nodes) +
-                                ordered_index_count(part->service_names);
-                     i > 0; i--)
+                for (size_t i = btree_count(part->nodes) + btree_count(part->service_names); i > 0;
+                     i--)
                         msgpack_put_uint(&sink->buffer, h->applied_index);
                 return 0;
         }
@@ -190,7 +188,7 @@ static int encode(const struct store_snapshot *h, unsigned tables, const struct 
 {
         struct sink sink = {BYTE_BUFFER_INIT, write, arg, part};
         const bool documents =
-            (tables >> STORE_DOCUMENTS & 1) && ordered_frozen_count(h->rows[STORE_DOCUMENTS]) > 0;
+            (tables >> STORE_DOCUMENTS & 1) && btree_frozen_count(h->rows[STORE_DOCUMENTS]) > 0;
         const uint8_t version = documents ? SNAPSHOT_VERSION : SNAPSHOT_VERSION_NO_DOCUMENTS;
         int ret = 0;
 
@@ -229,13 +227,12 @@ int store_snapshot_encode_catalog(const struct store_snapshot *h, store_write_fn
 int store_snapshot_encode_part(const struct store_snapshot *h, store_keep_fn keep,
                                const void *keep_arg, store_write_fn write, void *arg)
 {
-        const struct part part = {keep, keep_arg, ordered_index_create(), ordered_index_create(),
-                                  ordered_index_create()};
+        const struct part part = {keep, keep_arg, btree_create(), btree_create(), btree_create()};
         int ret = encode(h, CATALOG_TABLES, &part, write, arg);
 
-        ordered_index_destroy(part.nodes);
-        ordered_index_destroy(part.instances);
-        ordered_index_destroy(part.service_names);
+        btree_destroy(part.nodes);
+        btree_destroy(part.instances);
+        btree_destroy(part.service_names);
         return ret;
 }
 
@@ -263,11 +260,11 @@ uint64_t store_snapshot_table_index(const struct store_snapshot *h, enum store_t
 int store_snapshot_walk(const struct store_snapshot *h, enum store_table table,
                         int (*visit)(void *arg, union store_row row), void *arg)
 {
-        struct ordered_frozen_cursor c = {0};
+        struct btree_frozen_cursor c = {0};
         union store_row row;
         int ret = 0;
 
-        while (ret == 0 && (row.record = ordered_frozen_next(h->rows[table], &c)) != NULL)
+        while (ret == 0 && (row.record = btree_frozen_next(h->rows[table], &c)) != NULL)
                 ret = visit(arg, row);
         return ret;
 }

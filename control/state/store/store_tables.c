@@ -31,10 +31,9 @@ unsigned store_table_index_count(enum store_table table)
         return layout[table].count;
 }
 
-struct ordered_index **store_table_index_at(struct store_tables *t, enum store_table table,
-                                            unsigned i)
+struct btree **store_table_index_at(struct store_tables *t, enum store_table table, unsigned i)
 {
-        return (struct ordered_index **)((char *)t + layout[table].offsets[i]);
+        return (struct btree **)((char *)t + layout[table].offsets[i]);
 }
 
 void store_tables_init(struct store_tables *t)
@@ -42,29 +41,28 @@ void store_tables_init(struct store_tables *t)
         memset(t, 0, sizeof(*t));
         for (int table = 0; table < STORE_TABLE_COUNT; table++)
                 for (unsigned i = 0; i < layout[table].count; i++)
-                        *store_table_index_at(t, (enum store_table)table, i) =
-                            ordered_index_create();
-        t->node_marks = ordered_index_create();
-        t->service_marks = ordered_index_create();
+                        *store_table_index_at(t, (enum store_table)table, i) = btree_create();
+        t->node_marks = btree_create();
+        t->service_marks = btree_create();
 }
 
-static void release_all(const struct ordered_index *ix)
+static void release_all(const struct btree *ix)
 {
-        struct ordered_cursor c;
+        struct btree_cursor c;
         const struct record *r;
 
-        ordered_index_seek(ix, NULL, 0, &c);
-        while ((r = ordered_cursor_next(&c, NULL, NULL)) != NULL)
+        btree_seek(ix, NULL, 0, &c);
+        while ((r = btree_cursor_next(&c, NULL, NULL)) != NULL)
                 record_release(r);
 }
 
-static void free_all(const struct ordered_index *ix)
+static void free_all(const struct btree *ix)
 {
-        struct ordered_cursor c;
+        struct btree_cursor c;
         void *mark;
 
-        ordered_index_seek(ix, NULL, 0, &c);
-        while ((mark = ordered_cursor_next(&c, NULL, NULL)) != NULL)
+        btree_seek(ix, NULL, 0, &c);
+        while ((mark = btree_cursor_next(&c, NULL, NULL)) != NULL)
                 free(mark);
 }
 
@@ -74,22 +72,22 @@ void store_tables_fini(struct store_tables *t)
         for (int table = 0; table < STORE_TABLE_COUNT; table++) {
                 release_all(*store_table_index_at(t, (enum store_table)table, 0));
                 for (unsigned i = 0; i < layout[table].count; i++)
-                        ordered_index_destroy(*store_table_index_at(t, (enum store_table)table, i));
+                        btree_destroy(*store_table_index_at(t, (enum store_table)table, i));
         }
         free_all(t->node_marks);
         free_all(t->service_marks);
-        ordered_index_destroy(t->node_marks);
-        ordered_index_destroy(t->service_marks);
+        btree_destroy(t->node_marks);
+        btree_destroy(t->service_marks);
 }
 
-static struct ordered_entry key_of(const void *key, size_t key_len, const struct record *row)
+static struct btree_entry key_of(const void *key, size_t key_len, const struct record *row)
 {
-        return (struct ordered_entry){key, (void *)row, (uint32_t)key_len};
+        return (struct btree_entry){key, (void *)row, (uint32_t)key_len};
 }
 
 #define KEY(row, field) key_of((row)->field, (row)->field##_len, &(row)->head)
 
-static void lock_row_keys(union store_row row, struct ordered_entry keys[STORE_INDEX_MAX])
+static void lock_row_keys(union store_row row, struct btree_entry keys[STORE_INDEX_MAX])
 {
         const struct tombstone_record *tombstone = row.tombstone;
         const struct kv_record *kv = row.kv;
@@ -109,7 +107,7 @@ static void lock_row_keys(union store_row row, struct ordered_entry keys[STORE_I
         }
 }
 
-void store_row_keys(union store_row row, struct ordered_entry keys[STORE_INDEX_MAX])
+void store_row_keys(union store_row row, struct btree_entry keys[STORE_INDEX_MAX])
 {
         memset(keys, 0, STORE_INDEX_MAX * sizeof(keys[0]));
         if (row.record == NULL)
@@ -157,17 +155,17 @@ void store_row_keys(union store_row row, struct ordered_entry keys[STORE_INDEX_M
 void store_tables_put(struct store_tables *t, enum store_table table, union store_row before,
                       union store_row after)
 {
-        struct ordered_entry old[STORE_INDEX_MAX], new[STORE_INDEX_MAX];
+        struct btree_entry old[STORE_INDEX_MAX], new[STORE_INDEX_MAX];
 
         store_row_keys(before, old);
         store_row_keys(after, new);
         for (unsigned i = 0; i < layout[table].count; i++) {
-                struct ordered_index *ix = *store_table_index_at(t, table, i);
+                struct btree *ix = *store_table_index_at(t, table, i);
 
                 // A key without bytes means that the row is not in that index.
-                if (old[i].key_len > 0 && ordered_entry_compare(&old[i], &new[i]) != 0)
-                        ordered_index_remove(ix, old[i].key, old[i].key_len);
+                if (old[i].key_len > 0 && btree_entry_compare(&old[i], &new[i]) != 0)
+                        btree_remove(ix, old[i].key, old[i].key_len);
                 if (new[i].key_len > 0)
-                        ordered_index_set(ix, new[i].key, new[i].key_len, new[i].value);
+                        btree_set(ix, new[i].key, new[i].key_len, new[i].value);
         }
 }

@@ -40,7 +40,7 @@ const struct store_change *store_open_change(const struct store *s, size_t posit
  */
 int store_restore(struct store *s, uint64_t index, const uint8_t *bytes, size_t len);
 
-/** Likewise with a decoded state; store_settle() does the rest. */
+/** Likewise with a decoded state; store_background_step() does the rest. */
 void store_restore_state(struct store *s, uint64_t index, struct store_state *take_state);
 
 /**

@@ -87,13 +87,13 @@ bool summary_changes_reach(const struct summary_changes *changes, uint64_t posit
 }
 
 // Adds the first part of a record's key, a name in lower case. returns  whether it is new.
-static bool add_name(struct ordered_index *names, const uint8_t *key)
+static bool add_name(struct btree *names, const uint8_t *key)
 {
-        return ordered_index_set(names, key, strlen((const char *)key), (void *)key) == NULL;
+        return btree_set(names, key, strlen((const char *)key), (void *)key) == NULL;
 }
 
 static void add_services_of(const struct summary_view *view, const struct node_record *node,
-                            struct ordered_index *services)
+                            struct btree *services)
 {
         const struct service_record *service;
         struct store_iter it;
@@ -105,18 +105,18 @@ static void add_services_of(const struct summary_view *view, const struct node_r
         }
 }
 
-static void write_rows(struct summary_view *view, enum summary_kind kind,
-                       const struct ordered_index *names, struct json_writer *w)
+static void write_rows(struct summary_view *view, enum summary_kind kind, const struct btree *names,
+                       struct json_writer *w)
 {
-        const char **removed = memory_get(ordered_index_count(names) * sizeof(*removed)), *name;
-        struct ordered_cursor cursor;
+        const char **removed = memory_get(btree_count(names) * sizeof(*removed)), *name;
+        struct btree_cursor cursor;
         uint32_t removed_count = 0;
 
         json_writer_put_bool(w, "Full", false);
         json_writer_key(w, "Rows");
         json_writer_begin_array(w);
-        ordered_index_seek(names, NULL, 0, &cursor);
-        while ((name = ordered_cursor_next(&cursor, NULL, NULL)) != NULL) {
+        btree_seek(names, NULL, 0, &cursor);
+        while ((name = btree_cursor_next(&cursor, NULL, NULL)) != NULL) {
                 if (!summary_write_row(view, kind, name, w))
                         removed[removed_count++] = name;
         }
@@ -129,7 +129,7 @@ void summary_write_changes(struct summary_view *view, enum summary_kind kind,
                            const struct summary_changes *changes, uint64_t position,
                            struct json_writer *w)
 {
-        struct ordered_index *nodes = ordered_index_create(), *services = ordered_index_create();
+        struct btree *nodes = btree_create(), *services = btree_create();
 
         for (; position < changes->position; position++) {
                 const union store_row row = changes->ring[position % SUMMARY_CHANGES_MAX];
@@ -145,6 +145,6 @@ void summary_write_changes(struct summary_view *view, enum summary_kind kind,
                         add_services_of(view, row.node, services);
         }
         write_rows(view, kind, kind == SUMMARY_NODES ? nodes : services, w);
-        ordered_index_destroy(nodes);
-        ordered_index_destroy(services);
+        btree_destroy(nodes);
+        btree_destroy(services);
 }

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-struct call_stream *call_stream_create(struct consul_link *link, struct yamux_stream *yamux)
+struct call_stream *call_stream_create(struct consul_connection *link, struct yamux_stream *yamux)
 {
         struct call_stream *stream = calloc(1, sizeof(*stream));
 
@@ -29,7 +29,7 @@ static void set_held(struct call_stream *stream, bool is_held)
 
 static void set_partial(struct call_stream *stream, bool is_partial)
 {
-        struct consul_link *link = stream->link;
+        struct consul_connection *link = stream->link;
 
         if (is_partial && !stream->is_partial) {
                 stream->partial_ms = uv_now(link->rpc->options.loop);
@@ -69,7 +69,7 @@ static void remove_call(struct rpc_call *take_call)
 
 void call_stream_destroy(struct call_stream *take_stream)
 {
-        struct consul_link *link = take_stream->link;
+        struct consul_connection *link = take_stream->link;
 
         take_stream->is_gone = true;
         while (!LIST_EMPTY(&take_stream->calls)) {
@@ -86,7 +86,7 @@ void call_stream_destroy(struct call_stream *take_stream)
         if (link->single == take_stream)
                 link->single = NULL;
         if (!TAILQ_EMPTY(&link->held))
-                consul_link_touch(link); // a held stream may have room now
+                consul_connection_touch(link); // a held stream may have room now
         free(take_stream);
 }
 
@@ -96,7 +96,7 @@ static void make_due(struct call_stream *stream)
                 stream->is_due = true;
                 TAILQ_INSERT_TAIL(&stream->link->due, stream, due_entry);
         }
-        consul_link_touch(stream->link);
+        consul_connection_touch(stream->link);
 }
 
 static void begin_call(struct call_stream *stream, const struct rpc_request *request)
@@ -108,7 +108,7 @@ static void begin_call(struct call_stream *stream, const struct rpc_request *req
         void *owner;
 
         if (call == NULL) {
-                consul_link_break(stream->link, "sent more than there is memory for");
+                consul_connection_break(stream->link, "sent more than there is memory for");
                 return;
         }
         *call = (struct rpc_call){.stream = stream,
@@ -157,12 +157,12 @@ static void end_input(struct call_stream *stream, const char *complaint)
 // Reads calls as long as there is room for their answers.
 static void run(struct call_stream *stream)
 {
-        struct consul_link *link = stream->link;
+        struct consul_connection *link = stream->link;
         bool is_full = false;
         struct rpc_request request;
         int ret = 0;
 
-        while (link->broken == NULL && !(is_full = consul_link_is_full(link))) {
+        while (link->broken == NULL && !(is_full = consul_connection_is_full(link))) {
                 size_t before = rpc_reader_len(&stream->reader);
 
                 ret = rpc_reader_next(&stream->reader, &request);
@@ -206,7 +206,7 @@ void call_stream_take_end(struct call_stream *stream)
 
 void call_stream_settle(struct call_stream *stream)
 {
-        if (stream->is_held && !consul_link_is_full(stream->link))
+        if (stream->is_held && !consul_connection_is_full(stream->link))
                 run(stream);
         if (stream->peer_finished && !stream->is_ended && !stream->is_held)
                 end_input(stream,
@@ -226,17 +226,17 @@ void call_stream_settle(struct call_stream *stream)
 
 void call_stream_refuse(struct call_stream *take_stream, const char *why)
 {
-        struct consul_link *link = take_stream->link;
+        struct consul_connection *link = take_stream->link;
 
         if (take_stream->yamux == NULL) {
-                consul_link_break(link, why);
+                consul_connection_break(link, why);
                 return;
         }
         link->rpc->counters.broken++;
         consul_complain(link->rpc, link->source_text, why);
         yamux_reset(take_stream->yamux);
         call_stream_destroy(take_stream);
-        consul_link_touch(link);
+        consul_connection_touch(link);
 }
 
 // --- Calls, as methods see them.
@@ -270,15 +270,15 @@ void rpc_call_on_cancel(struct rpc_call *call, void (*fn)(void *arg, struct rpc_
 
 static void send_bytes(struct call_stream *stream, const uint8_t *bytes, size_t len)
 {
-        struct consul_link *link = stream->link;
+        struct consul_connection *link = stream->link;
 
         if (link->is_closing || stream->is_gone)
                 return;
         if (stream->yamux == NULL)
                 byte_buffer_append(&link->single_out, bytes, len);
         else if (yamux_send(stream->yamux, bytes, len) == -ENOBUFS)
-                consul_link_break(link, "does not read its answers");
-        consul_link_touch(link);
+                consul_connection_break(link, "does not read its answers");
+        consul_connection_touch(link);
 }
 
 static void end_call(struct rpc_call *take_call, const char *error, const uint8_t *body,

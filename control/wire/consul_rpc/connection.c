@@ -19,13 +19,13 @@ static void on_read(uv_stream_t *tcp, ssize_t count, const uv_buf_t *buf);
 
 static void on_alloc(uv_handle_t *tcp, size_t suggested, uv_buf_t *buf)
 {
-        struct consul_link *link = tcp->data;
+        struct consul_connection *link = tcp->data;
 
         (void)suggested;
         *buf = uv_buf_init((char *)link->rpc->chunk, CONSUL_CHUNK_SIZE);
 }
 
-static void set_reading(struct consul_link *link, bool reads)
+static void set_reading(struct consul_connection *link, bool reads)
 {
         if (link->is_closing || link->is_over || link->is_reading == reads)
                 return;
@@ -33,30 +33,30 @@ static void set_reading(struct consul_link *link, bool reads)
         if (!reads)
                 tls_stream_read_stop((uv_stream_t *)link->tcp);
         else if (tls_stream_read_start((uv_stream_t *)link->tcp, on_alloc, on_read) < 0)
-                consul_link_break(link, "");
+                consul_connection_break(link, "");
 }
 
-void consul_link_break(struct consul_link *link, const char *why)
+void consul_connection_break(struct consul_connection *link, const char *why)
 {
         if (link->broken == NULL)
                 link->broken = why;
-        consul_link_touch(link);
+        consul_connection_touch(link);
 }
 
-static size_t backlog(const struct consul_link *link)
+static size_t backlog(const struct consul_connection *link)
 {
         return link->yamux != NULL ? yamux_backlog(link->yamux)
                                    : link->single_out.len - link->single_out_at;
 }
 
-bool consul_link_is_full(const struct consul_link *link)
+bool consul_connection_is_full(const struct consul_connection *link)
 {
         return link->call_count >= link->rpc->options.calls_max || backlog(link) > BACKLOG_FULL;
 }
 
 // --- Input.
 
-static void open_stream(struct consul_link *link, struct yamux_stream *yamux)
+static void open_stream(struct consul_connection *link, struct yamux_stream *yamux)
 {
         struct call_stream *stream = call_stream_create(link, yamux);
 
@@ -66,7 +66,7 @@ static void open_stream(struct consul_link *link, struct yamux_stream *yamux)
                 yamux_accept(yamux, stream);
 }
 
-static void handle_event(struct consul_link *link, const struct yamux_event *event)
+static void handle_event(struct consul_connection *link, const struct yamux_event *event)
 {
         switch (event->kind) {
         case YAMUX_OPENED:
@@ -89,14 +89,14 @@ static void handle_event(struct consul_link *link, const struct yamux_event *eve
         }
 }
 
-static void take_frames(struct consul_link *link, const uint8_t *bytes, size_t len)
+static void take_frames(struct consul_connection *link, const uint8_t *bytes, size_t len)
 {
         struct yamux_event event = {0};
         size_t used;
 
         do {
                 if (yamux_receive(link->yamux, bytes, len, &used, &event) < 0) {
-                        consul_link_break(link, yamux_complaint(link->yamux));
+                        consul_connection_break(link, yamux_complaint(link->yamux));
                         return;
                 }
                 bytes += used;
@@ -105,10 +105,10 @@ static void take_frames(struct consul_link *link, const uint8_t *bytes, size_t l
         } while (event.kind != YAMUX_NOTHING && event.kind != YAMUX_BLOCKED);
         if (len > 0)
                 byte_buffer_append(&link->stash, bytes, len);
-        consul_link_touch(link);
+        consul_connection_touch(link);
 }
 
-static bool wants_input(const struct consul_link *link)
+static bool wants_input(const struct consul_connection *link)
 {
         if (link->yamux != NULL)
                 return link->stash.len == 0;
@@ -117,7 +117,7 @@ static bool wants_input(const struct consul_link *link)
 
 static void on_read(uv_stream_t *tcp, ssize_t count, const uv_buf_t *buf)
 {
-        struct consul_link *link = tcp->data;
+        struct consul_connection *link = tcp->data;
 
         if (count < 0) {
                 set_reading(link, false);
@@ -125,7 +125,7 @@ static void on_read(uv_stream_t *tcp, ssize_t count, const uv_buf_t *buf)
                 if (count == UV_EOF && link->single != NULL)
                         call_stream_take_end(link->single);
                 else
-                        consul_link_break(link, "");
+                        consul_connection_break(link, "");
                 return;
         }
         if (count == 0)
@@ -135,11 +135,11 @@ static void on_read(uv_stream_t *tcp, ssize_t count, const uv_buf_t *buf)
         else if (link->single != NULL)
                 call_stream_take(link->single, (const uint8_t *)buf->base, (size_t)count);
         set_reading(link, wants_input(link));
-        consul_link_touch(link);
+        consul_connection_touch(link);
 }
 
 // Takes the input that had to wait for output to be taken.
-static void take_stash(struct consul_link *link)
+static void take_stash(struct consul_connection *link)
 {
         struct byte_buffer stash = link->stash;
 
@@ -154,7 +154,7 @@ static void take_stash(struct consul_link *link)
 
 static size_t take_output(void *arg, uint8_t *out, size_t size)
 {
-        struct consul_link *link = arg;
+        struct consul_connection *link = arg;
         struct byte_buffer *b = &link->single_out;
         size_t len = b->len - link->single_out_at;
 
@@ -174,16 +174,16 @@ static size_t take_output(void *arg, uint8_t *out, size_t size)
 
 static void on_written(void *arg, int status)
 {
-        struct consul_link *link = arg;
+        struct consul_connection *link = arg;
 
         if (status < 0 && status != UV_ECANCELED)
-                consul_link_break(link, "");
-        consul_link_touch(link);
+                consul_connection_break(link, "");
+        consul_connection_touch(link);
 }
 
 // --- Streams and output that are due.
 
-static void settle_streams(struct consul_link *link)
+static void settle_streams(struct consul_connection *link)
 {
         struct call_stream *stream;
 
@@ -192,23 +192,24 @@ static void settle_streams(struct consul_link *link)
                 stream->is_due = false;
                 call_stream_settle(stream);
         }
-        while (link->broken == NULL && !consul_link_is_full(link) &&
+        while (link->broken == NULL && !consul_connection_is_full(link) &&
                (stream = TAILQ_FIRST(&link->held)) != NULL)
                 call_stream_settle(stream);
 }
 
-static bool is_settled(const struct consul_link *link)
+static bool is_settled(const struct consul_connection *link)
 {
-        return TAILQ_EMPTY(&link->due) && (TAILQ_EMPTY(&link->held) || consul_link_is_full(link));
+        return TAILQ_EMPTY(&link->due) &&
+               (TAILQ_EMPTY(&link->held) || consul_connection_is_full(link));
 }
 
-void consul_link_flush(struct consul_link *link)
+void consul_connection_flush(struct consul_connection *link)
 {
         for (unsigned i = 0; i < SETTLE_ROUNDS && link->broken == NULL; i++) {
                 settle_streams(link);
                 if (link->broken == NULL &&
                     chunk_writer_flush(&link->writer, link->rpc->chunk, CONSUL_CHUNK_SIZE) < 0)
-                        consul_link_break(link, "");
+                        consul_connection_break(link, "");
                 if (link->broken == NULL)
                         take_stash(link);
                 if (is_settled(link))
@@ -216,21 +217,21 @@ void consul_link_flush(struct consul_link *link)
         }
         if (link->broken == NULL && link->yamux == NULL) {
                 if (backlog(link) > BACKLOG_MAX)
-                        consul_link_break(link, "does not read its answers");
+                        consul_connection_break(link, "does not read its answers");
                 else if (link->single == NULL && backlog(link) == 0 &&
                          !chunk_writer_is_busy(&link->writer))
-                        consul_link_break(link, "");
+                        consul_connection_break(link, "");
         }
         if (link->broken != NULL) {
-                consul_link_close(link);
+                consul_connection_close(link);
                 return;
         }
         set_reading(link, wants_input(link));
         if (!is_settled(link))
-                consul_link_touch(link);
+                consul_connection_touch(link);
 }
 
-void consul_link_tick(struct consul_link *link, uint64_t now_ms)
+void consul_connection_tick(struct consul_connection *link, uint64_t now_ms)
 {
         struct call_stream *stream;
 
@@ -240,23 +241,23 @@ void consul_link_tick(struct consul_link *link, uint64_t now_ms)
                 link->first_tick_ms = now_ms;
         if (link->rpc->options.is_anonymous &&
             now_ms - link->first_tick_ms >= link->rpc->options.call_ms) {
-                consul_link_break(link, "stayed too long without a certificate");
+                consul_connection_break(link, "stayed too long without a certificate");
                 return;
         }
         if (link->yamux != NULL && yamux_tick(link->yamux, now_ms) < 0) {
-                consul_link_break(link, yamux_complaint(link->yamux));
+                consul_connection_break(link, yamux_complaint(link->yamux));
                 return;
         }
         while (link->broken == NULL && (stream = TAILQ_FIRST(&link->partial)) != NULL &&
                now_ms - stream->partial_ms >= link->rpc->options.call_ms)
                 call_stream_refuse(stream, "took too long to send a call");
         if (link->yamux != NULL && yamux_has_output(link->yamux))
-                consul_link_touch(link);
+                consul_connection_touch(link);
 }
 
 // --- Beginning and end.
 
-static int make_sides(struct consul_link *link, bool is_multiplexed)
+static int make_sides(struct consul_connection *link, bool is_multiplexed)
 {
         struct yamux_options options = {.keepalive_ms = link->rpc->options.keepalive_ms,
                                         .patience_ms = link->rpc->options.patience_ms,
@@ -273,7 +274,7 @@ static int make_sides(struct consul_link *link, bool is_multiplexed)
 
 static void on_closed(uv_handle_t *tcp)
 {
-        struct consul_link *link = tcp->data;
+        struct consul_connection *link = tcp->data;
         struct consul_rpc *rpc = link->rpc;
 
         free(tcp);
@@ -288,10 +289,10 @@ static void free_tcp(uv_handle_t *tcp)
         free(tcp);
 }
 
-void consul_link_start(struct consul_rpc *rpc, uv_tcp_t *take_tcp, const char *peer,
-                       bool is_multiplexed)
+void consul_connection_start(struct consul_rpc *rpc, uv_tcp_t *take_tcp, const char *peer,
+                             bool is_multiplexed)
 {
-        struct consul_link *link = calloc(1, sizeof(*link));
+        struct consul_connection *link = calloc(1, sizeof(*link));
         int length = sizeof(link->source);
 
         if (link == NULL) {
@@ -319,12 +320,12 @@ void consul_link_start(struct consul_rpc *rpc, uv_tcp_t *take_tcp, const char *p
         rpc->counters.connections_open++;
         uv_tcp_keepalive(take_tcp, 1, TCP_KEEPALIVE_S);
         if (make_sides(link, is_multiplexed) < 0)
-                consul_link_break(link, "came when there was no memory");
+                consul_connection_break(link, "came when there was no memory");
         else
                 set_reading(link, true);
 }
 
-void consul_link_close(struct consul_link *take_link)
+void consul_connection_close(struct consul_connection *take_link)
 {
         struct consul_rpc *rpc = take_link->rpc;
 
@@ -337,7 +338,7 @@ void consul_link_close(struct consul_link *take_link)
                 chunk_writer_say_good_bye(&take_link->writer, rpc->chunk, CONSUL_CHUNK_SIZE);
         set_reading(take_link, false);
         take_link->is_closing = true;
-        consul_link_untouch(take_link);
+        consul_connection_untouch(take_link);
         LIST_REMOVE(take_link, entry);
         rpc->counters.connections_open--;
         while (!LIST_EMPTY(&take_link->streams))

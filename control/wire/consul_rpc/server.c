@@ -31,7 +31,7 @@ void consul_complain(struct consul_rpc *rpc, const char *source, const char *wha
 
 void consul_make_room(struct consul_rpc *rpc)
 {
-        struct consul_link *link, *largest = NULL;
+        struct consul_connection *link, *largest = NULL;
         size_t going = 0;
 
         if (rpc->kept <= rpc->options.kept_max)
@@ -44,7 +44,7 @@ void consul_make_room(struct consul_rpc *rpc)
                         largest = link;
         }
         if (largest != NULL && rpc->kept - going > rpc->options.kept_max)
-                consul_link_break(largest, "sent more of calls than there is room for");
+                consul_connection_break(largest, "sent more of calls than there is room for");
 }
 
 void consul_handle_closed(struct consul_rpc *rpc)
@@ -68,16 +68,16 @@ static void on_idle(uv_idle_t *idle)
 
         // Links that are touched meanwhile wait for the next turn.
         for (unsigned i = rpc->dirty_count; i > 0 && !TAILQ_EMPTY(&rpc->dirty); i--) {
-                struct consul_link *link = TAILQ_FIRST(&rpc->dirty);
+                struct consul_connection *link = TAILQ_FIRST(&rpc->dirty);
 
-                consul_link_untouch(link);
-                consul_link_flush(link);
+                consul_connection_untouch(link);
+                consul_connection_flush(link);
         }
         if (TAILQ_EMPTY(&rpc->dirty))
                 uv_idle_stop(idle);
 }
 
-void consul_link_touch(struct consul_link *link)
+void consul_connection_touch(struct consul_connection *link)
 {
         struct consul_rpc *rpc = link->rpc;
 
@@ -89,7 +89,7 @@ void consul_link_touch(struct consul_link *link)
         uv_idle_start(&rpc->idle, on_idle);
 }
 
-void consul_link_untouch(struct consul_link *link)
+void consul_connection_untouch(struct consul_connection *link)
 {
         if (!link->is_dirty)
                 return;
@@ -101,10 +101,10 @@ void consul_link_untouch(struct consul_link *link)
 static void on_tick(uv_timer_t *timer)
 {
         struct consul_rpc *rpc = timer->data;
-        struct consul_link *link;
+        struct consul_connection *link;
 
         LIST_FOREACH(link, &rpc->links, entry)
-        consul_link_tick(link, uv_now(rpc->options.loop));
+        consul_connection_tick(link, uv_now(rpc->options.loop));
         if (LIST_EMPTY(&rpc->links))
                 uv_timer_stop(timer);
 }
@@ -115,7 +115,7 @@ static unsigned count_of_source(const struct consul_rpc *rpc, uv_tcp_t *tcp)
 {
         struct sockaddr_storage source;
         int length = sizeof(source);
-        const struct consul_link *link;
+        const struct consul_connection *link;
         unsigned count = 0;
 
         if (uv_tcp_getpeername(tcp, (struct sockaddr *)&source, &length) != 0)
@@ -133,7 +133,7 @@ static void free_tcp(uv_handle_t *tcp)
 // Anybody may connect and stay: the oldest that waits for no answer gives way.
 static bool displace_anonymous(struct consul_rpc *rpc)
 {
-        struct consul_link *link, *oldest = NULL;
+        struct consul_connection *link, *oldest = NULL;
 
         if (!rpc->options.is_anonymous)
                 return false;
@@ -143,7 +143,7 @@ static bool displace_anonymous(struct consul_rpc *rpc)
                         oldest = link;
         }
         if (oldest != NULL)
-                consul_link_close(oldest);
+                consul_connection_close(oldest);
         return oldest != NULL;
 }
 
@@ -165,7 +165,7 @@ static void take_connection(struct consul_rpc *rpc, uv_tcp_t *take_tcp, const ch
         }
         if (!uv_is_active((uv_handle_t *)&rpc->timer))
                 uv_timer_start(&rpc->timer, on_tick, TICK_MS, TICK_MS);
-        consul_link_start(rpc, take_tcp, peer, is_multiplexed);
+        consul_connection_start(rpc, take_tcp, peer, is_multiplexed);
 }
 
 static void on_single(void *arg, uv_tcp_t *take_tcp, const char *peer)
@@ -261,7 +261,7 @@ void consul_rpc_close(struct consul_rpc *take_rpc, void (*closed)(void *arg), vo
         take_rpc->closed_arg = arg;
         register_bytes(take_rpc, NULL, NULL);
         while (!LIST_EMPTY(&take_rpc->links))
-                consul_link_close(LIST_FIRST(&take_rpc->links));
+                consul_connection_close(LIST_FIRST(&take_rpc->links));
         uv_close((uv_handle_t *)&take_rpc->timer, on_handle_closed);
         uv_close((uv_handle_t *)&take_rpc->idle, on_handle_closed);
 }

@@ -10,14 +10,14 @@
 #include "control/wire/yamux/yamux.h"
 #include "lictor/address.h"
 
-struct consul_link;
+struct consul_connection;
 struct call_stream;
 
 LIST_HEAD(rpc_calls, rpc_call);
 LIST_HEAD(call_streams, call_stream);
 TAILQ_HEAD(call_stream_queue, call_stream);
-LIST_HEAD(consul_links, consul_link);
-TAILQ_HEAD(consul_link_queue, consul_link);
+LIST_HEAD(consul_links, consul_connection);
+TAILQ_HEAD(consul_connection_queue, consul_connection);
 
 struct rpc_call {
         LIST_ENTRY(rpc_call) entry; /* of the stream's */
@@ -32,7 +32,7 @@ struct rpc_call {
 
 /* A stream of calls: one of a session's, or a whole connection. */
 struct call_stream {
-        struct consul_link *link;
+        struct consul_connection *link;
         LIST_ENTRY(call_stream) entry;
         TAILQ_ENTRY(call_stream) held_entry;    /* while is_held */
         TAILQ_ENTRY(call_stream) partial_entry; /* while is_partial; the oldest first */
@@ -52,10 +52,10 @@ struct call_stream {
 };
 
 /* A connection. */
-struct consul_link {
+struct consul_connection {
         struct consul_rpc *rpc;
-        LIST_ENTRY(consul_link) entry;
-        TAILQ_ENTRY(consul_link) dirty_entry; /* while is_dirty */
+        LIST_ENTRY(consul_connection) entry;
+        TAILQ_ENTRY(consul_connection) dirty_entry; /* while is_dirty */
         uv_tcp_t *tcp;
         struct yamux *yamux;        /* NULL: one stream of calls */
         struct call_stream *single; /* that one */
@@ -81,7 +81,7 @@ struct consul_rpc {
         struct consul_rpc_options options;
         struct rpc_methods methods;
         struct consul_links links;
-        struct consul_link_queue dirty;
+        struct consul_connection_queue dirty;
         unsigned dirty_count;
         uv_timer_t timer;
         uv_idle_t idle; /* while there are dirty links */
@@ -106,25 +106,25 @@ void consul_make_room(struct consul_rpc *rpc);
 void consul_handle_closed(struct consul_rpc *rpc);
 
 /** Take over a connection whose first byte was read. */
-void consul_link_start(struct consul_rpc *rpc, uv_tcp_t *take_tcp, const char *peer,
-                       bool is_multiplexed);
+void consul_connection_start(struct consul_rpc *rpc, uv_tcp_t *take_tcp, const char *peer,
+                             bool is_multiplexed);
 /** Have a connection flushed before the loop waits. */
-void consul_link_touch(struct consul_link *link);
+void consul_connection_touch(struct consul_connection *link);
 /** Take a connection off the list of those to be flushed. */
-void consul_link_untouch(struct consul_link *link);
+void consul_connection_untouch(struct consul_connection *link);
 /** Settle streams and write output. May close the connection. */
-void consul_link_flush(struct consul_link *link);
+void consul_connection_flush(struct consul_connection *link);
 /** Have a connection closed by its next flush. @why  see broken. */
-void consul_link_break(struct consul_link *link, const char *why);
+void consul_connection_break(struct consul_connection *link, const char *why);
 /** Cancel a connection's calls and close it. */
-void consul_link_close(struct consul_link *take_link);
+void consul_connection_close(struct consul_connection *take_link);
 /** Send pings and check deadlines. May break the connection. */
-void consul_link_tick(struct consul_link *link, uint64_t now_ms);
+void consul_connection_tick(struct consul_connection *link, uint64_t now_ms);
 /** Whether calls must be answered, or answers sent, before more calls are read. */
-bool consul_link_is_full(const struct consul_link *link);
+bool consul_connection_is_full(const struct consul_connection *link);
 
 /** returns  NULL without memory. */
-struct call_stream *call_stream_create(struct consul_link *link, struct yamux_stream *yamux);
+struct call_stream *call_stream_create(struct consul_connection *link, struct yamux_stream *yamux);
 /** Cancel a stream's calls and free it. */
 void call_stream_destroy(struct call_stream *take_stream);
 /** Handle received bytes. */

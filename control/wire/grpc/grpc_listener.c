@@ -49,7 +49,7 @@ static void on_connection(uv_stream_t *socket, int status)
 // Not by uv_pipe_bind(), after which closing would remove the file under a successor.
 static int open_unix(const struct sockaddr_un *address)
 {
-        int fd = heritage_take_socket(SOCK_STREAM, address), ret;
+        int fd = fd_store_take_socket(SOCK_STREAM, address), ret;
         struct stat info;
 
         if (fd >= 0)
@@ -78,7 +78,7 @@ static int bind_unix(struct grpc_listener *listener, const struct grpc_listener_
         if (fd < 0)
                 return fd;
         listener->file = *address;
-        heritage_offer_socket(fd);
+        fd_store_offer_socket(fd);
         ret = uv_pipe_open(&listener->socket.pipe, fd);
 
         if (ret == 0 && (chown(path, options->user, options->group) < 0 ||
@@ -117,7 +117,7 @@ int grpc_listener_open(const struct grpc_listener_options *options, struct grpc_
 
 void grpc_listener_close(struct grpc_listener *take_listener)
 {
-        if (take_listener->file.sun_path[0] != '\0' && !heritage_is_shared())
+        if (take_listener->file.sun_path[0] != '\0' && !fd_store_is_shared())
                 unlink(take_listener->file.sun_path);
         uv_close(&take_listener->socket.handle, free_handle);
 }

@@ -7,15 +7,15 @@
 #include <stdlib.h>
 #include <string.h>
 
-struct http_peer {
+struct http_client_count {
         uint8_t address[16]; // of IPv4 as RFC 4291, 2.5.5.2 maps it
         unsigned connection_count;
 };
 
 static int compare(const void *a, const void *b)
 {
-        return memcmp(((const struct http_peer *)a)->address,
-                      ((const struct http_peer *)b)->address, 16);
+        return memcmp(((const struct http_client_count *)a)->address,
+                      ((const struct http_client_count *)b)->address, 16);
 }
 
 static bool read_address(const struct sockaddr *address, uint8_t out[16])
@@ -33,11 +33,11 @@ static bool read_address(const struct sockaddr *address, uint8_t out[16])
         return true;
 }
 
-int http_peers_take(struct http_peers *peers, const struct sockaddr *address, unsigned limit,
-                    struct http_peer **out)
+int http_client_counts_take(struct http_client_counts *peers, const struct sockaddr *address,
+                            unsigned limit, struct http_client_count **out)
 {
-        struct http_peer wanted = {.connection_count = 0}, *peer;
-        struct http_peer *const *found;
+        struct http_client_count wanted = {.connection_count = 0}, *peer;
+        struct http_client_count *const *found;
 
         *out = NULL;
         if (!read_address(address, wanted.address))
@@ -62,7 +62,8 @@ int http_peers_take(struct http_peers *peers, const struct sockaddr *address, un
         return 0;
 }
 
-void http_peers_release(struct http_peers *peers, struct http_peer *take_peer)
+void http_client_counts_release(struct http_client_counts *peers,
+                                struct http_client_count *take_peer)
 {
         if (take_peer == NULL || --take_peer->connection_count > 0)
                 return;

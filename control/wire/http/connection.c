@@ -92,7 +92,7 @@ static void end(struct http_connection *connection)
                 http_request_destroy(connection->request);
         unlink_ready(connection);
         unlink_by_time(connection);
-        http_peers_release(&server->peers, connection->peer);
+        http_client_counts_release(&server->peers, connection->peer);
         free(connection->in);
         free(connection->out);
         tls_handshake_cancel(connection->handshake);
@@ -291,7 +291,7 @@ void http_server_end_unverified(struct http_server *server)
 }
 
 int http_connection_take(struct http_server *server, int fd, const struct sockaddr *address,
-                         socklen_t len, struct http_peer *take_peer, bool is_tls)
+                         socklen_t len, struct http_client_count *take_peer, bool is_tls)
 {
         struct http_connection *connection = calloc(1, sizeof(*connection));
         int on = 1, ret;

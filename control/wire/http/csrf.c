@@ -5,7 +5,7 @@
 
 #include "control/wire/http/http_internal.h"
 
-void http_browser_allow_host(struct http_server *server, const char *name)
+void http_csrf_allow_host(struct http_server *server, const char *name)
 {
         byte_buffer_append(&server->hosts, name, strlen(name) + 1);
 }
@@ -76,7 +76,7 @@ static bool has_foreign_origin(const struct http_request *request)
                strcasecmp(authority + strlen("://"), header_of(request, "Host")) != 0;
 }
 
-const char *http_browser_refusal(const struct http_request *request)
+const char *http_csrf_refusal(const struct http_request *request)
 {
         if (request->server->hosts.len > 0 && !has_allowed_host(request))
                 return "Host is not in http_config.allowed_hosts";

@@ -169,8 +169,8 @@ struct http_injection {
         const char *origin;       // name of the node whose agent was asked; copied
         const char *source;       // "ip:port" of the agent that passed it on; copied; or NULL
         unsigned hops;            // how often it has been passed on
-        /* Called exactly once unless the request is cancelled, perhaps before http_server_inject()
-         * returns; *answer is borrowed until return. */
+        /* Called exactly once unless the request is cancelled, perhaps before
+         * http_server_internal_request() returns; *answer is borrowed until return. */
         void (*done)(void *arg, const struct http_injected_answer *answer);
         /* Called instead of done for a body that is made while it is sent: read it with
          * http_injected_read() until the request is cancelled. *head, without a body, is borrowed.
@@ -188,8 +188,8 @@ struct http_injection {
  * @out     set before anything is called; to be forgotten when done is called. May be NULL.
  * returns  0, or -ENOMEM and done is not called.
  */
-int http_server_inject(struct http_server *server, const struct http_injection *injection,
-                       struct http_request **out);
+int http_server_internal_request(struct http_server *server, const struct http_injection *injection,
+                                 struct http_request **out);
 
 /** End an injected request; none of the injection's functions is called any more. */
 void http_injected_cancel(struct http_request *take_request);

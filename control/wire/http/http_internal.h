@@ -40,16 +40,16 @@ enum http_phase {
 };
 
 enum http_screening {
-        HTTP_SCREEN_NONE, // not needed, or over
-        HTTP_SCREEN_DUE,
-        HTTP_SCREEN_ASKED,
-        HTTP_SCREEN_PASSED,
+        HTTP_PRECHECK_NONE, // not needed, or over
+        HTTP_PRECHECK_DUE,
+        HTTP_PRECHECK_ASKED,
+        HTTP_PRECHECK_PASSED,
 };
 
 struct http_connection {
         struct http_server *server;
         struct http_request *request;    // being read or answered
-        struct http_peer *peer;          // NULL: not counted
+        struct http_client_count *peer;  // NULL: not counted
         struct tls_handshake *handshake; // under way
         struct tls_session *tls;         // NULL: plain text
         uv_poll_t poll;
@@ -89,13 +89,13 @@ struct http_server {
         http_limit_link_fn *limit_link; // may be NULL
         struct http_router *router;
         struct http_prefix *writers;
-        http_handler screen;      // may be NULL
+        http_handler precheck;    // may be NULL
         struct byte_buffer hosts; // allowed names, each with its NUL
         unsigned connection_count;
         uint64_t spooled;                        // by all requests
         struct http_connection *oldest, *newest; // by their last sign of life
         struct http_connection *ready;           // with an answer to be sent
-        struct http_peers peers;
+        struct http_client_counts peers;
         struct http_listener listeners[HTTP_LISTEN_MAX];
         size_t listener_count;
         int reserve_fd;             // takes a connection to be refused when no other is free
@@ -193,7 +193,7 @@ void http_server_release_handle(struct http_server *server);
 // connection.c
 // Takes the descriptor and, on success, the peer. returns  0 or a negative errno.
 int http_connection_take(struct http_server *server, int fd, const struct sockaddr *address,
-                         socklen_t len, struct http_peer *take_peer, bool is_tls);
+                         socklen_t len, struct http_client_count *take_peer, bool is_tls);
 // Have it go on soon.
 void http_connection_wake(struct http_connection *connection);
 // Put off its end by the idle time.
@@ -229,7 +229,7 @@ void http_request_cancel_all(struct http_server *server);
 // Ends a request whose client has closed its side, if it still waits.
 void http_request_cancel(struct http_request *request);
 
-// inject.c: requests without a connection
+// internal_request.c: requests without a connection
 struct http_injected;
 void http_injected_answer(struct http_request *request, unsigned status, const char *content_type,
                           char *take_data, size_t len);

@@ -104,8 +104,8 @@ static void unlink_waiting(struct http_request *request)
         request->next = NULL;
 }
 
-int http_server_inject(struct http_server *server, const struct http_injection *injection,
-                       struct http_request **out)
+int http_server_internal_request(struct http_server *server, const struct http_injection *injection,
+                                 struct http_request **out)
 {
         struct http_request *request =
             http_request_make(server, injection->target, strlen(injection->target));

@@ -66,8 +66,8 @@ static void take_connection(const struct http_listener *listener, int fd,
 {
         struct http_server *server = listener->server;
         const unsigned limit = server->config.connections_per_client;
-        struct http_peer *peer = NULL;
-        int ret = limit > 0 ? http_peers_take(&server->peers, address, limit, &peer) : 0;
+        struct http_client_count *peer = NULL;
+        int ret = limit > 0 ? http_client_counts_take(&server->peers, address, limit, &peer) : 0;
 
         if (ret == 0)
                 ret = http_connection_take(server, fd, address, len, peer, listener->is_tls);
@@ -75,7 +75,7 @@ static void take_connection(const struct http_listener *listener, int fd,
                 server->stats.accepted++;
                 return;
         }
-        http_peers_release(&server->peers, peer);
+        http_client_counts_release(&server->peers, peer);
         server->stats.refused++;
         if (ret == -EUSERS)
                 turn_away(listener, fd, "429 Too Many Requests",
@@ -234,7 +234,7 @@ close_fd:
 static int inherit_or_open(const struct sockaddr_storage *address,
                            const struct http_unix_permissions *permissions)
 {
-        const int fd = heritage_take_socket(SOCK_STREAM, address);
+        const int fd = fd_store_take_socket(SOCK_STREAM, address);
         int ret;
 
         if (fd < 0)
@@ -299,7 +299,7 @@ int http_listen_open(struct http_server *server, char *error, size_t error_size)
                                  ret == -EADDRINUSE ? "address already in use" : strerror(-ret));
                         return ret;
                 }
-                heritage_offer_socket(listener->fd);
+                fd_store_offer_socket(listener->fd);
         }
         return 0;
 }
@@ -338,7 +338,7 @@ void http_listen_close(struct http_server *server)
 {
         for (size_t i = 0; i < server->listener_count; i++) {
                 uv_poll_stop(&server->listeners[i].poll);
-                if (!heritage_is_shared())
+                if (!fd_store_is_shared())
                         remove_stale(socket_path(&server->listeners[i].address));
                 close(server->listeners[i].fd);
                 uv_close((uv_handle_t *)&server->listeners[i].poll, on_listener_closed);

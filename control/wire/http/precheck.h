@@ -6,12 +6,13 @@
 #include "control/wire/http/http.h"
 
 /**
- * @screen  called for requests from connections whose route allows more than HTTP_MEMORY_BODY_MAX.
- *          Now or later it answers, or calls http_screen_pass(). Nothing is read until then.
+ * @precheck  called for requests from connections whose route allows more than
+ * HTTP_MEMORY_BODY_MAX. Now or later it answers, or calls http_precheck_pass(). Nothing is read
+ * until then.
  */
-void http_screen_set(struct http_server *server, http_handler screen);
+void http_precheck_set(struct http_server *server, http_handler precheck);
 
 /** Go on to read the body. */
-void http_screen_pass(struct http_request *request);
+void http_precheck_pass(struct http_request *request);
 
 #endif

@@ -122,8 +122,8 @@ static bool begin_request(struct http_connection *connection, const char *text, 
                 return true;
         request->expects_continue = head.expects_continue;
         if (!request->is_answered && request->body_limit > HTTP_MEMORY_BODY_MAX &&
-            connection->server->screen != NULL)
-                request->screening = HTTP_SCREEN_DUE;
+            connection->server->precheck != NULL)
+                request->screening = HTTP_PRECHECK_DUE;
         else if (head.expects_continue)
                 http_send_continue(connection);
         return true;
@@ -154,31 +154,31 @@ bool http_receive_head(struct http_connection *connection)
         return end > 0 ? begin_request(connection, text, end) : receive(connection);
 }
 
-void http_screen_set(struct http_server *server, http_handler screen)
+void http_precheck_set(struct http_server *server, http_handler precheck)
 {
-        server->screen = screen;
+        server->precheck = precheck;
 }
 
-void http_screen_pass(struct http_request *request)
+void http_precheck_pass(struct http_request *request)
 {
-        request->screening = HTTP_SCREEN_PASSED;
+        request->screening = HTTP_PRECHECK_PASSED;
         http_request_resume(request);
 }
 
 // returns  false while the application has not decided.
-static bool screen_request(struct http_connection *connection)
+static bool precheck_request(struct http_connection *connection)
 {
         struct http_request *request = connection->request;
 
-        if (request->screening == HTTP_SCREEN_DUE) {
-                request->screening = HTTP_SCREEN_ASKED;
-                connection->server->screen(request, connection->server->config.app);
+        if (request->screening == HTTP_PRECHECK_DUE) {
+                request->screening = HTTP_PRECHECK_ASKED;
+                connection->server->precheck(request, connection->server->config.app);
         }
-        if (request->screening == HTTP_SCREEN_ASKED && !request->is_answered) {
+        if (request->screening == HTTP_PRECHECK_ASKED && !request->is_answered) {
                 http_request_suspend(request);
                 return false;
         }
-        request->screening = HTTP_SCREEN_NONE;
+        request->screening = HTTP_PRECHECK_NONE;
         request->drain = request->is_answered;
         connection->has_unread = request->is_answered && (request->expects_continue ||
                                                           connection->body_left > HTTP_DRAIN_MAX);
@@ -260,8 +260,8 @@ bool http_receive_body(struct http_connection *connection)
             connection->is_chunked ? connection->chunks.is_done : connection->body_left == 0;
         long used;
 
-        if (connection->request->screening != HTTP_SCREEN_NONE)
-                return screen_request(connection);
+        if (connection->request->screening != HTTP_PRECHECK_NONE)
+                return precheck_request(connection);
         if (connection->request->spool != NULL && waits_for_spool(connection->request, is_complete))
                 return false;
         if (is_complete) {

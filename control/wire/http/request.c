@@ -305,7 +305,7 @@ bool http_request_begin(struct http_request *request, const struct http_head *he
         request->server->stats.requests++;
         request->method = http_method_parse(head->method);
         note_fields(request);
-        refusal = http_browser_refusal(request);
+        refusal = http_csrf_refusal(request);
         if (refusal != NULL)
                 http_reply_text(request, 403, "%s", refusal);
         else if (recall(request))

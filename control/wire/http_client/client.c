@@ -11,11 +11,11 @@
 #include "control/wire/http_client/request_url.h"
 #include "control/wire/http_client/transfer.h"
 
-struct asker {
+struct http_client {
         struct transfers *transfers;
 };
 
-struct ask {
+struct http_call {
         struct transfer *transfer;
         struct curl_slist *headers;
         char *url;
@@ -23,11 +23,11 @@ struct ask {
         size_t length, body_max;
         uint64_t total, index;
         bool keep_tail, overflowed;
-        void (*done)(void *arg, const struct ask_answer *answer);
+        void (*done)(void *arg, const struct http_call_response *answer);
         void *arg;
 };
 
-int ask_target_of(const struct sockaddr_storage *listener, struct ask_target *out)
+int http_target_of(const struct sockaddr_storage *listener, struct http_target *out)
 {
         const struct sockaddr_in *four = (const void *)listener;
         const struct sockaddr_in6 *six = (const void *)listener;
@@ -35,7 +35,7 @@ int ask_target_of(const struct sockaddr_storage *listener, struct ask_target *ou
         struct in6_addr any = IN6ADDR_ANY_INIT;
         char text[INET6_ADDRSTRLEN];
 
-        *out = (struct ask_target){0};
+        *out = (struct http_target){0};
         switch (listener->ss_family) {
         case AF_UNIX:
                 snprintf(out->url, sizeof(out->url), "http://localhost");
@@ -58,44 +58,45 @@ int ask_target_of(const struct sockaddr_storage *listener, struct ask_target *ou
         }
 }
 
-int asker_create(uv_loop_t *loop, struct names *names, struct asker **out)
+int http_client_create(uv_loop_t *loop, struct hosts *hosts, struct http_client **out)
 {
-        struct asker *asker = calloc(1, sizeof(*asker));
-        int ret = asker != NULL ? transfers_create(loop, names, &asker->transfers) : -ENOMEM;
+        struct http_client *http_client = calloc(1, sizeof(*http_client));
+        int ret =
+            http_client != NULL ? transfers_create(loop, hosts, &http_client->transfers) : -ENOMEM;
 
         if (ret < 0)
-                free(asker);
+                free(http_client);
         else
-                *out = asker;
+                *out = http_client;
         return ret;
 }
 
-void asker_destroy(struct asker *take_asker)
+void http_client_destroy(struct http_client *take_http_client)
 {
-        if (take_asker == NULL)
+        if (take_http_client == NULL)
                 return;
-        transfers_destroy(take_asker->transfers);
-        free(take_asker);
+        transfers_destroy(take_http_client->transfers);
+        free(take_http_client);
 }
 
-static void drop(struct ask *ask)
+static void drop(struct http_call *call)
 {
-        if (ask->transfer != NULL)
-                transfer_end(ask->transfer);
-        curl_slist_free_all(ask->headers);
-        free(ask->url);
-        free(ask->body);
-        free(ask);
+        if (call->transfer != NULL)
+                transfer_end(call->transfer);
+        curl_slist_free_all(call->headers);
+        free(call->url);
+        free(call->body);
+        free(call);
 }
 
 static void on_done(void *arg, CURLcode result)
 {
-        struct ask *ask = arg;
-        CURL *easy = transfer_handle(ask->transfer);
-        struct ask_answer answer = {.body = ask->body != NULL ? ask->body : "",
-                                    .length = ask->length,
-                                    .total = ask->total,
-                                    .index = ask->index};
+        struct http_call *call = arg;
+        CURL *easy = transfer_handle(call->transfer);
+        struct http_call_response answer = {.body = call->body != NULL ? call->body : "",
+                                            .length = call->length,
+                                            .total = call->total,
+                                            .index = call->index};
         char error[CURL_ERROR_SIZE + 32];
         long errno_of = 0;
 
@@ -103,98 +104,98 @@ static void on_done(void *arg, CURLcode result)
         curl_easy_getinfo(easy, CURLINFO_OS_ERRNO, &errno_of);
         if (result != CURLE_OK) {
                 answer.status = 0;
-                if (ask->overflowed)
+                if (call->overflowed)
                         snprintf(error, sizeof(error), "the answer is longer than %zu bytes",
-                                 ask->body_max);
+                                 call->body_max);
                 else if (errno_of == ECONNREFUSED)
                         snprintf(error, sizeof(error), "connect: connection refused");
                 else
                         snprintf(error, sizeof(error), "%s",
-                                 transfer_error(ask->transfer)[0] != '\0'
-                                     ? transfer_error(ask->transfer)
+                                 transfer_error(call->transfer)[0] != '\0'
+                                     ? transfer_error(call->transfer)
                                      : curl_easy_strerror(result));
                 answer.error = error;
         }
-        ask->done(ask->arg, &answer);
-        drop(ask);
+        call->done(call->arg, &answer);
+        drop(call);
 }
 
 // Makes room for @size bytes of the body and a NUL. returns  false without memory.
-static bool make_room(struct ask *ask, size_t size)
+static bool make_room(struct http_call *call, size_t size)
 {
-        char *grown = realloc(ask->body, size + 1);
+        char *grown = realloc(call->body, size + 1);
 
         if (grown != NULL)
-                ask->body = grown;
+                call->body = grown;
         return grown != NULL;
 }
 
 static size_t on_body(char *bytes, size_t size, size_t count, void *arg)
 {
-        struct ask *ask = arg;
+        struct http_call *call = arg;
         size_t taken = size * count, excess;
 
-        ask->total += taken;
-        ask->overflowed = !ask->keep_tail && ask->total > ask->body_max;
-        if (ask->overflowed || !make_room(ask, ask->length + taken))
+        call->total += taken;
+        call->overflowed = !call->keep_tail && call->total > call->body_max;
+        if (call->overflowed || !make_room(call, call->length + taken))
                 return 0;
-        memcpy(ask->body + ask->length, bytes, taken);
-        ask->length += taken;
-        if (ask->length > ask->body_max) {
-                excess = ask->length - ask->body_max;
-                memmove(ask->body, ask->body + excess, ask->body_max);
-                ask->length = ask->body_max;
+        memcpy(call->body + call->length, bytes, taken);
+        call->length += taken;
+        if (call->length > call->body_max) {
+                excess = call->length - call->body_max;
+                memmove(call->body, call->body + excess, call->body_max);
+                call->length = call->body_max;
         }
-        ask->body[ask->length] = '\0';
+        call->body[call->length] = '\0';
         return taken;
 }
 
 static size_t on_header(char *line, size_t size, size_t count, void *arg)
 {
         static const char name[] = "X-Consul-Index:";
-        struct ask *ask = arg;
+        struct http_call *call = arg;
         char text[64];
 
         if (size * count < sizeof(text) && strncasecmp(line, name, sizeof(name) - 1) == 0) {
                 snprintf(text, sizeof(text), "%.*s", (int)(size * count), line);
-                ask->index = strtoull(text + sizeof(name) - 1, NULL, 10);
+                call->index = strtoull(text + sizeof(name) - 1, NULL, 10);
         }
         return size * count;
 }
 
-static bool add_line(struct ask *ask, const char *line)
+static bool add_line(struct http_call *call, const char *line)
 {
-        struct curl_slist *grown = curl_slist_append(ask->headers, line);
+        struct curl_slist *grown = curl_slist_append(call->headers, line);
 
         if (grown != NULL)
-                ask->headers = grown;
+                call->headers = grown;
         return grown != NULL;
 }
 
-static int make_headers(struct ask *ask, const struct ask_spec *spec)
+static int make_headers(struct http_call *call, const struct http_call_spec *spec)
 {
         const json_t *line;
         char *token = NULL;
-        bool ok = add_line(ask, "Expect:");
+        bool ok = add_line(call, "Expect:");
         size_t i;
 
         json_array_foreach(spec->headers, i, line)
         {
-                ok = ok && add_line(ask, json_string_value(line));
+                ok = ok && add_line(call, json_string_value(line));
         }
         if (spec->token != NULL && *spec->token != '\0') {
                 ok = ok && asprintf(&token, "X-Consul-Token: %s", spec->token) >= 0 &&
-                     add_line(ask, token);
+                     add_line(call, token);
                 free(token);
         }
         return ok ? 0 : -ENOMEM;
 }
 
-static void set_options(struct ask *ask, const struct ask_spec *spec)
+static void set_options(struct http_call *call, const struct http_call_spec *spec)
 {
-        CURL *easy = transfer_handle(ask->transfer);
+        CURL *easy = transfer_handle(call->transfer);
 
-        curl_easy_setopt(easy, CURLOPT_URL, ask->url);
+        curl_easy_setopt(easy, CURLOPT_URL, call->url);
         curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "http,https");
         if (spec->own != NULL) {
                 // Blocking queries follow each other, so they may reuse their connection.
@@ -211,49 +212,50 @@ static void set_options(struct ask *ask, const struct ask_spec *spec)
                 curl_easy_setopt(easy, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)spec->body_len);
                 curl_easy_setopt(easy, CURLOPT_POSTFIELDS, spec->body);
         }
-        curl_easy_setopt(easy, CURLOPT_HTTPHEADER, ask->headers);
+        curl_easy_setopt(easy, CURLOPT_HTTPHEADER, call->headers);
         if (spec->tls_skip_verify)
-                transfer_trust_any(ask->transfer);
+                transfer_trust_any(call->transfer);
         else if (spec->ca_pem != NULL && *spec->ca_pem != '\0')
-                transfer_trust_only(ask->transfer, spec->ca_pem);
+                transfer_trust_only(call->transfer, spec->ca_pem);
         curl_easy_setopt(easy, CURLOPT_HEADERFUNCTION, on_header);
-        curl_easy_setopt(easy, CURLOPT_HEADERDATA, ask);
+        curl_easy_setopt(easy, CURLOPT_HEADERDATA, call);
         curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, on_body);
-        curl_easy_setopt(easy, CURLOPT_WRITEDATA, ask);
+        curl_easy_setopt(easy, CURLOPT_WRITEDATA, call);
 }
 
-int ask_begin(struct asker *asker, const struct ask_spec *spec, struct ask **out)
+int http_call_begin(struct http_client *http_client, const struct http_call_spec *spec,
+                    struct http_call **out)
 {
-        struct ask *ask = calloc(1, sizeof(*ask));
+        struct http_call *call = calloc(1, sizeof(*call));
         int ret = -ENOMEM;
 
-        if (ask == NULL)
+        if (call == NULL)
                 return ret;
-        ask->done = spec->done;
-        ask->arg = spec->arg;
-        ask->body_max = spec->body_max;
-        ask->keep_tail = spec->keep_tail;
-        ask->transfer = transfer_create(asker->transfers, on_done, ask);
+        call->done = spec->done;
+        call->arg = spec->arg;
+        call->body_max = spec->body_max;
+        call->keep_tail = spec->keep_tail;
+        call->transfer = transfer_create(http_client->transfers, on_done, call);
         if (spec->own == NULL)
-                ask->url = request_url(spec->path);
-        else if (asprintf(&ask->url, "%s%s", spec->own->url, spec->path) < 0)
-                ask->url = NULL;
-        if (ask->transfer != NULL && ask->url != NULL)
-                ret = make_headers(ask, spec);
+                call->url = request_url(spec->path);
+        else if (asprintf(&call->url, "%s%s", spec->own->url, spec->path) < 0)
+                call->url = NULL;
+        if (call->transfer != NULL && call->url != NULL)
+                ret = make_headers(call, spec);
         if (ret == 0) {
-                set_options(ask, spec);
-                ret = transfer_begin(ask->transfer, spec->own != NULL ? NULL : ask->url,
+                set_options(call, spec);
+                ret = transfer_begin(call->transfer, spec->own != NULL ? NULL : call->url,
                                      spec->timeout_ms);
         }
         if (ret < 0)
-                drop(ask);
+                drop(call);
         else
-                *out = ask;
+                *out = call;
         return ret;
 }
 
-void ask_cancel(struct ask *take_ask)
+void http_call_cancel(struct http_call *take_call)
 {
-        if (take_ask != NULL)
-                drop(take_ask);
+        if (take_call != NULL)
+                drop(take_call);
 }

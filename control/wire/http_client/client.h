@@ -17,26 +17,26 @@
 #include <sys/socket.h>
 #include <uv.h>
 
-#define ASK_TARGET_MAX 128
+#define HTTP_TARGET_MAX 128
 
 /* The address of the agent's own API. */
-struct ask_target {
-        char url[ASK_TARGET_MAX];       /* "http://127.0.0.1:8500" */
-        char unix_path[ASK_TARGET_MAX]; /* "" for TCP */
-        bool is_abstract;               /* unix_path is a name outside the file system */
+struct http_target {
+        char url[HTTP_TARGET_MAX];       /* "http://127.0.0.1:8500" */
+        char unix_path[HTTP_TARGET_MAX]; /* "" for TCP */
+        bool is_abstract;                /* unix_path is a name outside the file system */
 };
 
 /**
  * The address to reach a listener from its own host: loopback for an unspecified one.
  * returns  0, or -EAFNOSUPPORT.
  */
-int ask_target_of(const struct sockaddr_storage *listener, struct ask_target *out);
+int http_target_of(const struct sockaddr_storage *listener, struct http_target *out);
 
-struct names;
-struct asker;
-struct ask;
+struct hosts;
+struct http_client;
+struct http_call;
 
-struct ask_answer {
+struct http_call_response {
         long status;       /* 0: there was no answer */
         const char *error; /* the reason, if there was none */
         const char *body;  /* NUL-terminated; borrowed until return */
@@ -45,8 +45,8 @@ struct ask_answer {
         uint64_t index; /* X-Consul-Index; 0: none */
 };
 
-struct ask_spec {
-        const struct ask_target *own; /* the API that `path` belongs to; NULL: it is a URL */
+struct http_call_spec {
+        const struct http_target *own; /* the API that `path` belongs to; NULL: it is a URL */
         const char *path;
         const char *method;
         const char *token;     /* "" for none */
@@ -59,24 +59,25 @@ struct ask_spec {
         bool tls_skip_verify;
         const char *ca_pem; /* to trust instead of the host's authorities, unless empty; borrowed
                                until the answer */
-        /** Called once, after ask_begin() has returned. The ask is freed afterwards. */
-        void (*done)(void *arg, const struct ask_answer *answer);
+        /** Called once, after http_call_begin() has returned. The ask is freed afterwards. */
+        void (*done)(void *arg, const struct http_call_response *answer);
         void *arg;
 };
 
-/** @names borrowed. returns 0 or a negative errno. */
-int asker_create(uv_loop_t *loop, struct names *names, struct asker **out);
+/** @hosts borrowed. returns 0 or a negative errno. */
+int http_client_create(uv_loop_t *loop, struct hosts *hosts, struct http_client **out);
 /** Free it when no request is running. NULL is allowed. */
-void asker_destroy(struct asker *take_asker);
+void http_client_destroy(struct http_client *take_http_client);
 
 /**
  * Send a request.
  * @spec    borrowed until return, except as its comments say.
  * returns  0 or -ENOMEM.
  */
-int ask_begin(struct asker *asker, const struct ask_spec *spec, struct ask **out);
+int http_call_begin(struct http_client *http_client, const struct http_call_spec *spec,
+                    struct http_call **out);
 
 /** Cancel a request without calling done(). NULL is allowed. */
-void ask_cancel(struct ask *take_ask);
+void http_call_cancel(struct http_call *take_call);
 
 #endif

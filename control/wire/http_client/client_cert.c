@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 // The path stays the same, as transfers that have begun will still open it.
-static void write_pair(struct ask_identity *identity)
+static void write_pair(struct client_cert *identity)
 {
         const size_t len = strlen(identity->pair);
 
@@ -21,14 +21,14 @@ static void write_pair(struct ask_identity *identity)
                 (void)!pwrite(identity->fd, identity->pair, len, 0);
 }
 
-static void forget(struct ask_identity *identity)
+static void forget(struct client_cert *identity)
 {
         tls_credentials_release(identity->copied);
         free(identity->authorities);
         tls_secret_free(identity->pair);
 }
 
-bool ask_identity_renew(struct ask_identity *identity, const struct tls_context *tls)
+bool client_cert_renew(struct client_cert *identity, const struct tls_context *tls)
 {
         struct tls_terms terms;
 
@@ -44,7 +44,7 @@ bool ask_identity_renew(struct ask_identity *identity, const struct tls_context 
         return true;
 }
 
-void ask_identity_fini(struct ask_identity *identity)
+void client_cert_fini(struct client_cert *identity)
 {
         forget(identity);
         if (identity->path[0] != '\0')

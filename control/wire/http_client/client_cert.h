@@ -6,7 +6,7 @@
 #include "control/wire/tls/context.h"
 
 /* Starts as zeros. */
-struct ask_identity {
+struct client_cert {
         struct tls_credentials *copied; /* held, to notice when the agent has new ones */
         char *authorities;              /* PEM; NULL: none */
         char *pair;                     /* PEM, the certificate and its key; NULL: none */
@@ -16,9 +16,9 @@ struct ask_identity {
 };
 
 /** Copy again if the agent's credentials have changed. returns  whether they have. */
-bool ask_identity_renew(struct ask_identity *identity, const struct tls_context *tls);
+bool client_cert_renew(struct client_cert *identity, const struct tls_context *tls);
 
 /** Free the copies and close the file. */
-void ask_identity_fini(struct ask_identity *identity);
+void client_cert_fini(struct client_cert *identity);
 
 #endif

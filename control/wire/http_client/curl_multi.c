@@ -107,7 +107,7 @@ static int watch_socket(CURL *easy, curl_socket_t socket, int what, void *arg, v
         return uv_poll_start(&watch->poll, events, on_socket) < 0 ? -1 : 0;
 }
 
-int transfers_create(uv_loop_t *loop, struct names *names, struct transfers **out)
+int transfers_create(uv_loop_t *loop, struct hosts *hosts, struct transfers **out)
 {
         struct transfers *transfers = calloc(1, sizeof(*transfers));
         int ret;
@@ -115,12 +115,12 @@ int transfers_create(uv_loop_t *loop, struct names *names, struct transfers **ou
         if (transfers == NULL)
                 return -ENOMEM;
         transfers->loop = loop;
-        transfers->names = names;
-        ret = route_proxies_init(&transfers->proxies);
+        transfers->hosts = hosts;
+        ret = proxy_settings_init(&transfers->proxies);
         if (ret == 0)
-                ret = trust_create(loop, &transfers->trust);
+                ret = system_ca_create(loop, &transfers->trust);
         if (ret < 0) {
-                route_proxies_fini(&transfers->proxies);
+                proxy_settings_fini(&transfers->proxies);
                 free(transfers);
                 return ret;
         }
@@ -196,14 +196,14 @@ void transfers_destroy(struct transfers *take_transfers)
                 curl_multi_cleanup(transfers->multi);
                 curl_global_cleanup();
         }
-        route_proxies_fini(&transfers->proxies);
-        trust_destroy(transfers->trust);
+        proxy_settings_fini(&transfers->proxies);
+        system_ca_destroy(transfers->trust);
         transfers->is_closing = true;
         if (!transfers->is_loading)
                 uv_close((uv_handle_t *)&transfers->timer, free_handle);
 }
 
-struct trust *transfers_trust(struct transfers *transfers)
+struct system_ca *transfers_system_ca(struct transfers *transfers)
 {
         return transfers->trust;
 }

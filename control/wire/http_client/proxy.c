@@ -38,7 +38,7 @@ static int copy_proxy(const char *url, char **out)
         return -ENOMEM;
 }
 
-int route_proxies_init(struct route_proxies *out)
+int proxy_settings_init(struct proxy_settings *out)
 {
         // HTTP_PROXY is not read: the client of a CGI program can set it.
         static const char *const http[] = {"http_proxy", "all_proxy", "ALL_PROXY", NULL};
@@ -46,7 +46,7 @@ int route_proxies_init(struct route_proxies *out)
                                             NULL};
         static const char *const exceptions[] = {"no_proxy", "NO_PROXY", NULL};
 
-        *out = (struct route_proxies){0};
+        *out = (struct proxy_settings){0};
         if (copy_proxy(first_set(http), &out->http) < 0 ||
             copy_proxy(first_set(https), &out->https) < 0)
                 return -ENOMEM;
@@ -56,7 +56,7 @@ int route_proxies_init(struct route_proxies *out)
         return -ENOMEM;
 }
 
-void route_proxies_fini(struct route_proxies *proxies)
+void proxy_settings_fini(struct proxy_settings *proxies)
 {
         free(proxies->http);
         free(proxies->https);
@@ -103,11 +103,11 @@ static bool covers_name(const char *domain, const char *host)
                (domain_len == host_len || host[host_len - domain_len - 1] == '.');
 }
 
-static bool is_excepted(const char *exceptions, const struct route *route)
+static bool is_excepted(const char *exceptions, const struct proxy_route *route)
 {
         static const char between[] = ", \t";
         uint8_t address[16];
-        char item[ROUTE_HOST_MAX];
+        char item[PROXY_ROUTE_HOST_MAX];
 
         read_address(route->host, address);
         for (; *exceptions != '\0'; exceptions += strcspn(exceptions, between)) {
@@ -122,7 +122,7 @@ static bool is_excepted(const char *exceptions, const struct route *route)
 }
 
 // The host goes without an IPv6 address's brackets.
-static bool read_server(const char *url, bool is_proxy, struct route *out)
+static bool read_server(const char *url, bool is_proxy, struct proxy_route *out)
 {
         CURLU *parts = curl_url();
         char *scheme = NULL, *host = NULL, *port = NULL;
@@ -152,13 +152,13 @@ static bool read_server(const char *url, bool is_proxy, struct route *out)
         return is_read;
 }
 
-int route_find(const struct route_proxies *proxies, const char *url, bool is_tunnel,
-               struct route *out)
+int proxy_route_find(const struct proxy_settings *proxies, const char *url, bool is_tunnel,
+                     struct proxy_route *out)
 {
         const char *proxy;
         bool is_https;
 
-        *out = (struct route){0};
+        *out = (struct proxy_route){0};
         if (!read_server(url, false, out))
                 return -EINVAL;
         is_https = out->is_https;

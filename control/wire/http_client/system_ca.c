@@ -15,23 +15,23 @@
 
 #define SYSTEM_FOLDERS "/etc/ssl/certs"
 
-struct trust_wait {
-        struct trust_wait *next, **link;
-        trust_ready_fn ready;
+struct system_ca_wait {
+        struct system_ca_wait *next, **link;
+        system_ca_ready_fn ready;
         void *arg;
 };
 
-struct trust {
+struct system_ca {
         uv_loop_t *loop;
         uv_work_t work; // looks at the files, and reads them when they have changed
         const char *file,
             *folders;  // the file is NULL for the system's; folders are parted by colons
         uint64_t seen; // of the files' state when they were read
         struct trust_store *store, *read;
-        struct trust_wait *waiting;
+        struct system_ca_wait *waiting;
         bool is_reading, is_closing;
         const struct tls_context *agent_tls; // NULL: not used
-        struct ask_identity identity;        // does not change while is_reading
+        struct client_cert identity;         // does not change while is_reading
         bool is_renewed;                     // the store is older than the identity
 };
 
@@ -59,7 +59,7 @@ static uint64_t fold_state(uint64_t seen, const char *path)
         return seen * 31 + (uint64_t)file.st_mtim.tv_nsec;
 }
 
-static uint64_t look(const struct trust *trust)
+static uint64_t look(const struct system_ca *trust)
 {
         const char *folders = trust->folders;
         uint64_t seen = trust->file != NULL ? fold_state(1, trust->file) : 1;
@@ -70,7 +70,7 @@ static uint64_t look(const struct trust *trust)
         return seen;
 }
 
-static void add_files(const struct trust *trust, const struct trust_store *store)
+static void add_files(const struct system_ca *trust, const struct trust_store *store)
 {
         const char *folders = trust->folders;
         char folder[PATH_MAX];
@@ -85,7 +85,7 @@ static void add_files(const struct trust *trust, const struct trust_store *store
                                                       GNUTLS_X509_FMT_PEM);
 }
 
-static void fill(const struct trust *trust, const struct trust_store *store)
+static void fill(const struct system_ca *trust, const struct trust_store *store)
 {
         char *authorities = trust->identity.authorities, *pair = trust->identity.pair;
         gnutls_datum_t text;
@@ -105,27 +105,27 @@ static void fill(const struct trust *trust, const struct trust_store *store)
         }
 }
 
-static void renew_identity(struct trust *trust)
+static void renew_identity(struct system_ca *trust)
 {
         if (trust->agent_tls != NULL && !trust->is_reading &&
-            ask_identity_renew(&trust->identity, trust->agent_tls))
+            client_cert_renew(&trust->identity, trust->agent_tls))
                 trust->is_renewed = true;
 }
 
-void trust_use_agent(struct trust *trust, const struct tls_context *tls)
+void system_ca_use_agent(struct system_ca *trust, const struct tls_context *tls)
 {
         trust->agent_tls = tls;
 }
 
-const char *trust_certificate_path(struct trust *trust)
+const char *system_ca_certificate_path(struct system_ca *trust)
 {
         renew_identity(trust);
         return trust->identity.pair != NULL ? trust->identity.path : NULL;
 }
 
-static void free_trust(struct trust *take_trust)
+static void free_trust(struct system_ca *take_trust)
 {
-        ask_identity_fini(&take_trust->identity);
+        client_cert_fini(&take_trust->identity);
         free(take_trust);
 }
 
@@ -144,7 +144,7 @@ static struct trust_store *create_store(void)
 // In a thread of libuv's pool. What cannot be read is missing, so that certificates are refused.
 static void read_files(uv_work_t *work)
 {
-        struct trust *trust = work->data;
+        struct system_ca *trust = work->data;
         const uint64_t seen = look(trust);
         struct trust_store *store;
 
@@ -159,10 +159,10 @@ static void read_files(uv_work_t *work)
         trust->seen = seen;
 }
 
-static void tell_all(struct trust *trust)
+static void tell_all(struct system_ca *trust)
 {
         while (trust->waiting != NULL && !trust->is_reading) {
-                struct trust_wait *wait = trust->waiting;
+                struct system_ca_wait *wait = trust->waiting;
 
                 trust->waiting = wait->next;
                 if (trust->waiting != NULL)
@@ -176,31 +176,31 @@ static void tell_all(struct trust *trust)
 
 static void on_read(uv_work_t *work, int status)
 {
-        struct trust *trust = work->data;
+        struct system_ca *trust = work->data;
 
         (void)status;
         trust->is_reading = false;
         if (trust->is_closing) {
-                trust_release(trust->read);
+                trust_store_release(trust->read);
                 free_trust(trust);
                 return;
         }
         // Without memory for new ones the old ones hold.
         if (trust->read != NULL) {
-                trust_release(trust->store);
+                trust_store_release(trust->store);
                 trust->store = trust->read;
                 trust->read = NULL;
         }
         tell_all(trust);
 }
 
-struct trust_wait *trust_await(struct trust *trust, trust_ready_fn ready, void *arg)
+struct system_ca_wait *system_ca_await(struct system_ca *trust, system_ca_ready_fn ready, void *arg)
 {
-        struct trust_wait *wait = malloc(sizeof(*wait));
+        struct system_ca_wait *wait = malloc(sizeof(*wait));
 
         if (wait == NULL)
                 return NULL;
-        *wait = (struct trust_wait){
+        *wait = (struct system_ca_wait){
             .next = trust->waiting, .link = &trust->waiting, .ready = ready, .arg = arg};
         if (wait->next != NULL)
                 wait->next->link = &wait->next;
@@ -212,7 +212,7 @@ struct trust_wait *trust_await(struct trust *trust, trust_ready_fn ready, void *
         return wait;
 }
 
-void trust_cancel(struct trust_wait *take_wait)
+void system_ca_cancel(struct system_ca_wait *take_wait)
 {
         if (take_wait == NULL)
                 return;
@@ -222,7 +222,7 @@ void trust_cancel(struct trust_wait *take_wait)
         free(take_wait);
 }
 
-struct trust_store *trust_of_pem(const char *pem)
+struct trust_store *trust_store_of_pem(const char *pem)
 {
         const gnutls_datum_t data = {(unsigned char *)pem, (unsigned)strlen(pem)};
         struct trust_store *store = create_store();
@@ -234,7 +234,7 @@ struct trust_store *trust_of_pem(const char *pem)
         return store;
 }
 
-struct trust_store *trust_of_folder(const char *folder, const char *file)
+struct trust_store *trust_store_of_folder(const char *folder, const char *file)
 {
         struct trust_store *store = create_store();
 
@@ -295,7 +295,7 @@ const char *trust_store_path(struct trust_store *store)
         return store->path;
 }
 
-void trust_release(struct trust_store *take_store)
+void trust_store_release(struct trust_store *take_store)
 {
         if (take_store == NULL || --take_store->holders > 0)
                 return;
@@ -305,9 +305,9 @@ void trust_release(struct trust_store *take_store)
         free(take_store);
 }
 
-int trust_create(uv_loop_t *loop, struct trust **out)
+int system_ca_create(uv_loop_t *loop, struct system_ca **out)
 {
-        struct trust *trust = calloc(1, sizeof(*trust));
+        struct system_ca *trust = calloc(1, sizeof(*trust));
 
         if (trust == NULL)
                 return -ENOMEM;
@@ -321,15 +321,15 @@ int trust_create(uv_loop_t *loop, struct trust **out)
         return 0;
 }
 
-void trust_destroy(struct trust *take_trust)
+void system_ca_destroy(struct system_ca *take_trust)
 {
-        trust_release(take_trust->store);
+        trust_store_release(take_trust->store);
         take_trust->is_closing = true;
         if (!take_trust->is_reading)
                 free_trust(take_trust);
 }
 
-void trust_explain(unsigned status, const char *host, char *out, size_t size)
+void trust_store_explain(unsigned status, const char *host, char *out, size_t size)
 {
         gnutls_datum_t text;
 
@@ -346,8 +346,8 @@ void trust_explain(unsigned status, const char *host, char *out, size_t size)
         }
 }
 
-int trust_verify(struct trust_store *store, gnutls_session_t session, const char *host, char *error,
-                 size_t size)
+int trust_store_verify(struct trust_store *store, gnutls_session_t session, const char *host,
+                       char *error, size_t size)
 {
         void *own = NULL;
         unsigned status = 0;
@@ -363,6 +363,6 @@ int trust_verify(struct trust_store *store, gnutls_session_t session, const char
         if (ret < 0)
                 snprintf(error, size, "%s", gnutls_strerror(ret));
         else
-                trust_explain(status, host, error, size);
+                trust_store_explain(status, host, error, size);
         return -EACCES;
 }

@@ -6,7 +6,7 @@
 
 #include "control/wire/http_client/system_ca.h"
 
-bool backend_is_gnutls(CURL *easy)
+bool tls_backend_is_gnutls(CURL *easy)
 {
         const struct curl_tlssessioninfo *tls = NULL;
 
@@ -31,7 +31,7 @@ static bool set_authorities(CURL *easy, struct trust_store *store, const char *p
         return path != NULL && curl_easy_setopt(easy, CURLOPT_CAINFO, path) == CURLE_OK;
 }
 
-int backend_verify_by(CURL *easy, struct trust_store *store, const char *pem)
+int tls_backend_verify_by(CURL *easy, struct trust_store *store, const char *pem)
 {
         if (!set_authorities(easy, store, pem))
                 return -ENOMEM;
@@ -41,17 +41,17 @@ int backend_verify_by(CURL *easy, struct trust_store *store, const char *pem)
         return 0;
 }
 
-bool backend_refused_purpose(const char *error)
+bool tls_backend_refused_purpose(const char *error)
 {
         return strstr(error, "certificate purpose") != NULL;
 }
 
-void backend_reword(const char *host, char error[CURL_ERROR_SIZE])
+void tls_backend_reword(const char *host, char error[CURL_ERROR_SIZE])
 {
         if (strstr(error, "issuer certificate") != NULL || strstr(error, "self-signed") != NULL)
-                trust_explain(GNUTLS_CERT_SIGNER_NOT_FOUND, host, error, CURL_ERROR_SIZE);
+                trust_store_explain(GNUTLS_CERT_SIGNER_NOT_FOUND, host, error, CURL_ERROR_SIZE);
         else if (strstr(error, "certificate subject name") != NULL)
-                trust_explain(GNUTLS_CERT_UNEXPECTED_OWNER, host, error, CURL_ERROR_SIZE);
-        else if (backend_refused_purpose(error))
+                trust_store_explain(GNUTLS_CERT_UNEXPECTED_OWNER, host, error, CURL_ERROR_SIZE);
+        else if (tls_backend_refused_purpose(error))
                 snprintf(error, CURL_ERROR_SIZE, "certificate specifies an incompatible key usage");
 }

@@ -12,23 +12,23 @@
 struct trust_store;
 
 /** Whether the libcurl that is loaded uses GnuTLS. */
-bool backend_is_gnutls(CURL *easy);
+bool tls_backend_is_gnutls(CURL *easy);
 
 /**
  * Have libcurl verify the server's chain and name by these authorities alone.
  * @store   borrowed until the transfer ends.
- * @pem     what trust_of_pem() has made the store of, or else NULL.
+ * @pem     what trust_store_of_pem() has made the store of, or else NULL.
  * returns  0 or -ENOMEM, after which the transfer must not be started.
  */
-int backend_verify_by(CURL *easy, struct trust_store *store, const char *pem);
+int tls_backend_verify_by(CURL *easy, struct trust_store *store, const char *pem);
 
 /** Whether libcurl's error text says that the certificate is not one for servers. */
-bool backend_refused_purpose(const char *error);
+bool tls_backend_refused_purpose(const char *error);
 
 /**
  * Put Go's words in the place of OpenSSL's for a refused certificate; other texts stay.
  * @error  libcurl's error buffer.
  */
-void backend_reword(const char *host, char error[CURL_ERROR_SIZE]);
+void tls_backend_reword(const char *host, char error[CURL_ERROR_SIZE]);
 
 #endif

@@ -48,14 +48,14 @@ static int refuse_lookup(void *resolver, void *reserved, void *arg)
 }
 
 // The host of the URL, which a certificate has to name; "" for a URL that cannot be read.
-static struct route find_server(const struct transfer *transfer)
+static struct proxy_route find_server(const struct transfer *transfer)
 {
-        static const struct route_proxies none;
-        struct route server = {0};
+        static const struct proxy_settings none;
+        struct proxy_route server = {0};
         char *url = NULL;
 
         curl_easy_getinfo(transfer->easy, CURLINFO_EFFECTIVE_URL, &url);
-        if (url == NULL || route_find(&none, url, false, &server) < 0)
+        if (url == NULL || proxy_route_find(&none, url, false, &server) < 0)
                 server.is_https = true;
         return server;
 }
@@ -65,7 +65,7 @@ static int on_connected(void *arg, char *peer, char *own, int peer_port, int own
 {
         struct transfer *transfer = arg;
         const struct curl_tlssessioninfo *tls = NULL;
-        const struct route server = find_server(transfer);
+        const struct proxy_route server = find_server(transfer);
         const bool has_authorities = transfer->store != NULL || transfer->has_ca_file;
 
         (void)peer;
@@ -75,14 +75,14 @@ static int on_connected(void *arg, char *peer, char *own, int peer_port, int own
         if (transfer->is_trusting || !server.is_https)
                 return CURL_PREREQFUNC_OK;
         // Other backends have verified chain, name and purpose in the handshake.
-        if (has_authorities && !backend_is_gnutls(transfer->easy))
+        if (has_authorities && !tls_backend_is_gnutls(transfer->easy))
                 return CURL_PREREQFUNC_OK;
         curl_easy_getinfo(transfer->easy, CURLINFO_TLS_SSL_PTR, &tls);
         if (!has_authorities || tls == NULL || tls->internals == NULL)
                 snprintf(transfer->refusal, sizeof(transfer->refusal), "certificate not seen");
         else if (!transfer->has_ca_file)
-                trust_verify(transfer->store, tls->internals, server.host, transfer->refusal,
-                             sizeof(transfer->refusal));
+                trust_store_verify(transfer->store, tls->internals, server.host, transfer->refusal,
+                                   sizeof(transfer->refusal));
         else if (!tls_peer_is_for_servers(tls->internals))
                 snprintf(transfer->refusal, sizeof(transfer->refusal),
                          "certificate specifies an incompatible key usage");
@@ -95,10 +95,10 @@ CURLcode transfer_conclude(struct transfer *transfer, CURLcode result)
                 memcpy(transfer->error, transfer->refusal, sizeof(transfer->error));
                 return CURLE_PEER_FAILED_VERIFICATION;
         }
-        if (result == CURLE_PEER_FAILED_VERIFICATION && !backend_is_gnutls(transfer->easy)) {
-                const struct route server = find_server(transfer);
+        if (result == CURLE_PEER_FAILED_VERIFICATION && !tls_backend_is_gnutls(transfer->easy)) {
+                const struct proxy_route server = find_server(transfer);
 
-                backend_reword(server.host, transfer->error);
+                tls_backend_reword(server.host, transfer->error);
         }
         return result;
 }
@@ -127,7 +127,8 @@ struct transfer *transfer_create(struct transfers *transfers, transfer_done_fn d
         curl_easy_setopt(transfer->easy, CURLOPT_SSL_VERIFYPEER, 0L);
         curl_easy_setopt(transfer->easy, CURLOPT_SSL_VERIFYHOST, 0L);
         curl_easy_setopt(transfer->easy, CURLOPT_SSL_SESSIONID_CACHE, 0L);
-        curl_easy_setopt(transfer->easy, CURLOPT_SSLCERT, trust_certificate_path(transfers->trust));
+        curl_easy_setopt(transfer->easy, CURLOPT_SSLCERT,
+                         system_ca_certificate_path(transfers->trust));
         curl_easy_setopt(transfer->easy, CURLOPT_PREREQFUNCTION, on_connected);
         curl_easy_setopt(transfer->easy, CURLOPT_PREREQDATA, transfer);
         return transfer;
@@ -168,8 +169,8 @@ static int send_request(struct transfer *transfer)
 {
         uint64_t now_ms = uv_now(transfer->transfers->loop);
 
-        if (transfer->store != NULL && !backend_is_gnutls(transfer->easy) &&
-            backend_verify_by(transfer->easy, transfer->store, transfer->ca_pem) < 0)
+        if (transfer->store != NULL && !tls_backend_is_gnutls(transfer->easy) &&
+            tls_backend_verify_by(transfer->easy, transfer->store, transfer->ca_pem) < 0)
                 return -ENOMEM;
         if (transfer->until_ms > 0)
                 curl_easy_setopt(transfer->easy, CURLOPT_TIMEOUT_MS,
@@ -196,10 +197,10 @@ static int begin(struct transfer *transfer)
         if (transfer->is_trusting || transfer->has_ca_file || !transfer->route.is_https)
                 return send_request(transfer);
         if (transfer->ca_pem != NULL) {
-                transfer->store = trust_of_pem(transfer->ca_pem);
+                transfer->store = trust_store_of_pem(transfer->ca_pem);
                 return transfer->store != NULL ? send_request(transfer) : -ENOMEM;
         }
-        transfer->waiting = trust_await(transfer->transfers->trust, on_trust, transfer);
+        transfer->waiting = system_ca_await(transfer->transfers->trust, on_trust, transfer);
         return transfer->waiting != NULL ? 0 : -ENOMEM;
 }
 
@@ -211,9 +212,9 @@ static void forget_addresses(struct transfer *transfer)
 }
 
 // "+HOST:PORT:ADDRESS,ADDRESS": libcurl's handles share what it is told; the plus lets it forget.
-static int give_addresses(struct transfer *transfer, const struct name_answer *answer)
+static int give_addresses(struct transfer *transfer, const struct host_answer *answer)
 {
-        char line[ROUTE_HOST_MAX + NAME_ADDRESSES_MAX * INET6_ADDRSTRLEN + 16];
+        char line[PROXY_ROUTE_HOST_MAX + HOST_ADDRESSES_MAX * INET6_ADDRSTRLEN + 16];
         size_t len = (size_t)snprintf(line, sizeof(line), "+%s:%s", transfer->route.host,
                                       transfer->route.port);
 
@@ -227,15 +228,15 @@ static int give_addresses(struct transfer *transfer, const struct name_answer *a
         return transfer->addresses != NULL ? 0 : -ENOMEM;
 }
 
-static void on_found(void *arg, const struct name_answer *answer)
+static void on_found(void *arg, const struct host_answer *answer)
 {
         struct transfer *transfer = arg;
-        char why[NAMES_FAILURE_MAX];
+        char why[HOSTS_FAILURE_MAX];
 
         transfer->lookup = NULL;
         if (answer->error < 0) {
                 snprintf(transfer->error, sizeof(transfer->error), "%.*s", CURL_ERROR_SIZE - 1,
-                         names_failure(transfer->route.host, answer->error, why));
+                         hosts_failure(transfer->route.host, answer->error, why));
                 transfer->done(transfer->arg, CURLE_COULDNT_RESOLVE_HOST);
         } else if (give_addresses(transfer, answer) < 0 || begin(transfer) < 0) {
                 transfer->done(transfer->arg, CURLE_OUT_OF_MEMORY);
@@ -245,17 +246,18 @@ static void on_found(void *arg, const struct name_answer *answer)
 int transfer_begin(struct transfer *transfer, const char *url, uint64_t timeout_ms)
 {
         struct transfers *transfers = transfer->transfers;
-        struct route *route = &transfer->route;
+        struct proxy_route *route = &transfer->route;
 
         forget_addresses(transfer);
-        trust_release(transfer->store);
+        trust_store_release(transfer->store);
         transfer->store = NULL;
         transfer->refusal[0] = '\0';
         transfer->until_ms = timeout_ms > 0 ? uv_now(transfers->loop) + timeout_ms : 0;
-        *route = (struct route){.is_address = true};
+        *route = (struct proxy_route){.is_address = true};
         // A URL that cannot be read is for libcurl to refuse.
-        if (url != NULL && route_find(&transfers->proxies, url, transfer->is_tunnel, route) < 0)
-                *route = (struct route){0};
+        if (url != NULL &&
+            proxy_route_find(&transfers->proxies, url, transfer->is_tunnel, route) < 0)
+                *route = (struct proxy_route){0};
         curl_easy_setopt(transfer->easy, CURLOPT_PROXY, route->proxy != NULL ? route->proxy : "");
         curl_easy_setopt(transfer->easy, CURLOPT_NOPROXY, "");
         curl_easy_setopt(transfer->easy, CURLOPT_RESOLVER_START_FUNCTION,
@@ -263,7 +265,7 @@ int transfer_begin(struct transfer *transfer, const char *url, uint64_t timeout_
         if (route->is_address || route->host[0] == '\0')
                 return begin(transfer);
         transfer->lookup =
-            names_find(transfers->names, route->host, 0, timeout_ms, on_found, transfer);
+            hosts_find(transfers->hosts, route->host, 0, timeout_ms, on_found, transfer);
         return transfer->lookup != NULL ? 0 : -ENOMEM;
 }
 
@@ -274,11 +276,11 @@ void transfer_end(struct transfer *take_transfer)
         if (take_transfer->is_under_way)
                 curl_multi_remove_handle(transfers->multi, take_transfer->easy);
         take_transfer->is_under_way = false;
-        names_cancel(take_transfer->lookup);
+        hosts_cancel(take_transfer->lookup);
         take_transfer->lookup = NULL;
-        trust_cancel(take_transfer->waiting);
+        system_ca_cancel(take_transfer->waiting);
         take_transfer->waiting = NULL;
-        trust_release(take_transfer->store);
+        trust_store_release(take_transfer->store);
         take_transfer->store = NULL;
         forget_addresses(take_transfer);
         if (transfers->idle_count == IDLE_MAX) {

@@ -9,8 +9,8 @@
 
 #include "control/wire/http_client/tail.h"
 
-struct names;
-struct trust;
+struct hosts;
+struct system_ca;
 struct transfers;
 struct transfer;
 
@@ -19,8 +19,8 @@ struct transfer;
  */
 typedef void (*transfer_done_fn)(void *arg, CURLcode result);
 
-/** @names borrowed. returns 0 or a negative errno. */
-int transfers_create(uv_loop_t *loop, struct names *names, struct transfers **out);
+/** @hosts borrowed. returns 0 or a negative errno. */
+int transfers_create(uv_loop_t *loop, struct hosts *hosts, struct transfers **out);
 /** Free them when no transfer is running; done in the loop's next turns. */
 void transfers_destroy(struct transfers *take_transfers);
 
@@ -31,7 +31,7 @@ void transfers_destroy(struct transfers *take_transfers);
 bool transfers_load(struct transfers *transfers);
 
 /** The authorities that servers' certificates are verified by. */
-struct trust *transfers_trust(struct transfers *transfers);
+struct system_ca *transfers_system_ca(struct transfers *transfers);
 
 /**
  * Make a transfer with the options that all share: no signals, new connections (checks are to test

@@ -12,13 +12,13 @@ struct transfer {
         CURL *easy;
         transfer_done_fn done;
         void *arg;
-        struct route route;
-        struct name_lookup *lookup;   // of the route's host, before libcurl begins
-        struct curl_slist *addresses; // what it found, in CURLOPT_RESOLVE's form
-        struct trust_wait *waiting;   // for the store, after the look-up
-        struct trust_store *store;    // NULL: any certificate will do, or there is none
-        const char *ca_pem;           // NULL: the host's authorities
-        uint64_t until_ms;            // 0: the caller ends it
+        struct proxy_route route;
+        struct host_lookup *lookup;     // of the route's host, before libcurl begins
+        struct curl_slist *addresses;   // what it found, in CURLOPT_RESOLVE's form
+        struct system_ca_wait *waiting; // for the store, after the look-up
+        struct trust_store *store;      // NULL: any certificate will do, or there is none
+        const char *ca_pem;             // NULL: the host's authorities
+        uint64_t until_ms;              // 0: the caller ends it
         bool is_under_way, is_tunnel, is_trusting;
         bool has_ca_file; // by which libcurl verifies
         char error[CURL_ERROR_SIZE];
@@ -27,9 +27,9 @@ struct transfer {
 
 struct transfers {
         uv_loop_t *loop;
-        struct names *names;
-        struct trust *trust;
-        struct route_proxies proxies;
+        struct hosts *hosts;
+        struct system_ca *trust;
+        struct proxy_settings proxies;
         CURLM *multi;
         uv_timer_t timer;
         uv_work_t loading;

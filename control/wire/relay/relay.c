@@ -38,7 +38,7 @@ static size_t weight_of(const struct relay_call *call)
 static void remove_call(struct relay_call *call)
 {
         id_table_remove(&call->relay->calls, &call->node);
-        deadlines_clear(&call->relay->deadlines, &call->deadline);
+        timer_heap_clear(&call->relay->deadlines, &call->deadline);
         relay_call_move(call, NULL);
         call->area->call_count--;
         call->area->ordered_count -= call->is_ordered;
@@ -69,7 +69,7 @@ static void end_soon(struct relay_call *call, enum relay_error error)
 {
         struct relay *relay = call->relay;
 
-        deadlines_clear(&relay->deadlines, &call->deadline);
+        timer_heap_clear(&relay->deadlines, &call->deadline);
         call->link = NULL;
         call->ending = error;
         relay_call_move(call, &relay->ending);
@@ -224,7 +224,7 @@ static void end_late_calls(struct relay *relay, uint64_t now_ms)
 {
         const struct deadline *first;
 
-        while ((first = deadlines_first(&relay->deadlines)) != NULL && first->at_ms <= now_ms) {
+        while ((first = timer_heap_first(&relay->deadlines)) != NULL && first->at_ms <= now_ms) {
                 struct relay_call *call = first->owner;
 
                 tell_cancelled(call);
@@ -289,8 +289,8 @@ static struct relay_call *start_call(struct relay *relay, const struct relay_que
                                     .len = (uint32_t)question->len};
         put_message(call, question);
         if (question->timeout_ms > 0)
-                deadlines_set(&relay->deadlines, &call->deadline,
-                              uv_now(relay->options.loop) + question->timeout_ms);
+                timer_heap_set(&relay->deadlines, &call->deadline,
+                               uv_now(relay->options.loop) + question->timeout_ms);
         id_table_add(&relay->calls, &call->node);
         area->call_count++;
         area->ordered_count += call->is_ordered;
@@ -364,7 +364,7 @@ bool relay_take_message(struct relay *relay, enum relay_kind kind, uint64_t id,
         } else if (call->events.item != NULL) {
                 call->repeatable = false;
                 call->events.is_refusal = NULL;
-                deadlines_clear(&relay->deadlines, &call->deadline);
+                timer_heap_clear(&relay->deadlines, &call->deadline);
                 call->events.item(call->events.arg, bytes, len);
         }
         return true;
@@ -420,7 +420,7 @@ static void free_relay(struct relay *relay)
                 free(area);
         }
         id_table_fini(&relay->calls);
-        deadlines_fini(&relay->deadlines);
+        timer_heap_fini(&relay->deadlines);
         free(relay);
 }
 

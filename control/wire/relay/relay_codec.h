@@ -23,7 +23,7 @@
  *                 bytes may be sent without it.
  *      PROPOSE    an encoded command: an encoded fsm_result
  *      INDEX      nothing: a relay_index
- *      FOLLOW     a follow_request: ITEMs (control/cluster/feed/feed_codec.h) until it ends
+ *      FOLLOW     a feed_request: ITEMs (control/cluster/feed/feed_codec.h) until it ends
  *      DNS        1 byte, bit 0 for TCP and bit 1 for WAN addresses; the longest answer allowed (2
  *                 bytes); the query: a DNS message or nothing
  *      CALL       a method of Consul's RPC (control/wire/consul_codec/relayed.h): its outcome

@@ -71,7 +71,7 @@ struct relay {
         struct relay_link *links;
         struct relay_calls waiting; /* to be tried again */
         struct relay_calls ending;  /* done is called at the loop's next turn */
-        struct deadlines deadlines;
+        struct timer_heap deadlines;
         struct id_table calls;
         uint64_t next_id, random;
         uint64_t timeout_ms; /* of proposals */

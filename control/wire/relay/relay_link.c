@@ -179,7 +179,7 @@ void relay_hurry(struct relay *relay, const char *address, uint64_t within_ms)
         TAILQ_FOREACH(call, &link->calls, entry)
         {
                 if (call->deadline.slot == 0 || call->deadline.at_ms > until_ms)
-                        deadlines_set(&relay->deadlines, &call->deadline, until_ms);
+                        timer_heap_set(&relay->deadlines, &call->deadline, until_ms);
         }
 }
 

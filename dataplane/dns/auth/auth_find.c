@@ -157,7 +157,7 @@ struct auth_search auth_search_for(const struct dns_env *env, const uint8_t *nam
 {
         const char *view = env->client.view != 0 ? env->policy->views[env->client.view].name : "";
 
-        // An asker without the catalog's table has other rights than those it was published with.
+        // A client without the catalog's table has other rights than those it was published with.
         return (struct auth_search){
             .auth = env->auth,
             .zone = auth_zone_of(env->auth, name, view),

@@ -1,7 +1,8 @@
 #ifndef LICTOR_COMPILE_DNS_COMPILE_INTERNAL_H
 #define LICTOR_COMPILE_DNS_COMPILE_INTERNAL_H
 
-/** Parts of a service's entry, for those made whole (dns_compile.c) and in pages (dns_roster.c). */
+/** Parts of a service's entry, for those made whole (dns_compile.c) and in pages
+ * (dns_paged_entry.c). */
 
 #include "dataplane/dns/compile/dns_build.h"
 #include "dataplane/dns/compile/dns_targets.h"

@@ -7,7 +7,7 @@
 
 #include "dataplane/dns/compile/dns_compile_internal.h"
 
-struct dns_roster {
+struct dns_paged_entry {
         struct svc_table *table;
         struct lictor_service service; // without instances
         struct dns_key key;
@@ -19,7 +19,7 @@ struct paged_payload {
         struct dns_payload head;
         struct dns_lists lists;
         struct dns_more_lists more;
-        const struct dns_roster *owner; // readers ignore it
+        const struct dns_paged_entry *owner; // readers ignore it
 };
 static_assert(offsetof(struct paged_payload, more) ==
                   sizeof(struct dns_payload) + sizeof(struct dns_lists),
@@ -31,10 +31,10 @@ const uint8_t *dns_paged_record(const uint8_t *list, uint32_t i, uint32_t length
                (size_t)(i % DNS_PAGE_RECORDS) * length;
 }
 
-int dns_roster_create(struct svc_table *t, const struct dns_zone *zone,
-                      const struct lictor_service *service, struct dns_roster **out)
+int dns_paged_entry_create(struct svc_table *t, const struct dns_zone *zone,
+                           const struct lictor_service *service, struct dns_paged_entry **out)
 {
-        struct dns_roster *r = calloc(1, sizeof(*r));
+        struct dns_paged_entry *r = calloc(1, sizeof(*r));
         int ret;
 
         if (r == NULL)
@@ -52,15 +52,15 @@ int dns_roster_create(struct svc_table *t, const struct dns_zone *zone,
         return 0;
 }
 
-static bool is_own(const struct dns_roster *r, const struct svc_entry *entry)
+static bool is_own(const struct dns_paged_entry *r, const struct svc_entry *entry)
 {
         return entry != NULL && (dns_payload_of(entry)->flags & DNS_PAYLOAD_PAGED) != 0 &&
                ((const struct paged_payload *)(const void *)dns_payload_of(entry))->owner == r;
 }
 
-void dns_roster_destroy(struct dns_roster *take_roster)
+void dns_paged_entry_destroy(struct dns_paged_entry *take_paged_entry)
 {
-        struct dns_roster *r = take_roster;
+        struct dns_paged_entry *r = take_paged_entry;
         const struct svc_entry *entry;
         struct svc_key key;
 
@@ -81,7 +81,7 @@ void dns_roster_destroy(struct dns_roster *take_roster)
 }
 
 // Find out which records a member gives.
-static int examine(const struct dns_roster *r, const struct dns_zone *zone,
+static int examine(const struct dns_paged_entry *r, const struct dns_zone *zone,
                    struct dns_member *member)
 {
         struct lictor_service alone = r->service;
@@ -105,7 +105,8 @@ static int examine(const struct dns_roster *r, const struct dns_zone *zone,
         return 0;
 }
 
-int dns_roster_add(struct dns_roster *r, const struct dns_zone *zone, struct dns_member *member)
+int dns_paged_entry_add(struct dns_paged_entry *r, const struct dns_zone *zone,
+                        struct dns_member *member)
 {
         int ret = examine(r, zone, member);
 
@@ -128,7 +129,7 @@ int dns_roster_add(struct dns_roster *r, const struct dns_zone *zone, struct dns
         return 0;
 }
 
-void dns_roster_remove(struct dns_roster *r, struct dns_member *member)
+void dns_paged_entry_remove(struct dns_paged_entry *r, struct dns_member *member)
 {
         for (unsigned list = 0; list < DNS_LIST_ALL; list++)
                 if ((member->lists >> list & 1) != 0)
@@ -143,7 +144,7 @@ static void put_addresses(struct dns_build *build, enum dns_list list,
                 dns_build_addresses(build, dns_member_address(items[i].first, list), 1, ttl_s);
 }
 
-static void put_blocks(struct dns_build *build, const struct dns_roster *r,
+static void put_blocks(struct dns_build *build, const struct dns_paged_entry *r,
                        const struct dns_zone *zone, enum dns_list list,
                        const struct dns_item items[], uint32_t count)
 {
@@ -161,7 +162,7 @@ static void put_blocks(struct dns_build *build, const struct dns_roster *r,
         }
 }
 
-static int make_page(struct dns_roster *r, const struct dns_zone *zone, enum dns_list list,
+static int make_page(struct dns_paged_entry *r, const struct dns_zone *zone, enum dns_list list,
                      struct dns_change *change)
 {
         const struct dns_distinct *d = &r->lists[list];
@@ -187,7 +188,7 @@ static uint32_t page_count(const struct dns_distinct *d)
         return (d->size + DNS_PAGE_RECORDS - 1) / DNS_PAGE_RECORDS;
 }
 
-static int make_pages(struct dns_roster *r, const struct dns_zone *zone)
+static int make_pages(struct dns_paged_entry *r, const struct dns_zone *zone)
 {
         int ret = 0;
 
@@ -203,7 +204,7 @@ static int make_pages(struct dns_roster *r, const struct dns_zone *zone)
 }
 
 // Let the pages made for a publication take their places.
-static void keep_pages(struct dns_roster *r)
+static void keep_pages(struct dns_paged_entry *r)
 {
         for (unsigned list = 0; list < DNS_LIST_COUNT; list++) {
                 struct dns_distinct *d = &r->lists[list];
@@ -219,7 +220,7 @@ static void keep_pages(struct dns_roster *r)
         }
 }
 
-static void discard_pages(struct dns_roster *r)
+static void discard_pages(struct dns_paged_entry *r)
 {
         for (unsigned list = 0; list < DNS_LIST_COUNT; list++) {
                 struct dns_distinct *d = &r->lists[list];
@@ -254,7 +255,7 @@ static uint32_t put_list(const struct dns_distinct *d, struct paged_payload *pay
         return offset;
 }
 
-static void write_payload(const struct dns_roster *r, struct paged_payload *payload)
+static void write_payload(const struct dns_paged_entry *r, struct paged_payload *payload)
 {
         const struct dns_distinct *d = r->lists;
         size_t end = sizeof(*payload);
@@ -280,7 +281,7 @@ static void write_payload(const struct dns_roster *r, struct paged_payload *payl
         payload->owner = r;
 }
 
-static int put_entry(struct dns_roster *r)
+static int put_entry(struct dns_paged_entry *r)
 {
         const struct svc_key key = dns_key_hashed(&r->key);
         size_t length = sizeof(struct paged_payload);
@@ -296,7 +297,7 @@ static int put_entry(struct dns_roster *r)
         return svc_table_put(r->table, entry);
 }
 
-int dns_roster_publish(struct dns_roster *r, const struct dns_zone *zone)
+int dns_paged_entry_publish(struct dns_paged_entry *r, const struct dns_zone *zone)
 {
         int ret = make_pages(r, zone);
 

@@ -13,30 +13,31 @@
 
 #include "dataplane/dns/compile/dns_distinct.h"
 
-struct dns_roster;
+struct dns_paged_entry;
 
 /**
- * Make the roster of a service without members. Nothing is published yet.
- * @service  its name and tag are borrowed for the roster's life; its instances are not read.
+ * Make the paged entry of a service without members. Nothing is published yet.
+ * @service  its name and tag are borrowed for the paged entry's life; its instances are not read.
  * returns   0, -ENOMEM, or -EINVAL when the name cannot be written in DNS.
  */
-int dns_roster_create(struct svc_table *t, const struct dns_zone *zone,
-                      const struct lictor_service *service, struct dns_roster **out);
+int dns_paged_entry_create(struct svc_table *t, const struct dns_zone *zone,
+                           const struct lictor_service *service, struct dns_paged_entry **out);
 
 /** Free it. Its entry leaves the table, unless another has taken its place. NULL is allowed. */
-void dns_roster_destroy(struct dns_roster *take_roster);
+void dns_paged_entry_destroy(struct dns_paged_entry *take_paged_entry);
 
 /**
  * Add a member, which is borrowed and unchanged until it is removed.
  * returns  0, or -ENOMEM with nothing changed. What cannot be written in DNS is left out.
  */
-int dns_roster_add(struct dns_roster *r, const struct dns_zone *zone, struct dns_member *member);
-void dns_roster_remove(struct dns_roster *r, struct dns_member *member);
+int dns_paged_entry_add(struct dns_paged_entry *r, const struct dns_zone *zone,
+                        struct dns_member *member);
+void dns_paged_entry_remove(struct dns_paged_entry *r, struct dns_member *member);
 
 /**
  * Publish the present members.
  * returns  0, -E2BIG or -ENOMEM; then the entry stays as it was, and the next call tries again.
  */
-int dns_roster_publish(struct dns_roster *r, const struct dns_zone *zone);
+int dns_paged_entry_publish(struct dns_paged_entry *r, const struct dns_zone *zone);
 
 #endif

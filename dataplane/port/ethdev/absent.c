@@ -51,7 +51,7 @@ void ethdev_port_close(struct ethdev_port *take_port)
 {
 }
 
-enum presence_link ethdev_port_link(const struct ethdev_port *port)
+enum announce_link ethdev_port_link(const struct ethdev_port *port)
 {
         abort();
 }

@@ -43,6 +43,6 @@ bool bond_is_back(const struct bond *bond);
 unsigned bond_keep(struct bond *bond);
 
 /** As of the last bond_keep. */
-enum presence_link bond_link(const struct bond *bond);
+enum announce_link bond_link(const struct bond *bond);
 
 #endif

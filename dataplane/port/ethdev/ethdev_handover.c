@@ -35,20 +35,20 @@ bool ethdev_passes_tap(const struct ethdev_port *p)
 }
 
 // An interface whose settings have changed is not found by this name, and is made anew.
-static const char *tap_item(const struct ethdev_port *p, char name[HERITAGE_NAME_MAX])
+static const char *tap_item(const struct ethdev_port *p, char name[FD_STORE_NAME_MAX])
 {
-        snprintf(name, HERITAGE_NAME_MAX, "tap %u %u %.200s", p->queue_count, p->config.mtu,
+        snprintf(name, FD_STORE_NAME_MAX, "tap %u %u %.200s", p->queue_count, p->config.mtu,
                  p->device);
         return name;
 }
 
-static void describe(void *owner, const struct heritage_sink *sink)
+static void describe(void *owner, const struct fd_store_sink *sink)
 {
         const struct ethdev_port *p = owner;
-        char name[HERITAGE_NAME_MAX];
+        char name[FD_STORE_NAME_MAX];
 
         for (uint16_t i = 0; i < p->queue_count && ethdev_passes_tap(p); i++)
-                heritage_give(sink, tap_item(p, name), NULL, 0, receive_fd(p, i));
+                fd_store_give(sink, tap_item(p, name), NULL, 0, receive_fd(p, i));
 }
 
 // net_tap reads only after a signal, which a descriptor sends to one process.
@@ -145,13 +145,13 @@ static void graft_queue(int receive, int inherited, int fds[], size_t count)
         }
 }
 
-static int graft(struct ethdev_port *p, const char *name, struct heritage_item *item)
+static int graft(struct ethdev_port *p, const char *name, struct fd_store_item *item)
 {
         int fds[TAP_FD_MAX];
         const size_t count = interface_tap_descriptors(p->interface.name, fds, TAP_FD_MAX);
 
         for (uint16_t i = 0; i < p->queue_count; i++) {
-                if (count == 0 || (i > 0 && !heritage_take(name, item)) ||
+                if (count == 0 || (i > 0 && !fd_store_take(name, item)) ||
                     item->descriptors.count != 1)
                         return -EBADF;
                 rx_interrupt_disconnect(&p->interrupts[i].base);
@@ -177,7 +177,7 @@ static int open_device(struct ethdev_port *p, const struct port_error *error)
 // net_tap cannot be given descriptors. It makes a scratch interface, which vanishes as the
 // inherited descriptors replace its own. The real one is left alone, in whatever namespace it is.
 static int open_inherited_tap(struct ethdev_port *p, const char *name,
-                              struct heritage_item *take_first, const struct port_error *error)
+                              struct fd_store_item *take_first, const struct port_error *error)
 {
         char device[ETHDEV_DEVICE_MAX];
         int ret;
@@ -214,13 +214,13 @@ int ethdev_inherit_or_open(struct ethdev_port *p, const struct port_error *error
                                                               .resume = take_signals,
                                                               .prepare = discard_received,
                                                               .adopt = adopt};
-        char name[HERITAGE_NAME_MAX];
-        struct heritage_item first;
+        char name[FD_STORE_NAME_MAX];
+        struct fd_store_item first;
 
         memcpy(p->handover.name, p->device,
                RTE_MIN(strcspn(p->device, ","), sizeof(p->handover.name) - 1));
         handover_enlist(&p->handover, &operations, p);
-        if (heritage_take(tap_item(p, name), &first))
+        if (fd_store_take(tap_item(p, name), &first))
                 return open_inherited_tap(p, name, &first, error);
         if (!is_packet_socket(p))
                 handover_claim(p->handover.name);

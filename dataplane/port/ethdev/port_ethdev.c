@@ -57,7 +57,7 @@ void ethdev_port_close(struct ethdev_port *take_port)
                 return;
         handover_delist(&take_port->handover);
         // net_tap would set the interface down.
-        if (!heritage_is_shared() || !ethdev_passes_tap(take_port))
+        if (!fd_store_is_shared() || !ethdev_passes_tap(take_port))
                 ethdev_device_close(take_port);
         ethdev_device_free_pools(take_port);
         ethdev_interrupts_free(take_port);
@@ -72,17 +72,17 @@ static bool has_driver_link(const struct ethdev_port *p)
         return rte_eth_link_get_nowait(p->id, &link) < 0 || link.link_status == RTE_ETH_LINK_UP;
 }
 
-enum presence_link ethdev_port_link(const struct ethdev_port *port)
+enum announce_link ethdev_port_link(const struct ethdev_port *port)
 {
         if (!port->is_open)
-                return PRESENCE_GONE;
+                return ANNOUNCE_TIMER_GONE;
         if (port->bond != NULL)
                 return bond_link(port->bond);
         if (port->backing.kind == BACKING_INTERFACE || port->backing.kind == BACKING_TAP)
                 return interface_watch_link(&port->interface);
         if (has_driver_link(port))
-                return PRESENCE_UP;
-        return port->backing.kind == BACKING_PEER ? PRESENCE_GONE : PRESENCE_DOWN;
+                return ANNOUNCE_TIMER_UP;
+        return port->backing.kind == BACKING_PEER ? ANNOUNCE_TIMER_GONE : ANNOUNCE_TIMER_DOWN;
 }
 
 void ethdev_port_release(struct ethdev_port *port)
@@ -107,7 +107,7 @@ int ethdev_port_reopen(struct ethdev_port *port, const struct port_error *error)
                                : !ethdev_backing_is_back(&port->backing))
                 return -EAGAIN;
         ret = ethdev_device_open(port, error);
-        return ret == 0 && ethdev_port_link(port) == PRESENCE_GONE ? -EAGAIN : ret;
+        return ret == 0 && ethdev_port_link(port) == ANNOUNCE_TIMER_GONE ? -EAGAIN : ret;
 }
 
 unsigned ethdev_port_queue_count(const struct ethdev_port *port)

@@ -45,7 +45,7 @@ int ethdev_port_open(const struct ethdev_config *config, struct ethdev_port **ou
 void ethdev_port_close(struct ethdev_port *take_port);
 
 /** What has become of its link, its peer, or the device itself. context  the thread of reopen. */
-enum presence_link ethdev_port_link(const struct ethdev_port *port);
+enum announce_link ethdev_port_link(const struct ethdev_port *port);
 
 /**
  * Close a device that is gone and open what has taken its place; identity, queues and their buffers

@@ -32,7 +32,7 @@ void handover_delist(struct handover_device *device)
         pthread_mutex_unlock(&devices.lock);
 }
 
-void handover_describe(const struct heritage_sink *sink)
+void handover_describe(const struct fd_store_sink *sink)
 {
         pthread_mutex_lock(&devices.lock);
         for (struct handover_device *d = devices.first; d != NULL; d = d->next)
@@ -42,7 +42,7 @@ void handover_describe(const struct heritage_sink *sink)
 }
 
 // No keeper runs while devices yield, resume or are adopted, so the list needs no lock.
-void handover_yield(const char *name, const struct heritage_sink *sink)
+void handover_yield(const char *name, const struct fd_store_sink *sink)
 {
         for (struct handover_device *d = devices.first; d != NULL; d = d->next) {
                 if (d->has_yielded || (*name != '\0' && strcmp(name, d->name) != 0))

@@ -14,11 +14,11 @@
 struct handover_operations {
 
         /* Predecessor: give what the successor needs to open it. */
-        void (*describe)(void *owner, const struct heritage_sink *sink);
+        void (*describe)(void *owner, const struct fd_store_sink *sink);
         /* Predecessor: close it, as the successor has claimed it by name. */
         void (*release)(void *owner);
         /* Predecessor: its lcores have paused; give what the successor needs to go on. */
-        void (*yield)(void *owner, const struct heritage_sink *sink);
+        void (*yield)(void *owner, const struct fd_store_sink *sink);
         /* Predecessor: receive again, as the successor has died. */
         void (*resume)(void *owner);
         /* Successor: the predecessor is about to yield. */
@@ -28,7 +28,7 @@ struct handover_operations {
 };
 
 struct handover_device {
-        char name[HERITAGE_NAME_MAX]; /* the same in both processes */
+        char name[FD_STORE_NAME_MAX]; /* the same in both processes */
         const struct handover_operations *operations;
         void *owner;
         bool has_yielded;
@@ -41,8 +41,8 @@ void handover_enlist(struct handover_device *device, const struct handover_opera
 void handover_delist(struct handover_device *device);
 
 /** The predecessor's operations on all devices. @name  of one to release; "": all yield. */
-void handover_describe(const struct heritage_sink *sink);
-void handover_yield(const char *name, const struct heritage_sink *sink);
+void handover_describe(const struct fd_store_sink *sink);
+void handover_yield(const char *name, const struct fd_store_sink *sink);
 void handover_resume(void);
 
 /** @claim  has the predecessor run handover_yield(), and waits; forgotten by handover_adopt(). */

@@ -16,8 +16,8 @@
 
 struct kept {
         struct kept *next;
-        char name[HERITAGE_NAME_MAX];
-        struct heritage_item item;
+        char name[FD_STORE_NAME_MAX];
+        struct fd_store_item item;
 };
 
 struct offer {
@@ -30,7 +30,7 @@ static struct {
         struct kept *items; // the oldest first
         struct offer offers[OFFER_MAX];
         atomic_bool is_shared;
-} heritage = {.lock = PTHREAD_MUTEX_INITIALIZER};
+} fd_store = {.lock = PTHREAD_MUTEX_INITIALIZER};
 
 void descriptors_close(struct descriptor_list *list)
 {
@@ -44,7 +44,7 @@ ssize_t descriptors_receive(int socket, void *bytes, size_t size, int flags,
                             struct descriptor_list *list)
 {
         _Alignas(struct cmsghdr) uint8_t control[CMSG_SPACE(sizeof(list->fds))];
-        const size_t room = (HERITAGE_FD_MAX - list->count) * sizeof(int);
+        const size_t room = (FD_STORE_FD_MAX - list->count) * sizeof(int);
         struct iovec piece = {bytes, size};
         struct msghdr header = {.msg_iov = &piece,
                                 .msg_iovlen = 1,
@@ -62,9 +62,9 @@ ssize_t descriptors_receive(int socket, void *bytes, size_t size, int flags,
         return length;
 }
 
-int heritage_add(const char *name, struct heritage_item *take_item)
+int fd_store_add(const char *name, struct fd_store_item *take_item)
 {
-        struct kept *kept = calloc(1, sizeof(*kept)), **link = &heritage.items;
+        struct kept *kept = calloc(1, sizeof(*kept)), **link = &fd_store.items;
 
         if (kept == NULL) {
                 descriptors_close(&take_item->descriptors);
@@ -72,11 +72,11 @@ int heritage_add(const char *name, struct heritage_item *take_item)
         }
         snprintf(kept->name, sizeof(kept->name), "%s", name);
         kept->item = *take_item;
-        pthread_mutex_lock(&heritage.lock);
+        pthread_mutex_lock(&fd_store.lock);
         while (*link != NULL)
                 link = &(*link)->next;
         *link = kept;
-        pthread_mutex_unlock(&heritage.lock);
+        pthread_mutex_unlock(&fd_store.lock);
         return 0;
 }
 
@@ -87,7 +87,7 @@ union address {
         struct sockaddr_un un;
 };
 
-static bool is_bound_to(const struct heritage_item *item, int type, const void *address)
+static bool is_bound_to(const struct fd_store_item *item, int type, const void *address)
 {
         const struct sockaddr_in *in = address;
         const struct sockaddr_in6 *in6 = address;
@@ -111,12 +111,12 @@ static bool is_bound_to(const struct heritage_item *item, int type, const void *
 }
 
 // @name, @address  NULL: any.
-static bool take(const char *name, int type, const void *address, struct heritage_item *out)
+static bool take(const char *name, int type, const void *address, struct fd_store_item *out)
 {
         bool is_found = false;
 
-        pthread_mutex_lock(&heritage.lock);
-        for (struct kept **link = &heritage.items; *link != NULL; link = &(*link)->next) {
+        pthread_mutex_lock(&fd_store.lock);
+        for (struct kept **link = &fd_store.items; *link != NULL; link = &(*link)->next) {
                 struct kept *kept = *link;
 
                 is_found = (name == NULL || strcmp(kept->name, name) == 0) &&
@@ -128,34 +128,34 @@ static bool take(const char *name, int type, const void *address, struct heritag
                         break;
                 }
         }
-        pthread_mutex_unlock(&heritage.lock);
+        pthread_mutex_unlock(&fd_store.lock);
         return is_found;
 }
 
-bool heritage_take(const char *name, struct heritage_item *out)
+bool fd_store_take(const char *name, struct fd_store_item *out)
 {
         return take(name, 0, NULL, out);
 }
 
-int heritage_take_socket(int type, const void *address)
+int fd_store_take_socket(int type, const void *address)
 {
-        struct heritage_item item;
+        struct fd_store_item item;
 
-        return take(HERITAGE_SOCKET, type, address, &item) ? item.descriptors.fds[0] : -1;
+        return take(FD_STORE_SOCKET, type, address, &item) ? item.descriptors.fds[0] : -1;
 }
 
-void heritage_clear(void)
+void fd_store_clear(void)
 {
-        struct heritage_item item;
+        struct fd_store_item item;
 
         while (take(NULL, 0, NULL, &item))
                 descriptors_close(&item.descriptors);
 }
 
-void heritage_give(const struct heritage_sink *sink, const char *name, const void *bytes,
+void fd_store_give(const struct fd_store_sink *sink, const char *name, const void *bytes,
                    size_t length, int fd)
 {
-        struct heritage_item item = {.descriptors = {fd >= 0, {fd}}, .length = length};
+        struct fd_store_item item = {.descriptors = {fd >= 0, {fd}}, .length = length};
 
         if (length > 0)
                 memcpy(item.bytes, bytes, length);
@@ -174,36 +174,36 @@ static bool is_open(const struct offer *offer)
         return offer->inode != 0 && socket_inode(offer->fd) == offer->inode;
 }
 
-void heritage_offer_socket(int fd)
+void fd_store_offer_socket(int fd)
 {
-        pthread_mutex_lock(&heritage.lock);
+        pthread_mutex_lock(&fd_store.lock);
         for (unsigned i = 0; i < OFFER_MAX; i++) {
-                if (!is_open(&heritage.offers[i])) {
-                        heritage.offers[i] = (struct offer){fd, socket_inode(fd)};
+                if (!is_open(&fd_store.offers[i])) {
+                        fd_store.offers[i] = (struct offer){fd, socket_inode(fd)};
                         break;
                 }
         }
-        pthread_mutex_unlock(&heritage.lock);
+        pthread_mutex_unlock(&fd_store.lock);
 }
 
-void heritage_give_sockets(const struct heritage_sink *sink)
+void fd_store_give_sockets(const struct fd_store_sink *sink)
 {
         struct offer offers[OFFER_MAX];
 
-        pthread_mutex_lock(&heritage.lock);
-        memcpy(offers, heritage.offers, sizeof(offers));
-        pthread_mutex_unlock(&heritage.lock);
+        pthread_mutex_lock(&fd_store.lock);
+        memcpy(offers, fd_store.offers, sizeof(offers));
+        pthread_mutex_unlock(&fd_store.lock);
         for (unsigned i = 0; i < OFFER_MAX; i++)
                 if (is_open(&offers[i]))
-                        heritage_give(sink, HERITAGE_SOCKET, NULL, 0, offers[i].fd);
+                        fd_store_give(sink, FD_STORE_SOCKET, NULL, 0, offers[i].fd);
 }
 
-bool heritage_is_shared(void)
+bool fd_store_is_shared(void)
 {
-        return atomic_load(&heritage.is_shared);
+        return atomic_load(&fd_store.is_shared);
 }
 
-void heritage_set_shared(bool is_shared)
+void fd_store_set_shared(bool is_shared)
 {
-        atomic_store(&heritage.is_shared, is_shared);
+        atomic_store(&fd_store.is_shared, is_shared);
 }

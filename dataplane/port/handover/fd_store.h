@@ -13,25 +13,25 @@
 #include <stdint.h>
 #include <sys/socket.h>
 
-#define HERITAGE_NAME_MAX  256u
-#define HERITAGE_BYTES_MAX 512u
-#define HERITAGE_FD_MAX    8u
-#define HERITAGE_SOCKET    "socket" /* the name of bound sockets */
+#define FD_STORE_NAME_MAX  256u
+#define FD_STORE_BYTES_MAX 512u
+#define FD_STORE_FD_MAX    8u
+#define FD_STORE_SOCKET    "socket" /* the name of bound sockets */
 
 struct descriptor_list {
         unsigned count;
-        int fds[HERITAGE_FD_MAX]; /* -1: taken */
+        int fds[FD_STORE_FD_MAX]; /* -1: taken */
 };
 
-struct heritage_item {
+struct fd_store_item {
         struct descriptor_list descriptors;
         size_t length;
-        uint8_t bytes[HERITAGE_BYTES_MAX];
+        uint8_t bytes[FD_STORE_BYTES_MAX];
 };
 
 /* Receives items for a successor; they and their descriptors are borrowed. */
-struct heritage_sink {
-        void (*give)(void *arg, const char *name, const struct heritage_item *item);
+struct fd_store_sink {
+        void (*give)(void *arg, const char *name, const struct fd_store_item *item);
         void *arg;
 };
 
@@ -42,28 +42,28 @@ ssize_t descriptors_receive(int socket, void *bytes, size_t size, int flags,
                             struct descriptor_list *list);
 
 /** Keep a predecessor's item; its descriptors change hands in any case. returns  0 or -ENOMEM. */
-int heritage_add(const char *name, struct heritage_item *take_item);
+int fd_store_add(const char *name, struct fd_store_item *take_item);
 /** Take the oldest item of a name. returns  false when there is none. */
-bool heritage_take(const char *name, struct heritage_item *out);
+bool fd_store_take(const char *name, struct fd_store_item *out);
 /** Close what nobody has taken. */
-void heritage_clear(void);
+void fd_store_clear(void);
 
-/** Give an item of @length bytes, at most HERITAGE_BYTES_MAX. @fd  -1: none. */
-void heritage_give(const struct heritage_sink *sink, const char *name, const void *bytes,
+/** Give an item of @length bytes, at most FD_STORE_BYTES_MAX. @fd  -1: none. */
+void fd_store_give(const struct fd_store_sink *sink, const char *name, const void *bytes,
                    size_t length, int fd);
 
 /** Take a predecessor's socket of a type that is bound to an address. returns  it, or -1. */
-int heritage_take_socket(int type, const void *address);
+int fd_store_take_socket(int type, const void *address);
 /** Note a bound socket for successors. It stays the caller's, who may close it without notice. */
-void heritage_offer_socket(int fd);
+void fd_store_offer_socket(int fd);
 /** Give all offered sockets that are still open. */
-void heritage_give_sockets(const struct heritage_sink *sink);
+void fd_store_give_sockets(const struct fd_store_sink *sink);
 
 /**
  * Whether another process has this one's sockets and devices, too. Closing one must then leave it
  * working: no shutdown(), no unlink(), no farewell to a peer.
  */
-bool heritage_is_shared(void);
-void heritage_set_shared(bool is_shared);
+bool fd_store_is_shared(void);
+void fd_store_set_shared(bool is_shared);
 
 #endif

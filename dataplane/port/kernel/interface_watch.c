@@ -46,30 +46,30 @@ void interface_watch_begin(struct interface_watch *w, const char *name, bool is_
                 w->tap = -1;
 }
 
-static enum presence_link tap_link(int tap)
+static enum announce_link tap_link(int tap)
 {
         struct pollfd descriptor = {.fd = tap, .events = POLLOUT};
 
         if (poll(&descriptor, 1, 0) <= 0)
-                return PRESENCE_DOWN;
-        return (descriptor.revents & POLLERR) != 0 ? PRESENCE_GONE : PRESENCE_UP;
+                return ANNOUNCE_TIMER_DOWN;
+        return (descriptor.revents & POLLERR) != 0 ? ANNOUNCE_TIMER_GONE : ANNOUNCE_TIMER_UP;
 }
 
-static enum presence_link ask(int fd, const struct interface_watch *w)
+static enum announce_link ask(int fd, const struct interface_watch *w)
 {
         struct ifreq request = {0};
 
         memcpy(request.ifr_name, w->name, sizeof(w->name));
         if (ioctl(fd, SIOCGIFINDEX, &request) < 0 || (unsigned)request.ifr_ifindex != w->index)
-                return PRESENCE_GONE;
+                return ANNOUNCE_TIMER_GONE;
         if (ioctl(fd, SIOCGIFFLAGS, &request) < 0)
-                return PRESENCE_DOWN;
-        return (request.ifr_flags & IFF_RUNNING) != 0 ? PRESENCE_UP : PRESENCE_DOWN;
+                return ANNOUNCE_TIMER_DOWN;
+        return (request.ifr_flags & IFF_RUNNING) != 0 ? ANNOUNCE_TIMER_UP : ANNOUNCE_TIMER_DOWN;
 }
 
-enum presence_link interface_watch_link(const struct interface_watch *w)
+enum announce_link interface_watch_link(const struct interface_watch *w)
 {
-        enum presence_link link;
+        enum announce_link link;
         int fd;
 
         if (w->tap >= 0)
@@ -77,7 +77,7 @@ enum presence_link interface_watch_link(const struct interface_watch *w)
         // A process that is out of descriptors cannot ask, and must not give up its port for that.
         fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
         if (fd < 0)
-                return PRESENCE_UP;
+                return ANNOUNCE_TIMER_UP;
         link = ask(fd, w);
         close(fd);
         return link;

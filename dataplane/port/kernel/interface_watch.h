@@ -23,7 +23,7 @@ struct interface_watch {
  */
 void interface_watch_begin(struct interface_watch *w, const char *name, bool is_tap);
 
-enum presence_link interface_watch_link(const struct interface_watch *w);
+enum announce_link interface_watch_link(const struct interface_watch *w);
 
 /** Find this process's descriptors of a TAP interface. returns  how many, at most @max. */
 size_t interface_tap_descriptors(const char *name, int out[], size_t max);

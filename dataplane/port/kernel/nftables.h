@@ -2,7 +2,7 @@
 #define DATAPLANE_PORT_KERNEL_NFTABLES_H
 
 /**
- * The functions of libnftables that are used. Few agents need them, so nftables_late.c loads the
+ * The functions of libnftables that are used. Few agents need them, so nftables_dlopen.c loads the
  * library by name; a build that links it has nftables_linked.c instead.
  */
 

@@ -3,7 +3,7 @@
 
 #include "dataplane/port/kernel/nftables.h"
 
-#define MISSING LATE_NFTABLES ": install " LATE_NFTABLES_PACKAGE
+#define MISSING DLOPEN_NFTABLES ": install " DLOPEN_NFTABLES_PACKAGE
 
 const char *nftables_find(struct nftables *out)
 {
@@ -17,7 +17,7 @@ const char *nftables_find(struct nftables *out)
             {"nft_ctx_get_error_buffer", (void **)&out->errors},
             {"nft_run_cmd_from_buffer", (void **)&out->run},
         };
-        void *library = dlopen(LATE_NFTABLES, RTLD_NOW | RTLD_LOCAL);
+        void *library = dlopen(DLOPEN_NFTABLES, RTLD_NOW | RTLD_LOCAL);
 
         if (library == NULL)
                 return MISSING;

@@ -99,7 +99,7 @@ static bool publish(void *owner)
         return publish_rings(owner, true);
 }
 
-static int hear(void *owner, struct heritage_item *message, int client)
+static int hear(void *owner, struct fd_store_item *message, int client)
 {
         struct memif_port *port = owner;
         const int *fds = message->descriptors.fds;

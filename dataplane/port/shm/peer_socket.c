@@ -21,7 +21,7 @@
 struct heard {
         struct heard *next;
         int subject;
-        struct heritage_item message;
+        struct fd_store_item message;
 };
 
 struct peer_socket {
@@ -34,7 +34,7 @@ struct peer_socket {
         bool is_running;
         struct handover_device device;
         int peer; // this and the rest are the thread's while it runs; -1: none
-        struct heritage_item partial;
+        struct fd_store_item partial;
         struct heard *transcript; // the oldest first
 };
 
@@ -44,7 +44,7 @@ bool peer_say(int peer, const void *message, size_t length)
                send(peer, message, length, MSG_NOSIGNAL) == (ssize_t)length;
 }
 
-void peer_take_descriptor(int *place, struct heritage_item *message)
+void peer_take_descriptor(int *place, struct fd_store_item *message)
 {
         if (*place >= 0)
                 close(*place);
@@ -114,7 +114,7 @@ static size_t whole_length(const struct peer_socket *s)
 
 static bool read_peer(struct peer_socket *s)
 {
-        struct heritage_item *m = &s->partial;
+        struct fd_store_item *m = &s->partial;
         ssize_t length;
 
         if (whole_length(s) > sizeof(m->bytes))
@@ -199,20 +199,20 @@ static void stop(struct peer_socket *s)
 
 // The items: one that announces the port, with its listener; then the peer and its messages.
 
-static void describe(void *owner, const struct heritage_sink *sink)
+static void describe(void *owner, const struct fd_store_sink *sink)
 {
         const struct peer_socket *s = owner;
 
-        heritage_give(sink, s->device.name, NULL, 0, s->listener);
+        fd_store_give(sink, s->device.name, NULL, 0, s->listener);
 }
 
-static void yield(void *owner, const struct heritage_sink *sink)
+static void yield(void *owner, const struct fd_store_sink *sink)
 {
         struct peer_socket *s = owner;
 
         stop(s);
         s->protocol->withdraw(s->port);
-        heritage_give(sink, s->device.name, NULL, 0, s->peer);
+        fd_store_give(sink, s->device.name, NULL, 0, s->peer);
         for (const struct heard *heard = s->transcript; heard != NULL; heard = heard->next)
                 sink->give(sink->arg, s->device.name, &heard->message);
         if (s->partial.length > 0)
@@ -228,13 +228,13 @@ static void resume(void *owner)
 static int adopt(void *owner)
 {
         struct peer_socket *s = owner;
-        struct heritage_item item;
+        struct fd_store_item item;
 
         if (s->is_running)
                 return 0;
-        if (heritage_take(s->device.name, &item))
+        if (fd_store_take(s->device.name, &item))
                 peer_take_descriptor(&s->peer, &item);
-        while (heritage_take(s->device.name, &s->partial) && s->partial.length >= whole_length(s))
+        while (fd_store_take(s->device.name, &s->partial) && s->partial.length >= whole_length(s))
                 if (!deliver(s, -1))
                         return -EPROTO;
         return start(s);
@@ -253,12 +253,12 @@ static int listen_on_path(struct peer_socket *s)
 static int inherit_or_open(struct peer_socket *s, bool is_client, const struct port_error *error)
 {
         const char *path = s->address.sun_path;
-        struct heritage_item item;
+        struct fd_store_item item;
         int ret;
 
         if (s->stop_fd < 0)
                 return port_fail(error, -EMFILE, "dataplane: port %s: no descriptor", path);
-        if (heritage_take(s->device.name, &item)) {
+        if (fd_store_take(s->device.name, &item)) {
                 peer_take_descriptor(&s->listener, &item);
                 return 0;
         }
@@ -318,9 +318,9 @@ void peer_socket_close(struct peer_socket *take_socket)
                 return;
         handover_delist(&s->device);
         stop(s);
-        if (!heritage_is_shared() && s->protocol->part != NULL)
+        if (!fd_store_is_shared() && s->protocol->part != NULL)
                 s->protocol->part(s->peer);
-        if (!heritage_is_shared() && s->listener >= 0)
+        if (!fd_store_is_shared() && s->listener >= 0)
                 unlink(s->address.sun_path);
         hang_up(s);
         destroy(s);

@@ -24,7 +24,7 @@ struct peer_protocol {
          * @peer    gets the reply once the rings are published; -1: a replay, which does neither.
          * returns  the subject, of which only the last message is kept; negative to hang up.
          */
-        int (*hear)(void *port, struct heritage_item *message, int peer);
+        int (*hear)(void *port, struct fd_store_item *message, int peer);
         /* Give workers the rings that are ready, where they stand. returns  false to hang up. */
         bool (*publish)(void *port);
         /* Take all rings from the workers, and wait until they have let go. */
@@ -50,6 +50,6 @@ void peer_socket_close(struct peer_socket *take_socket);
 bool peer_say(int peer, const void *message, size_t length);
 
 /** Close the descriptor at @place, if any, and put there that of a message, or -1 for NULL. */
-void peer_take_descriptor(int *place, struct heritage_item *message);
+void peer_take_descriptor(int *place, struct fd_store_item *message);
 
 #endif

@@ -189,7 +189,7 @@ static bool socket_send_retained(struct port_queue *q, const struct port_retaine
 static void socket_wake(struct port_queue *q)
 {
         // Fails with ENOTCONN for UDP, but still ends a sleeping receive and all later ones.
-        if (!heritage_is_shared())
+        if (!fd_store_is_shared())
                 (void)shutdown(socket_of(q)->fd, SHUT_RDWR);
 }
 
@@ -308,7 +308,7 @@ static int queue_create(int take_fd, bool any_address, struct port_queue **out)
         s->buffers = buffers;
         preset_headers(s);
         socket_batch_init(&s->batch, take_fd);
-        heritage_offer_socket(take_fd);
+        fd_store_offer_socket(take_fd);
         *out = &s->base;
         return 0;
 }
@@ -344,7 +344,7 @@ int socket_port_open(const struct sockaddr_storage *address, bool dual_stack,
 {
         struct sockaddr_storage bound = *address;
         size_t made = 0;
-        int fd = heritage_take_socket(SOCK_DGRAM, address), ret;
+        int fd = fd_store_take_socket(SOCK_DGRAM, address), ret;
 
         // SO_REUSEPORT also shares the port with other programs of the same user: find them by
         // binding without it first.
@@ -357,7 +357,7 @@ int socket_port_open(const struct sockaddr_storage *address, bool dual_stack,
         }
         for (; made < count; made++) {
                 if (made > 0)
-                        fd = heritage_take_socket(SOCK_DGRAM, address);
+                        fd = fd_store_take_socket(SOCK_DGRAM, address);
                 if (fd < 0)
                         fd = open_bound(&bound, dual_stack, count > 1);
                 else if (count > 1)

@@ -102,7 +102,7 @@ static bool map_memory(struct vhost_port *port, const int fds[])
         return true;
 }
 
-static int hear(void *owner, struct heritage_item *message, int peer)
+static int hear(void *owner, struct fd_store_item *message, int peer)
 {
         struct vhost_port *port = owner;
         const struct vhost_step step =

@@ -189,18 +189,18 @@ static int open_parts(struct xdp_port *port, const struct xdp_interface *interfa
         return ret < 0 ? refuse(error, ret, "attach the XDP program") : 0;
 }
 
-static const char *link_item(unsigned interface_index, char name[HERITAGE_NAME_MAX])
+static const char *link_item(unsigned interface_index, char name[FD_STORE_NAME_MAX])
 {
-        snprintf(name, HERITAGE_NAME_MAX, "xdp link %u", interface_index);
+        snprintf(name, FD_STORE_NAME_MAX, "xdp link %u", interface_index);
         return name;
 }
 
-void xdp_port_describe(const struct xdp_port *port, const struct heritage_sink *sink)
+void xdp_port_describe(const struct xdp_port *port, const struct fd_store_sink *sink)
 {
-        char name[HERITAGE_NAME_MAX];
+        char name[FD_STORE_NAME_MAX];
 
         if (port->attachment_fd >= 0)
-                heritage_give(sink, link_item(port->link.interface_index, name), NULL, 0,
+                fd_store_give(sink, link_item(port->link.interface_index, name), NULL, 0,
                               port->attachment_fd);
 }
 
@@ -208,9 +208,9 @@ int xdp_port_open(const struct xdp_interface *interface, struct xdp_listeners li
                   unsigned worker_max, struct xdp_port **out, const struct port_error *error)
 {
         struct xdp_port *port;
-        struct heritage_item link = {0};
-        char name[HERITAGE_NAME_MAX];
-        int ret = heritage_take(link_item(interface->index, name), &link)
+        struct fd_store_item link = {0};
+        char name[FD_STORE_NAME_MAX];
+        int ret = fd_store_take(link_item(interface->index, name), &link)
                       ? 0
                       : check_interface(interface, error);
 

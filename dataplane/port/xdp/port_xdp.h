@@ -39,7 +39,7 @@ int xdp_port_update(struct xdp_port *port, const struct ifaddrs *list);
 
 /** Give a successor the BPF link, so that it exchanges the filter and the driver restarts nothing.
  */
-void xdp_port_describe(const struct xdp_port *port, const struct heritage_sink *sink);
+void xdp_port_describe(const struct xdp_port *port, const struct fd_store_sink *sink);
 
 /** Take questions; a port opened beside a predecessor waits for this. returns  0 or -errno. */
 int xdp_port_attract(const struct xdp_port *port);

@@ -156,7 +156,7 @@ static int complete_tap(struct networks *networks, struct network_state *s,
                         const struct port_error *error)
 {
         const struct interface_watch watch = {.tap = s->tap};
-        const bool is_gone = s->tap < 0 || interface_watch_link(&watch) == PRESENCE_GONE;
+        const bool is_gone = s->tap < 0 || interface_watch_link(&watch) == ANNOUNCE_TIMER_GONE;
         int ret;
 
         if (is_gone) {
@@ -211,7 +211,7 @@ void networks_fini(struct networks *networks)
         taps_destroy(networks->taps);
         // Routing rules would outlast their interface.
         for (size_t i = 0; set != NULL && i < set->count; i++)
-                if (set->states[i].tap >= 0 && !heritage_is_shared())
+                if (set->states[i].tap >= 0 && !fd_store_is_shared())
                         kernel_network_remove(&set->states[i].network, networks->port_index, NULL);
         network_set_destroy(set);
 }

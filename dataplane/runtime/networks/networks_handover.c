@@ -16,16 +16,16 @@ struct inherited_network {
 static_assert(sizeof(struct inherited_network) == 348,
               "the layout is part of the upgrade protocol");
 
-static const char *item_name(const char *interface, char out[HERITAGE_NAME_MAX])
+static const char *item_name(const char *interface, char out[FD_STORE_NAME_MAX])
 {
-        snprintf(out, HERITAGE_NAME_MAX, "network interface %s", interface);
+        snprintf(out, FD_STORE_NAME_MAX, "network interface %s", interface);
         return out;
 }
 
-static void describe(void *owner, const struct heritage_sink *sink)
+static void describe(void *owner, const struct fd_store_sink *sink)
 {
         struct networks *networks = owner;
-        char name[HERITAGE_NAME_MAX];
+        char name[FD_STORE_NAME_MAX];
 
         pthread_mutex_lock(&networks->lock);
         for (size_t i = 0; i < networks->set->count; i++) {
@@ -33,9 +33,9 @@ static void describe(void *owner, const struct heritage_sink *sink)
                 const struct inherited_network item = {(uint16_t)networks->port_index, s->network};
 
                 if (s->network.interface[0] != '\0')
-                        heritage_give(sink, networks->handover.name, &item, sizeof(item), -1);
+                        fd_store_give(sink, networks->handover.name, &item, sizeof(item), -1);
                 if (s->tap >= 0)
-                        heritage_give(sink, item_name(s->network.interface, name), NULL, 0, s->tap);
+                        fd_store_give(sink, item_name(s->network.interface, name), NULL, 0, s->tap);
         }
         pthread_mutex_unlock(&networks->lock);
 }
@@ -51,10 +51,10 @@ static void resume(void *owner)
 
 int networks_inherit_tap(const char *interface)
 {
-        char name[HERITAGE_NAME_MAX];
-        struct heritage_item item;
+        char name[FD_STORE_NAME_MAX];
+        struct fd_store_item item;
 
-        return heritage_take(item_name(interface, name), &item) && item.descriptors.count > 0
+        return fd_store_take(item_name(interface, name), &item) && item.descriptors.count > 0
                    ? item.descriptors.fds[0]
                    : -1;
 }
@@ -63,7 +63,7 @@ void networks_enlist(struct networks *networks, const char *port_name)
 {
         static const struct handover_operations operations = {.describe = describe,
                                                               .resume = resume};
-        struct heritage_item item;
+        struct fd_store_item item;
 
         snprintf(networks->handover.name, sizeof(networks->handover.name), "networks %s",
                  port_name);
@@ -71,7 +71,7 @@ void networks_enlist(struct networks *networks, const char *port_name)
         if (handover_is_expected())
                 networks->inherited = calloc(TRUNK_HOST_MAX, sizeof(*networks->inherited));
         while (networks->inherited != NULL && networks->inherited_count < TRUNK_HOST_MAX &&
-               heritage_take(networks->handover.name, &item))
+               fd_store_take(networks->handover.name, &item))
                 memcpy(&networks->inherited[networks->inherited_count++], item.bytes,
                        sizeof(*networks->inherited));
 }

@@ -16,7 +16,7 @@ Release:        1%{?dist}
 Summary:        Service discovery with Consul's API and a DPDK data plane
 License:        Apache-2.0 AND MIT
 # Libraries that are loaded by name, which rpm cannot find in the program.
-Requires:       procps-ng %(awk '{ printf "%%s()(64bit) ", $2 }' "%{lictor_build}/late_libraries.txt")
+Requires:       procps-ng %(awk '{ printf "%%s()(64bit) ", $2 }' "%{lictor_build}/dlopen_libraries.txt")
 Requires(pre):  shadow-utils
 Recommends:     ca-certificates
 %{?systemd_ordering}

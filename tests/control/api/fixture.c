@@ -39,7 +39,7 @@ static void on_failed(void *arg, const char *text)
 static void start_members(struct fixture *f)
 {
         const struct members_options options = {.loop = &f->agent.loop,
-                                                .names = f->agent.names,
+                                                .hosts = f->agent.hosts,
                                                 .log = &f->log,
                                                 .config = f->agent.config,
                                                 .node_id = f->agent.node_id,
@@ -112,12 +112,12 @@ void fixture_start(struct fixture *f, const char *settings)
         snprintf(f->agent.node_id, sizeof(f->agent.node_id), "%s",
                  "11111111-2222-3333-4444-555555555555");
         uv_loop_init(&f->agent.loop);
-        cr_assert_eq(names_create(&f->agent.loop, &f->agent.names), 0);
+        cr_assert_eq(hosts_create(&f->agent.loop, &f->agent.hosts), 0);
         f->agent.store = store_create();
         f->agent.fsm = fsm_create(f->agent.store);
         start_server(f);
         options = (struct local_options){.loop = &f->agent.loop,
-                                         .names = f->agent.names,
+                                         .hosts = f->agent.hosts,
                                          .proposer = f->agent.proposer,
                                          .log = &f->log,
                                          .node_id = f->agent.node_id};
@@ -145,7 +145,7 @@ void fixture_stop(struct fixture *f)
         leader_destroy(f->agent.leader);
         server_close(f->agent.server, NULL, NULL);
         members_destroy(f->agent.members);
-        names_destroy(f->agent.names);
+        hosts_destroy(f->agent.hosts);
         uv_run(&f->agent.loop, UV_RUN_DEFAULT);
         cr_expect_eq(uv_loop_close(&f->agent.loop), 0, "handles are left");
         fsm_destroy(f->agent.fsm);

@@ -31,7 +31,7 @@ static size_t read_host(const char *text, struct sockaddr_entry out[8])
         return count;
 }
 
-Test(own_address, one_is_taken_and_a_choice_is_left_to_the_operator)
+Test(advertise_address, one_is_taken_and_a_choice_is_left_to_the_operator)
 {
         static const struct {
                 const char *host;
@@ -63,18 +63,18 @@ Test(own_address, one_is_taken_and_a_choice_is_left_to_the_operator)
         };
 
         for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
-                char address[INET6_ADDRSTRLEN] = "", error[OWN_ADDRESS_ERROR_MAX] = "";
+                char address[INET6_ADDRSTRLEN] = "", error[ADVERTISE_ADDRESS_ERROR_MAX] = "";
                 struct sockaddr_entry host[8];
                 size_t count = read_host(rows[i].host, host);
-                int ret = own_address_find(host, count, rows[i].v6, address, error);
+                int ret = advertise_address_find(host, count, rows[i].v6, address, error);
 
                 cr_expect_str_eq(ret == 0 ? address : error, rows[i].expected, "%zu", i);
         }
 }
 
-Test(own_address, a_long_list_is_cut)
+Test(advertise_address, a_long_list_is_cut)
 {
-        char address[INET6_ADDRSTRLEN], error[OWN_ADDRESS_ERROR_MAX];
+        char address[INET6_ADDRSTRLEN], error[ADVERTISE_ADDRESS_ERROR_MAX];
         static struct sockaddr_entry host[200];
 
         for (size_t i = 0; i < ARRAY_LEN(host); i++)
@@ -84,16 +84,16 @@ Test(own_address, a_long_list_is_cut)
                                                   .bytes = {0x20, 0x01, 0xff, 0xff, 0xff, 0xff,
                                                             0xff, 0xff, 0xff, 0xff, 0xff, 0xff,
                                                             0xff, 0xff, 0xff, (uint8_t)i}};
-        cr_expect_lt(own_address_find(host, ARRAY_LEN(host), true, address, error), 0);
+        cr_expect_lt(advertise_address_find(host, ARRAY_LEN(host), true, address, error), 0);
         cr_expect_lt(strlen(error), sizeof(error));
 }
 
-static struct built build_on(const char *host, const char *flags, const char *own_address)
+static struct built build_on(const char *host, const char *flags, const char *advertise_address)
 {
         struct sockaddr_entry entries[8];
         struct config_input input = {.interfaces = entries,
                                      .interface_count = read_host(host, entries),
-                                     .own_address = own_address};
+                                     .advertise_address = advertise_address};
         struct built built;
 
         input.flags = json_loads(flags, 0, NULL);
@@ -102,11 +102,11 @@ static struct built build_on(const char *host, const char *flags, const char *ow
         return built;
 }
 
-Test(own_address, it_is_advertised_unless_the_settings_name_one)
+Test(advertise_address, it_is_advertised_unless_the_settings_name_one)
 {
         static const char several[] = "eth0 10.0.0.1 docker0 172.17.0.1 eth0 fd00::2";
         static const struct {
-                const char *host, *flags, *own_address, *expected;
+                const char *host, *flags, *advertise_address, *expected;
         } rows[] = {
             {"eth0 10.0.0.1 eth0 fd00::2", "{\"data_dir\": \"/d\"}", NULL, "10.0.0.1"},
             {several, "{\"data_dir\": \"/d\"}", NULL, NULL},
@@ -120,7 +120,7 @@ Test(own_address, it_is_advertised_unless_the_settings_name_one)
         };
 
         for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
-                struct built b = build_on(rows[i].host, rows[i].flags, rows[i].own_address);
+                struct built b = build_on(rows[i].host, rows[i].flags, rows[i].advertise_address);
 
                 if (rows[i].expected == NULL) {
                         cr_expect_null(b.config);

@@ -26,7 +26,7 @@ struct elsewhere {
 struct fixture {
         uv_loop_t loop;
         struct elsewhere elsewhere;
-        struct shared_failover *shared;
+        struct failover_cache *shared;
         struct dns_failover front;
 };
 
@@ -65,14 +65,14 @@ static void begin(struct fixture *f, uint64_t age_ms)
         memset(f, 0, sizeof(*f));
         of_calls = f;
         uv_loop_init(&f->loop);
-        cr_assert_eq(shared_failover_create(&f->loop, &inner, &f->shared), 0);
-        shared_failover_set_age(f->shared, age_ms);
-        f->front = shared_failover_front(f->shared);
+        cr_assert_eq(failover_cache_create(&f->loop, &inner, &f->shared), 0);
+        failover_cache_set_age(f->shared, age_ms);
+        f->front = failover_cache_source(f->shared);
 }
 
 static void end(struct fixture *f)
 {
-        shared_failover_destroy(f->shared);
+        failover_cache_destroy(f->shared);
         uv_run(&f->loop, UV_RUN_DEFAULT);
         cr_expect_eq(uv_loop_close(&f->loop), 0);
 }
@@ -114,7 +114,7 @@ static void ask(struct fixture *f, const char *name, struct question *q)
         cr_assert_str_eq(q->told, "-", "not before it returns");
 }
 
-Test(shared_failover, those_who_ask_at_a_time_share_one_call)
+Test(failover_cache, those_who_ask_at_a_time_share_one_call)
 {
         struct question q[4];
         struct fixture f;
@@ -140,7 +140,7 @@ Test(shared_failover, those_who_ask_at_a_time_share_one_call)
         end(&f);
 }
 
-Test(shared_failover, what_nobody_waits_for_is_given_up)
+Test(failover_cache, what_nobody_waits_for_is_given_up)
 {
         struct question q[2];
         struct fixture f;
@@ -158,7 +158,7 @@ Test(shared_failover, what_nobody_waits_for_is_given_up)
         end(&f);
 }
 
-Test(shared_failover, an_answer_is_given_again_while_it_is_young_enough)
+Test(failover_cache, an_answer_is_given_again_while_it_is_young_enough)
 {
         struct question q[2];
         struct fixture f;
@@ -173,7 +173,7 @@ Test(shared_failover, an_answer_is_given_again_while_it_is_young_enough)
         uv_run(&f.loop, UV_RUN_DEFAULT);
         cr_expect_str_eq(q[0].told, "dc2");
         cr_expect_str_eq(q[1].told, "-");
-        shared_failover_set_age(f.shared, 300000);
+        failover_cache_set_age(f.shared, 300000);
         ask(&f, "a", &q[0]);
         cr_expect_eq(f.elsewhere.count, 2, "new settings begin anew");
         answer(&f, 1, NULL);
@@ -183,7 +183,7 @@ Test(shared_failover, an_answer_is_given_again_while_it_is_young_enough)
         end(&f);
 }
 
-Test(shared_failover, an_answer_too_old_is_asked_for_anew)
+Test(failover_cache, an_answer_too_old_is_asked_for_anew)
 {
         struct question q;
         struct fixture f;
@@ -201,7 +201,7 @@ Test(shared_failover, an_answer_too_old_is_asked_for_anew)
         end(&f);
 }
 
-Test(shared_failover, who_is_told_may_ask_again)
+Test(failover_cache, who_is_told_may_ask_again)
 {
         struct question q[2];
         struct fixture f;
@@ -220,9 +220,9 @@ Test(shared_failover, who_is_told_may_ask_again)
         }
 }
 
-Test(shared_failover, names_beyond_the_bound_are_answered_all_the_same)
+Test(failover_cache, names_beyond_the_bound_are_answered_all_the_same)
 {
-        enum { COUNT = SHARED_FAILOVER_NAMES_MAX + 20 };
+        enum { COUNT = FAILOVER_CACHE_NAMES_MAX + 20 };
         static struct question q[COUNT];
         struct fixture f;
         char name[32];
@@ -241,7 +241,7 @@ Test(shared_failover, names_beyond_the_bound_are_answered_all_the_same)
         }
 }
 
-Test(shared_failover, nobody_is_forgotten_whatever_the_order)
+Test(failover_cache, nobody_is_forgotten_whatever_the_order)
 {
         enum { QUESTIONS = 64, STEPS = 20000 };
         static struct question q[QUESTIONS];

@@ -66,7 +66,7 @@ Test(config_start, an_agent_demands_more_than_valid_settings)
                 int ret;
 
                 cr_assert_not_null(built.config, "%s: %s", rows[i].settings, built.report.error);
-                ret = start_check(built.config, error, sizeof(error));
+                ret = start_validate(built.config, error, sizeof(error));
                 cr_expect_eq(ret < 0, rows[i].error != NULL, "%s: %s", rows[i].settings, error);
                 cr_expect(rows[i].error == NULL || strstr(error, rows[i].error) != NULL,
                           "%s: got \"%s\"", rows[i].settings, error);

@@ -12,7 +12,7 @@ enum { INSTANCES = 5000, SET = 4 };
 
 static struct world w;
 static struct flat_address source;
-static struct dns_roster *roster;
+static struct dns_paged_entry *paged_entry;
 static struct lictor_instance records[INSTANCES];
 static struct dns_instance instances[INSTANCES];
 static struct dns_member members[INSTANCES];
@@ -27,7 +27,7 @@ static void open_world(void)
 
 static void close_world(void)
 {
-        dns_roster_destroy(roster);
+        dns_paged_entry_destroy(paged_entry);
         free((void *)w.env.policy);
         world_close(&w);
 }
@@ -128,7 +128,7 @@ static void add_large(unsigned count)
         static const struct lictor_service web = {.name = "web", .tag = ""};
 
         w.env.policy = dns_policy_compile(&(struct dns_policy_settings){.subset = SET});
-        cr_assert_eq(dns_roster_create(w.table, w.zone, &web, &roster), 0);
+        cr_assert_eq(dns_paged_entry_create(w.table, w.zone, &web, &paged_entry), 0);
         for (unsigned i = count; i-- > 0;) {
                 char address[32];
 
@@ -137,9 +137,9 @@ static void add_large(unsigned count)
                 records[i].target_by_address = true;
                 instances[i] = (struct dns_instance){records[i], records[i].any.bytes, 4};
                 members[i].instance = &instances[i];
-                cr_assert_eq(dns_roster_add(roster, w.zone, &members[i]), 0);
+                cr_assert_eq(dns_paged_entry_add(paged_entry, w.zone, &members[i]), 0);
         }
-        cr_assert_eq(dns_roster_publish(roster, w.zone), 0);
+        cr_assert_eq(dns_paged_entry_publish(paged_entry, w.zone), 0);
 }
 
 // Count the instances in a client's answer.
@@ -196,8 +196,8 @@ Test(dns_clients, an_instance_that_goes_is_replaced_and_no_other)
         add_large(100);
         for (unsigned client = 0; client < 500; client++)
                 count_set(client, "A", 1, counts[client]);
-        dns_roster_remove(roster, &members[70]);
-        cr_assert_eq(dns_roster_publish(roster, w.zone), 0);
+        dns_paged_entry_remove(paged_entry, &members[70]);
+        cr_assert_eq(dns_paged_entry_publish(paged_entry, w.zone), 0);
         for (unsigned client = 0; client < 500; client++) {
                 count_set(client, "A", -1, counts[client]);
                 affected += counts[client][70];

@@ -65,7 +65,7 @@ static void close_world(void)
         world_close(&w);
 }
 
-TestSuite(dns_roster, .init = open_world, .fini = close_world);
+TestSuite(dns_paged_entry, .init = open_world, .fini = close_world);
 
 // Few nodes, addresses and ports, so that many members share records.
 static struct lictor_instance any_instance(void)
@@ -110,22 +110,22 @@ static void publish_whole(void)
         world_add_service(&w, "web", "", 5, instances, count);
 }
 
-static void change(struct dns_roster *r, unsigned i, bool present)
+static void change(struct dns_paged_entry *r, unsigned i, bool present)
 {
         if (pool.present[i])
-                dns_roster_remove(r, &pool.members[i]);
+                dns_paged_entry_remove(r, &pool.members[i]);
         pool.present[i] = present;
         if (!present)
                 return;
         pool.instances[i].record = any_instance();
-        cr_assert_eq(dns_roster_add(r, w.zone, &pool.members[i]), 0);
+        cr_assert_eq(dns_paged_entry_add(r, w.zone, &pool.members[i]), 0);
 }
 
-Test(dns_roster, answers_as_the_service_compiled_whole_after_any_changes)
+Test(dns_paged_entry, answers_as_the_service_compiled_whole_after_any_changes)
 {
-        struct dns_roster *r;
+        struct dns_paged_entry *r;
 
-        cr_assert_eq(dns_roster_create(w.table, w.zone, &web, &r), 0);
+        cr_assert_eq(dns_paged_entry_create(w.table, w.zone, &web, &r), 0);
         for (unsigned round = 0; round < 400; round++) {
                 // Grows to all members, then shrinks to few.
                 const unsigned share = round < 200 ? 9 : 2;
@@ -134,7 +134,7 @@ Test(dns_roster, answers_as_the_service_compiled_whole_after_any_changes)
                 for (unsigned n = 1 + draw(20); n > 0; n--)
                         change(r, draw(MEMBERS), draw(10) < share);
                 change(r, draw(MEMBERS), true);
-                cr_assert_eq(dns_roster_publish(r, w.zone), 0);
+                cr_assert_eq(dns_paged_entry_publish(r, w.zone), 0);
                 got = answers();
                 publish_whole();
                 want = answers();
@@ -144,25 +144,25 @@ Test(dns_roster, answers_as_the_service_compiled_whole_after_any_changes)
                 svc_table_commit(w.table);
                 rcu_quiescent_state();
         }
-        dns_roster_destroy(r);
+        dns_paged_entry_destroy(r);
 }
 
-Test(dns_roster, each_host_name_is_answered_and_none_that_is_gone)
+Test(dns_paged_entry, each_host_name_is_answered_and_none_that_is_gone)
 {
         bool seen[5] = {false};
-        struct dns_roster *r;
+        struct dns_paged_entry *r;
 
-        cr_assert_eq(dns_roster_create(w.table, w.zone, &web, &r), 0);
+        cr_assert_eq(dns_paged_entry_create(w.table, w.zone, &web, &r), 0);
         for (unsigned i = 0; i < 10; i++) {
                 pool.instances[i].record =
                     (struct lictor_instance){.node = pool.nodes[i], .cname = pool.hosts[i % 5]};
-                cr_assert_eq(dns_roster_add(r, w.zone, &pool.members[i]), 0);
+                cr_assert_eq(dns_paged_entry_add(r, w.zone, &pool.members[i]), 0);
         }
         // The other one with the name remains.
-        dns_roster_remove(r, &pool.members[0]);
-        dns_roster_remove(r, &pool.members[1]);
-        dns_roster_remove(r, &pool.members[6]);
-        cr_assert_eq(dns_roster_publish(r, w.zone), 0);
+        dns_paged_entry_remove(r, &pool.members[0]);
+        dns_paged_entry_remove(r, &pool.members[1]);
+        dns_paged_entry_remove(r, &pool.members[6]);
+        cr_assert_eq(dns_paged_entry_publish(r, w.zone), 0);
         for (unsigned i = 0; i < 200; i++) {
                 const char *cname = strstr(world_ask(&w, "web.service.consul", "A"), "CNAME h");
 
@@ -171,46 +171,46 @@ Test(dns_roster, each_host_name_is_answered_and_none_that_is_gone)
         }
         for (unsigned i = 0; i < 5; i++)
                 cr_expect_eq(seen[i], i != 1, "h%u", i);
-        dns_roster_destroy(r);
+        dns_paged_entry_destroy(r);
 }
 
-Test(dns_roster, its_entry_goes_with_it_unless_replaced)
+Test(dns_paged_entry, its_entry_goes_with_it_unless_replaced)
 {
         for (unsigned replaced = 0; replaced < 2; replaced++) {
-                struct dns_roster *r;
+                struct dns_paged_entry *r;
 
-                cr_assert_eq(dns_roster_create(w.table, w.zone, &web, &r), 0);
+                cr_assert_eq(dns_paged_entry_create(w.table, w.zone, &web, &r), 0);
                 pool.instances[0].record = world_instance("n0", "10.0.0.1", 80);
-                cr_assert_eq(dns_roster_add(r, w.zone, &pool.members[0]), 0);
-                cr_assert_eq(dns_roster_publish(r, w.zone), 0);
+                cr_assert_eq(dns_paged_entry_add(r, w.zone, &pool.members[0]), 0);
+                cr_assert_eq(dns_paged_entry_publish(r, w.zone), 0);
                 world_ask(&w, "web.service.consul", "A");
                 cr_expect_eq(world_count(&w, '='), 1);
                 if (replaced)
                         world_add_service(&w, "web", "", 5, &pool.instances[0].record, 1);
-                dns_roster_destroy(r);
+                dns_paged_entry_destroy(r);
                 world_ask(&w, "web.service.consul", "A");
                 cr_expect_eq(world_count(&w, '='), replaced);
         }
 }
 
-Test(dns_roster, a_name_that_dns_cannot_write_is_refused)
+Test(dns_paged_entry, a_name_that_dns_cannot_write_is_refused)
 {
         struct lictor_service service = web;
-        struct dns_roster *r;
+        struct dns_paged_entry *r;
 
         service.name = "a..b";
-        cr_expect_eq(dns_roster_create(w.table, w.zone, &service, &r), -EINVAL);
+        cr_expect_eq(dns_paged_entry_create(w.table, w.zone, &service, &r), -EINVAL);
 }
 
 // A port says which version of the first member was answered.
-static int publish_port(struct dns_roster *r, unsigned port)
+static int publish_port(struct dns_paged_entry *r, unsigned port)
 {
         if (pool.present[0])
-                dns_roster_remove(r, &pool.members[0]);
+                dns_paged_entry_remove(r, &pool.members[0]);
         pool.present[0] = true;
         pool.instances[0].record = world_instance("n0", "10.0.0.1", (uint16_t)port);
-        cr_assert_eq(dns_roster_add(r, w.zone, &pool.members[0]), 0);
-        return dns_roster_publish(r, w.zone);
+        cr_assert_eq(dns_paged_entry_add(r, w.zone, &pool.members[0]), 0);
+        return dns_paged_entry_publish(r, w.zone);
 }
 
 static bool answers_port(unsigned port)
@@ -221,17 +221,17 @@ static bool answers_port(unsigned port)
         return strstr(world_ask(&w, "web.service.consul", "SRV"), want) != NULL;
 }
 
-Test(dns_roster, without_memory_the_old_answer_stays_until_there_is_some)
+Test(dns_paged_entry, without_memory_the_old_answer_stays_until_there_is_some)
 {
         static struct scarce_pages pages; // outlives the table
         const struct page_source source = scarce_source(&pages, 1);
-        struct dns_roster *r;
+        struct dns_paged_entry *r;
         unsigned port = 1;
 
         svc_table_destroy(w.table);
         cr_assert_eq(svc_table_create_on(&source, 0, &w.table), 0);
         w.env.table = w.table;
-        cr_assert_eq(dns_roster_create(w.table, w.zone, &web, &r), 0);
+        cr_assert_eq(dns_paged_entry_create(w.table, w.zone, &web, &r), 0);
         // Without a commit nothing comes back.
         while (publish_port(r, port) == 0)
                 cr_assert_lt(++port, 60000u);
@@ -242,5 +242,5 @@ Test(dns_roster, without_memory_the_old_answer_stays_until_there_is_some)
         }
         cr_expect_eq(publish_port(r, port + 1), 0);
         cr_expect(answers_port(port + 1), "%u:\n%s", port + 1, w.text);
-        dns_roster_destroy(r);
+        dns_paged_entry_destroy(r);
 }

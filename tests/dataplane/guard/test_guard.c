@@ -178,7 +178,7 @@ static uint64_t answer_with(struct dns_message *message, uint8_t size, uint64_t 
         uint8_t *record = message->data + 25;
 
         if (message->length > 25)
-                envelope_end_options(message, 25, 25 + DNS_OPT_LENGTH);
+                edns_edit_end_options(message, 25, 25 + DNS_OPT_LENGTH);
         if (size == 0)
                 return 0;
         memmove(record + size, record, message->length - 25u);

@@ -3,18 +3,18 @@
 #include "dataplane/packet/announce_timer.h"
 #include "lictor/bytes.h"
 
-#define DOWN     PRESENCE_DOWN
-#define UP       PRESENCE_UP
-#define GONE     PRESENCE_GONE
-#define REST     PRESENCE_REST
-#define ANNOUNCE PRESENCE_ANNOUNCE
-#define REOPEN   PRESENCE_REOPEN
+#define DOWN     ANNOUNCE_TIMER_DOWN
+#define UP       ANNOUNCE_TIMER_UP
+#define GONE     ANNOUNCE_TIMER_GONE
+#define REST     ANNOUNCE_TIMER_REST
+#define ANNOUNCE ANNOUNCE_TIMER_ANNOUNCE
+#define REOPEN   ANNOUNCE_TIMER_REOPEN
 
 struct step {
         uint64_t now_ms;
-        enum presence_link link;
+        enum announce_link link;
         bool is_contested;
-        enum presence_action want;
+        enum announce_action want;
 };
 
 static const struct {
@@ -71,36 +71,36 @@ static const struct {
      {{100, DOWN, true, REST}, {200, UP, false, ANNOUNCE}}},
 };
 
-Test(presence, does_what_each_moment_asks_for)
+Test(announce_timer, does_what_each_moment_asks_for)
 {
         for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
-                struct presence p = {0};
+                struct announce_timer p = {0};
 
                 for (const struct step *s = cases[i].steps; s->now_ms != 0; s++)
-                        cr_expect_eq(presence_step(&p, s->now_ms, s->link, s->is_contested),
+                        cr_expect_eq(announce_timer_step(&p, s->now_ms, s->link, s->is_contested),
                                      s->want, "%s: at %llu ms", cases[i].name,
                                      (unsigned long long)s->now_ms);
                 cr_expect_eq(p.losses, cases[i].want_losses, "%s", cases[i].name);
         }
 }
 
-Test(presence, a_dispute_ends_when_nobody_claims_the_address_any_more)
+Test(announce_timer, a_dispute_ends_when_nobody_claims_the_address_any_more)
 {
-        struct presence p = {0};
+        struct announce_timer p = {0};
 
-        cr_expect_not(presence_is_contested(&p, 0));
-        (void)presence_step(&p, 1000, UP, true);
-        cr_expect(presence_is_contested(&p, 30999));
-        cr_expect_not(presence_is_contested(&p, 31000));
+        cr_expect_not(announce_timer_is_contested(&p, 0));
+        (void)announce_timer_step(&p, 1000, UP, true);
+        cr_expect(announce_timer_is_contested(&p, 30999));
+        cr_expect_not(announce_timer_is_contested(&p, 31000));
 }
 
-Test(presence, a_device_that_cannot_be_opened_is_tried_once_a_second)
+Test(announce_timer, a_device_that_cannot_be_opened_is_tried_once_a_second)
 {
-        struct presence p = {0};
+        struct announce_timer p = {0};
 
-        cr_expect_eq(presence_step(&p, 1000, GONE, false), REOPEN);
-        presence_postpone(&p, 1050);
-        cr_expect_eq(presence_step(&p, 1100, GONE, false), REST);
-        cr_expect_eq(presence_step(&p, 2049, GONE, false), REST);
-        cr_expect_eq(presence_step(&p, 2050, GONE, false), REOPEN);
+        cr_expect_eq(announce_timer_step(&p, 1000, GONE, false), REOPEN);
+        announce_timer_postpone(&p, 1050);
+        cr_expect_eq(announce_timer_step(&p, 1100, GONE, false), REST);
+        cr_expect_eq(announce_timer_step(&p, 2049, GONE, false), REST);
+        cr_expect_eq(announce_timer_step(&p, 2050, GONE, false), REOPEN);
 }

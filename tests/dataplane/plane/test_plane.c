@@ -207,28 +207,28 @@ Test(plane, a_large_service_changes_under_readers)
         static struct dns_member members[MEMBERS];
         const struct lictor_service web = {.name = "web", .tag = ""};
         struct reader reader = {.wrong = 0};
-        struct dns_roster *roster;
+        struct dns_paged_entry *paged_entry;
         pthread_t thread;
 
         set_web(1);
-        cr_assert_eq(plane_roster_create(dp, &web, &roster), 0);
+        cr_assert_eq(plane_paged_entry_create(dp, &web, &paged_entry), 0);
         cr_assert_eq(pthread_create(&thread, NULL, read_on, &reader), 0);
         for (unsigned i = 0; i < 3000 || atomic_load(&reader.rounds) < 100; i++) {
                 const uint8_t n = (uint8_t)(i * 7 % MEMBERS);
                 struct lictor_instance *record = &instances[n].record;
 
                 if (members[n].instance != NULL)
-                        plane_roster_remove(roster, &members[n]);
+                        plane_paged_entry_remove(paged_entry, &members[n]);
                 members[n].instance = &instances[n];
                 *record = (struct lictor_instance){.node = "n", .port = 1};
                 record->ipv4 = record->any =
                     (struct lictor_address){4, {10, (uint8_t)(i >> 8), (uint8_t)i, 1 + n % 2}};
-                cr_assert_eq(plane_roster_add(dp, roster, &members[n]), 0);
-                cr_assert_eq(plane_roster_publish(dp, roster), 0);
+                cr_assert_eq(plane_paged_entry_add(dp, paged_entry, &members[n]), 0);
+                cr_assert_eq(plane_paged_entry_publish(dp, paged_entry), 0);
                 lictor_commit(dp);
         }
         set_web(2);
-        plane_roster_destroy(roster);
+        plane_paged_entry_destroy(paged_entry);
         lictor_commit(dp);
         atomic_store(&reader.stop, true);
         pthread_join(thread, NULL);

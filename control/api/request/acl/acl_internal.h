@@ -12,7 +12,7 @@ struct api_caller {
         bool is_anonymous;
         bool has_assumed; // the secret is that of api_assume_token()
         char *secret;
-        struct rights_lookup lookup;
+        struct acl_lookup lookup;
         void (*done)(void *arg, bool is_admitted); // of api_readmit()
         void *arg;
 };

@@ -14,7 +14,7 @@ static void release_caller(void *take_caller)
 {
         struct api_caller *caller = take_caller;
 
-        rights_cancel(&caller->lookup);
+        acl_lookup_cancel(&caller->lookup);
         acl_identity_release(caller->identity);
         free(caller->secret);
         free(caller);
@@ -24,12 +24,12 @@ void api_attach_caller(struct api *api, struct http_request *request)
 {
         struct api_caller *caller;
 
-        if (!rights_enforced(api->agent))
+        if (!acl_enforced(api->agent))
                 return;
         caller = memory_get(sizeof(*caller));
         *caller = (struct api_caller){.api = api,
                                       .identity = acl_identity_hold(acl_nobody()),
-                                      .secret = rights_copy_secret(api_secret(api, request))};
+                                      .secret = acl_copy_secret(api_secret(api, request))};
         caller->is_anonymous = *caller->secret == '\0';
         http_request_attach(request, caller, release_caller);
 }
@@ -45,9 +45,9 @@ static bool has_permission(const struct http_request *request, const struct acl_
 
 static unsigned status_of(const char *error)
 {
-        if (acl_is_refusal(error) || strcmp(error, TOKENS_ROOT_TEXT) == 0)
+        if (acl_is_refusal(error) || strcmp(error, ACL_ROOT_TEXT) == 0)
                 return 403;
-        return rights_is_busy(error) ? 429 : 500;
+        return acl_is_busy(error) ? 429 : 500;
 }
 
 // Consul's agents parse the options of a read before its servers see the token.
@@ -86,7 +86,7 @@ void api_readmit(struct http_request *request, void (*done)(void *arg, bool is_a
         }
         caller->done = done;
         caller->arg = arg;
-        rights_resolve(&caller->lookup, caller->api->agent, caller->secret, on_resolved, request);
+        acl_lookup_begin(&caller->lookup, caller->api->agent, caller->secret, on_resolved, request);
 }
 
 void api_readmit_cancel(struct http_request *request)
@@ -94,7 +94,7 @@ void api_readmit_cancel(struct http_request *request)
         struct api_caller *caller = http_request_attached(request);
 
         if (caller != NULL)
-                rights_cancel(&caller->lookup);
+                acl_lookup_cancel(&caller->lookup);
 }
 
 static void on_cancelled(void *request)
@@ -130,7 +130,7 @@ bool api_assume_token(struct api *api, struct http_request *request, const char 
         if (caller == NULL || *secret == '\0' || acl_secrets_equal(secret, caller->secret))
                 return true;
         free(caller->secret);
-        caller->secret = rights_copy_secret(secret);
+        caller->secret = acl_copy_secret(secret);
         caller->has_assumed = true;
         api_admit(api, request);
         return false;
@@ -153,7 +153,7 @@ void api_filter_silently(struct http_request *request)
 
 struct endless {
         struct http_request *request;
-        struct rights_hold hold;
+        struct acl_hold hold;
         bool is_streaming, is_revoked;
         http_stream_fn read;
         void (*end)(void *arg);
@@ -171,7 +171,7 @@ static void end_endless(void *take_stream)
 {
         struct endless *stream = take_stream;
 
-        rights_hold_end(&stream->hold);
+        acl_hold_end(&stream->hold);
         stream->end(stream->arg);
         free(stream);
 }
@@ -196,8 +196,8 @@ void api_reply_endless(struct http_request *request, const char *content_type, h
 
         *stream = (struct endless){.request = request, .read = read, .end = end, .arg = arg};
         if (caller != NULL)
-                rights_hold_begin(&stream->hold, caller->api->agent, caller->secret,
-                                  on_rights_changed, stream);
+                acl_hold_begin(&stream->hold, caller->api->agent, caller->secret, on_rights_changed,
+                               stream);
         stream->is_streaming = true;
         http_reply_stream(request, 200, content_type, read_endless, end_endless, stream);
 }

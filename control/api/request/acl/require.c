@@ -54,7 +54,7 @@ const char *api_secret(const struct api *api, const struct http_request *request
         if (*secret != '\0' || http_request_origin(request) != NULL ||
             http_request_hops(request) > 0)
                 return secret;
-        return rights_own_secret(api->agent, OWN_TOKEN_DEFAULT);
+        return acl_own_secret(api->agent, OWN_TOKEN_DEFAULT);
 }
 
 const struct acl_identity *api_identity(const struct http_request *request)

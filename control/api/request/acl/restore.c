@@ -19,9 +19,9 @@ bool api_restore_needs_probe(const struct agent *agent, const char *secret)
         const struct acl_identity *identity;
         const char *error;
 
-        if (!rights_enforced(agent))
+        if (!acl_enforced(agent))
                 return false;
-        identity = tokens_resolve(agent->tokens, secret, &error);
+        identity = acl_resolve(agent->acl_resolver, secret, &error);
         return identity == NULL || !acl_allows(identity, ACL_ACL, ACL_WRITE, "");
 }
 
@@ -41,7 +41,7 @@ int api_restore_probe(const struct agent *agent, const char *datacenter, const c
         probe.headers = &token;
         probe.header_count = 1;
         probe.body = "";
-        ret = api_inject(agent->api, &probe, out);
+        ret = api_internal_request(agent->api, &probe, out);
         free(target);
         return ret;
 }
@@ -70,7 +70,7 @@ static void on_probed(void *take_screening, const struct http_injected_answer *a
         struct http_request *request = end_screening(take_screening);
 
         if (api_restore_is_admitted(answer))
-                http_screen_pass(request);
+                http_precheck_pass(request);
         else
                 http_reply_text(request, answer->status, "%.*s", (int)answer->body_len,
                                 answer->body);
@@ -84,7 +84,7 @@ static void on_cancelled(void *take_screening)
         free(screening);
 }
 
-void api_restore_screen(struct http_request *request, void *app)
+void api_restore_precheck(struct http_request *request, void *app)
 {
         struct http_injection caller = {.origin = "", .done = on_probed};
         const struct api *api = app;
@@ -92,7 +92,7 @@ void api_restore_screen(struct http_request *request, void *app)
         struct screening *screening;
 
         if (!api_restore_needs_probe(api->agent, secret)) {
-                http_screen_pass(request);
+                http_precheck_pass(request);
                 return;
         }
         caller.arg = screening = memory_get(sizeof(*screening));

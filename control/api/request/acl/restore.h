@@ -16,14 +16,14 @@ struct agent;
 /** Whether ACLs are on and the secret is not known here to have acl:write. */
 bool api_restore_needs_probe(const struct agent *agent, const char *secret);
 
-/** Send the probe, as api_inject() does. @caller  has its origin, done and arg set. */
+/** Send the probe, as api_internal_request() does. @caller  has its origin, done and arg set. */
 int api_restore_probe(const struct agent *agent, const char *datacenter, const char *secret,
                       const struct http_injection *caller, struct http_request **out);
 
 /** Whether the probe's answer admits the archive. Any other answer is the caller's refusal. */
 bool api_restore_is_admitted(const struct http_injected_answer *answer);
 
-/** The whole check for an HTTP request; see http_screen_set(). */
-void api_restore_screen(struct http_request *request, void *app);
+/** The whole check for an HTTP request; see http_precheck_set(). */
+void api_restore_precheck(struct http_request *request, void *app);
 
 #endif

@@ -116,7 +116,7 @@ void ui_reply_index(const struct api *api, struct http_request *request, const c
         const struct placeholder placeholders[] = {
             {"{{.ContentPath}}", http_request_route(request)->pattern},
             {"{{.LocalDatacenter}}", api->agent->config->datacenter},
-            {"{{.ACLsEnabled}}", rights_enforced(api->agent) ? "true" : "false"},
+            {"{{.ACLsEnabled}}", acl_enforced(api->agent) ? "true" : "false"},
             {"{{.Version}}", ui_embedded_version},
             {0},
         };

@@ -12,7 +12,7 @@ static void reply_bootstrap(const struct acl_exchange *exchange, json_t *answer)
 {
         json_t *value = json_pack("{ss}", "ID", json_text(answer, "SecretID"));
 
-        json_object_update_new(value, acl_shape(ACL_TOKENS, answer));
+        json_object_update_new(value, acl_render(ACL_TOKENS, answer));
         api_reply_value(exchange->request, value);
 }
 
@@ -165,7 +165,7 @@ void api_agent_token(struct http_request *request, void *app)
         else
                 pending = api_pending_create(api, request);
         if (pending != NULL)
-                tokens_set_own(api->agent->tokens, which, json_text(body, "Token"), on_token_set,
-                               pending);
+                acl_set_agent_token(api->agent->acl_resolver, which, json_text(body, "Token"),
+                                    on_token_set, pending);
         json_decref(body);
 }

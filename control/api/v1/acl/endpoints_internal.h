@@ -1,7 +1,7 @@
 #ifndef LICTOR_V1_ACL_ENDPOINTS_INTERNAL_H
 #define LICTOR_V1_ACL_ENDPOINTS_INTERNAL_H
 
-// A request becomes a call (agent/tokens/call.h) on the agent that was asked.
+// A request becomes a call (agent/acl/call.h) on the agent that was asked.
 
 #include <string.h>
 

@@ -9,7 +9,7 @@
 
 bool acl_http_enabled(const struct api *api, struct http_request *request)
 {
-        if (tokens_enabled(api->agent->tokens))
+        if (acl_resolver_enabled(api->agent->acl_resolver))
                 return true;
         http_reply_text(request, 401, ACL_DISABLED_TEXT);
         return false;
@@ -40,7 +40,7 @@ void acl_reply_plain(const struct acl_exchange *exchange, json_t *answer)
 
 void acl_reply_object(const struct acl_exchange *exchange, json_t *answer)
 {
-        api_reply_value(exchange->request, acl_shape(exchange->method->kind, answer));
+        api_reply_value(exchange->request, acl_render(exchange->method->kind, answer));
 }
 
 void acl_reply_true(const struct acl_exchange *exchange, json_t *answer)
@@ -138,7 +138,7 @@ void acl_http_call(struct api *api, struct http_request *request, const char *me
         exchange = malloc(sizeof(*exchange));
         if (exchange != NULL)
                 *exchange = (struct acl_exchange){request, acl_method_find(method), reply,
-                                                  acl_call_start(api->agent->tokens, method,
+                                                  acl_call_start(api->agent->acl_resolver, method,
                                                                  json_incref(take_args), on_answer,
                                                                  exchange)};
         json_decref(take_args);

@@ -55,9 +55,9 @@ static json_t *expansion_of(const json_t *answer)
 {
         return json_pack(
             "{so?so?snsnssssss}", "ExpandedPolicies",
-            shape_all(ACL_POLICIES, json_object_get(answer, "ExpandedPolicies"), acl_shape),
+            shape_all(ACL_POLICIES, json_object_get(answer, "ExpandedPolicies"), acl_render),
             "ExpandedRoles",
-            shape_all(ACL_ROLES, json_object_get(answer, "ExpandedRoles"), acl_shape),
+            shape_all(ACL_ROLES, json_object_get(answer, "ExpandedRoles"), acl_render),
             "NamespaceDefaultPolicyIDs", "NamespaceDefaultRoleIDs", "AgentACLDefaultPolicy",
             json_text(answer, "AgentACLDefaultPolicy"), "AgentACLDownPolicy",
             json_text(answer, "AgentACLDownPolicy"), "ResolvedByAgent",
@@ -75,7 +75,7 @@ static void reply_one(const struct acl_exchange *exchange, json_t *answer)
                                 acl_kinds[kind].noun);
                 return;
         }
-        value = acl_shape(kind, value);
+        value = acl_render(kind, value);
         if (*json_text(answer, "ResolvedByAgent") != '\0')
                 json_object_update_new(value, expansion_of(answer));
         api_reply_value(exchange->request, value);
@@ -94,7 +94,7 @@ static void reply_list(const struct acl_exchange *exchange, json_t *answer)
                 http_reply_json(exchange->request, 200, &w);
                 return;
         }
-        list = shape_all(kind, json_object_get(answer, acl_kinds[kind].many), acl_shape_item);
+        list = shape_all(kind, json_object_get(answer, acl_kinds[kind].many), acl_render_item);
         api_reply_value(exchange->request, list != NULL ? list : json_array());
 }
 

@@ -84,7 +84,8 @@ static void on_token(void *take_inquiry, json_t *answer, const char *error)
                 http_reply_text(request, 404,
                                 "no valid token of this datacenter has that accessor ID");
         } else {
-                struct acl_identity *subject = tokens_compile(inquiry->agent->tokens, grant);
+                struct acl_identity *subject =
+                    acl_resolver_compile(inquiry->agent->acl_resolver, grant);
 
                 reply(inquiry, subject, grant);
                 acl_identity_release(subject);
@@ -111,7 +112,7 @@ static void read_token(const struct inquiry *asked, const char *secret)
 
         *inquiry = *asked;
         inquiry->call = acl_call_start(
-            asked->agent->tokens, "ACL.TokenRead",
+            asked->agent->acl_resolver, "ACL.TokenRead",
             json_pack("{sososssbsb}", "Token", json_string_nocheck(secret), "TokenID",
                       json_string_nocheck(is_self ? own : accessor), "TokenIDType",
                       is_self ? "secret" : "accessor", "Expanded", true, "AllowStale", true),

@@ -66,7 +66,8 @@ void api_agent_beat_check(struct http_request *request, void *app)
         struct api_pending *pending = admit_check(api, request);
 
         if (pending != NULL)
-                beats_grant_check(api->agent->beats, http_request_rest(request), answer, pending);
+                heartbeats_grant_check(api->agent->heartbeats, http_request_rest(request), answer,
+                                       pending);
 }
 
 void api_agent_beat_check_revoke(struct http_request *request, void *app)
@@ -75,7 +76,8 @@ void api_agent_beat_check_revoke(struct http_request *request, void *app)
         struct api_pending *pending = admit_check(api, request);
 
         if (pending != NULL)
-                beats_revoke_check(api->agent->beats, http_request_rest(request), answer, pending);
+                heartbeats_revoke_check(api->agent->heartbeats, http_request_rest(request), answer,
+                                        pending);
 }
 
 void api_agent_beat_host(struct http_request *request, void *app)
@@ -90,8 +92,8 @@ void api_agent_beat_host(struct http_request *request, void *app)
                 return;
         pending = admit_host(api, request, json_object_get(body, "Checks"));
         if (pending != NULL)
-                beats_grant_host(api->agent->beats, http_request_rest(request),
-                                 json_object_get(body, "Checks"), answer, pending);
+                heartbeats_grant_host(api->agent->heartbeats, http_request_rest(request),
+                                      json_object_get(body, "Checks"), answer, pending);
         json_decref(body);
 }
 
@@ -101,5 +103,6 @@ void api_agent_beat_host_revoke(struct http_request *request, void *app)
         struct api_pending *pending = admit_host(api, request, NULL);
 
         if (pending != NULL)
-                beats_revoke_host(api->agent->beats, http_request_rest(request), answer, pending);
+                heartbeats_revoke_host(api->agent->heartbeats, http_request_rest(request), answer,
+                                       pending);
 }

@@ -5,7 +5,7 @@
 #include "control/api/v1/connect/connect_internal.h"
 #include "control/wire/pki/spiffe.h"
 
-static const struct mirror_kind intentions = {.name = "Intention.Match"};
+static const struct connect_cache_kind intentions = {.name = "Intention.Match"};
 
 static json_t *verdict(bool is_authorized, json_t *take_reason)
 {
@@ -73,7 +73,8 @@ static void match(struct task *task)
                       "Token", task_text(task, "Token"), "Match", "Type", "destination", "Entries",
                       "Namespace", "default", "Name", task_text(task, "Target"));
 
-        mirror_read(task, &(struct mirror_query){.kind = &intentions, .take_key = key}, on_matches);
+        connect_cache_read(
+            task, &(struct connect_cache_query){.kind = &intentions, .take_key = key}, on_matches);
 }
 
 static void authorize(struct api *api, struct http_request *request, const char *target,

@@ -46,7 +46,7 @@ static void on_roots(struct task *task)
                 connect_reply_cache(task);
         task_finish(task, json_schema_bool(task->vars, "PEM")
                               ? pem_file(roots)
-                              : connect_shape_roots(roots, connect_time_text));
+                              : connect_render_roots(roots, connect_time_text));
 }
 
 static void call_roots(struct task *task)
@@ -80,7 +80,7 @@ static void on_leaf(struct task *task)
 {
         http_reply_header_uint(task->data, "X-Consul-Index", number_of(task->result, "Index"));
         connect_reply_cache(task);
-        task_finish(task, connect_shape_leaf(task->result, connect_time_text));
+        task_finish(task, connect_render_leaf(task->result, connect_time_text));
 }
 
 static void on_resolved(void *arg, const struct acl_identity *identity, const char *error)
@@ -96,7 +96,7 @@ static void on_resolved(void *arg, const struct acl_identity *identity, const ch
 
 static void stop_resolving(struct task *task)
 {
-        rights_cancel(task->awaited);
+        acl_lookup_cancel(task->awaited);
 }
 
 static void free_lookup(struct task *task)
@@ -107,12 +107,12 @@ static void free_lookup(struct task *task)
 // The token may have lost its right while the query waited.
 static void check_again(struct task *task)
 {
-        task->awaited = calloc(1, sizeof(struct rights_lookup));
+        task->awaited = calloc(1, sizeof(struct acl_lookup));
         task->cleanup = free_lookup;
         task_suspend(task, stop_resolving, on_leaf);
         if (task->awaited != NULL)
-                rights_resolve(task->awaited, task->agent, task_text(task, "Token"), on_resolved,
-                               task);
+                acl_lookup_begin(task->awaited, task->agent, task_text(task, "Token"), on_resolved,
+                                 task);
         else
                 task_resume(task, NULL, NULL);
 }
@@ -120,7 +120,7 @@ static void check_again(struct task *task)
 // Leaves are kept by token, because they are renewed with it.
 static void read_leaf(struct task *task)
 {
-        const struct mirror_query query = {
+        const struct connect_cache_query query = {
             .kind = &leaves,
             .take_key =
                 json_pack("{ssssss}", "Datacenter", task_text(task, "Datacenter"), "Service",
@@ -128,7 +128,7 @@ static void read_leaf(struct task *task)
             .min_index = number_of(task->vars, "MinQueryIndex"),
             .wait_ms = number_of(task->vars, "MaxQueryTime") / NS_PER_MS};
 
-        mirror_read(task, &query, check_again);
+        connect_cache_read(task, &query, check_again);
 }
 
 void api_agent_ca_leaf(struct http_request *request, void *app)

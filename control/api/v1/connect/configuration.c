@@ -3,7 +3,7 @@
 
 static void on_read(struct task *task)
 {
-        task_finish(task, connect_shape_configuration(task->result));
+        task_finish(task, connect_render_configuration(task->result));
 }
 
 static void call_get(struct task *task)

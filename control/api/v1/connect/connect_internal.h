@@ -15,7 +15,7 @@
 void connect_answer_by(struct api *api, struct http_request *request, task_step_fn first,
                        json_t *take_vars);
 
-// Sends X-Cache for the task's mirror_read().
+// Sends X-Cache for the task's connect_cache_read().
 void connect_reply_cache(const struct task *task);
 
 #endif

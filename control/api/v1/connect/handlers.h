@@ -2,7 +2,7 @@
 #define LICTOR_V1_CONNECT_HANDLERS_H
 
 // The HTTP endpoints of the certificate authority. They run on the agent that was asked and call
-// the methods of api/consul/connect_ca.c, or those of Consul's own servers.
+// the methods of api/consul_rpc/connect_ca.c, or those of Consul's own servers.
 
 struct http_request;
 

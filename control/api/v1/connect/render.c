@@ -28,7 +28,7 @@ json_t *connect_time_text(int64_t unix_s)
         return json_string(timestamp_format((struct timespec){.tv_sec = unix_s}, text));
 }
 
-json_t *connect_shape_roots(const json_t *roots, connect_time_fn time_of)
+json_t *connect_render_roots(const json_t *roots, connect_time_fn time_of)
 {
         json_t *shaped = select_members(roots, NAMES("ActiveRootID", "TrustDomain")),
                *list = json_array();
@@ -55,7 +55,7 @@ json_t *connect_shape_roots(const json_t *roots, connect_time_fn time_of)
         return shaped;
 }
 
-json_t *connect_shape_leaf(const json_t *leaf, connect_time_fn time_of)
+json_t *connect_render_leaf(const json_t *leaf, connect_time_fn time_of)
 {
         json_t *shaped = select_members(leaf, NAMES("SerialNumber", "CertPEM", "PrivateKeyPEM",
                                                     "Service", "ServiceURI", "Agent", "AgentURI",
@@ -79,7 +79,7 @@ json_t *connect_shape_leaf(const json_t *leaf, connect_time_fn time_of)
         return shaped;
 }
 
-json_t *connect_shape_configuration(const json_t *state)
+json_t *connect_render_configuration(const json_t *state)
 {
         return select_members(state,
                               NAMES("Provider", "Config", "State", "ForceWithoutCrossSigning",

@@ -13,8 +13,8 @@ typedef json_t *(*connect_time_fn)(int64_t unix_s);
 json_t *connect_time_text(int64_t unix_s);
 
 // Consul's IndexedCARoots, IssuedCert and CAConfiguration.
-json_t *connect_shape_roots(const json_t *roots, connect_time_fn time_of);
-json_t *connect_shape_leaf(const json_t *leaf, connect_time_fn time_of);
-json_t *connect_shape_configuration(const json_t *state);
+json_t *connect_render_roots(const json_t *roots, connect_time_fn time_of);
+json_t *connect_render_leaf(const json_t *leaf, connect_time_fn time_of);
+json_t *connect_render_configuration(const json_t *state);
 
 #endif

@@ -65,7 +65,7 @@ void catalog_reply(const struct catalog_read *read, struct summary_view *view,
         snprintf(cursor, sizeof(cursor), "%" PRIx64 ".%" PRIx64 ".%" PRIx64 ".%d", now.epoch,
                  now.position, now.pause_ms, now.has_leader);
         json_writer_put_string(&w, "Cursor", cursor);
-        json_writer_put_uint(&w, "Now", insight_unix_ms());
+        json_writer_put_uint(&w, "Now", api_lictor_unix_ms());
         json_writer_put_string(&w, "Datacenter", api_datacenter(read->api, request));
         json_writer_put_bool(&w, "Leader", now.has_leader);
         if (view->is_filtered)
@@ -90,7 +90,7 @@ void catalog_read_end(struct catalog_read *take_read)
 static uint64_t epoch_of(const struct catalog_read *read)
 {
         const struct acl_identity *identity = api_identity(read->request);
-        uint64_t epoch = read->api->insight->epoch + store_restore_count(read->api->agent->store);
+        uint64_t epoch = read->api->lictor->epoch + store_restore_count(read->api->agent->store);
 
         return identity != NULL ? acl_rights_digest(identity, epoch) : epoch;
 }
@@ -98,7 +98,7 @@ static uint64_t epoch_of(const struct catalog_read *read)
 // Without its epoch.
 static struct catalog_cursor present_cursor(const struct catalog_read *read)
 {
-        const struct summary_changes *changes = insight_changes(read->api->insight);
+        const struct summary_changes *changes = api_lictor_changes(read->api->lictor);
         const struct store *store = read->api->agent->store;
         struct catalog_cursor now = {0};
         uint64_t contact_ms;
@@ -118,7 +118,7 @@ static void on_admitted(void *arg, bool is_admitted)
         struct catalog_read *read = arg;
 
         if (is_admitted) {
-                const struct summary_changes *changes = insight_changes(read->api->insight);
+                const struct summary_changes *changes = api_lictor_changes(read->api->lictor);
                 struct summary_view view = {read->api->agent->store, api_identity(read->request),
                                             false};
                 struct catalog_cursor now = present_cursor(read);
@@ -156,7 +156,7 @@ static void on_cancelled(void *arg)
         struct catalog_read *read = arg;
 
         if (read->call != NULL)
-                upstream_cancel(read->call);
+                consul_client_cancel(read->call);
         api_readmit_cancel(read->request);
         catalog_read_end(read);
 }
@@ -212,7 +212,8 @@ static void begin(struct api *api, struct http_request *request, enum summary_ki
 
         if (!parse_request(&parsed, &wait_ms))
                 return;
-        read = asks_consul || insight_changes(api->insight) != NULL ? malloc(sizeof(*read)) : NULL;
+        read =
+            asks_consul || api_lictor_changes(api->lictor) != NULL ? malloc(sizeof(*read)) : NULL;
         if (read == NULL) {
                 http_reply_text(request, 500, "out of memory");
                 return;
@@ -233,22 +234,22 @@ static void begin(struct api *api, struct http_request *request, enum summary_ki
                        pause_ms(read, wait_ms), 0);
 }
 
-void api_insight_services(struct http_request *request, void *app)
+void api_lictor_services(struct http_request *request, void *app)
 {
         begin(app, request, SUMMARY_SERVICES, NULL);
 }
 
-void api_insight_nodes(struct http_request *request, void *app)
+void api_lictor_nodes(struct http_request *request, void *app)
 {
         begin(app, request, SUMMARY_NODES, NULL);
 }
 
-void api_insight_service(struct http_request *request, void *app)
+void api_lictor_service(struct http_request *request, void *app)
 {
         begin(app, request, SUMMARY_SERVICES, http_request_rest(request));
 }
 
-void api_insight_node(struct http_request *request, void *app)
+void api_lictor_node(struct http_request *request, void *app)
 {
         begin(app, request, SUMMARY_NODES, http_request_rest(request));
 }

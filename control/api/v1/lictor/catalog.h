@@ -24,7 +24,7 @@ struct catalog_read {
         uint64_t deadline_ms;
         uint64_t begun_ns; /* catalog_cpu_ns() when work on the answer began */
         uv_timer_t timer;
-        struct upstream_call *call;
+        struct consul_client_call *call;
 };
 
 /** The processor time that this thread has used. */

@@ -15,7 +15,7 @@ static bool is_of_service(const struct catalog_read *read)
 }
 
 // The store refuses a check whose service is hidden from the token, which is as it should be.
-static void load_node(struct store *store, const struct upstream_node *node)
+static void load_node(struct store *store, const struct consul_node *node)
 {
         struct store_error error;
 
@@ -28,8 +28,8 @@ static void load_node(struct store *store, const struct upstream_node *node)
 
 static int load_nodes(struct store *store, struct pack_slice body, struct arena *arena)
 {
-        struct upstream_dump dump;
-        int ret = upstream_dump_get(body, "", arena, &dump);
+        struct consul_dump dump;
+        int ret = consul_dump_get(body, "", arena, &dump);
 
         for (size_t i = 0; ret == 0 && i < dump.node_count; i++)
                 load_node(store, &dump.nodes[i]);
@@ -39,14 +39,13 @@ static int load_nodes(struct store *store, struct pack_slice body, struct arena 
 static int load_instances(struct store *store, struct pack_slice body, struct arena *arena)
 {
         struct mirror_answer answer;
-        int ret = upstream_part_get(MIRROR_SERVICE, body, arena, &answer);
+        int ret = consul_part_get(MIRROR_SERVICE, body, arena, &answer);
 
         for (size_t i = 0; ret == 0 && i < answer.count; i++) {
                 struct mirror_instance *instance = &answer.instances[i];
 
-                load_node(store,
-                          &(struct upstream_node){instance->node, &instance->service,
-                                                  instance->checks, 1, instance->check_count});
+                load_node(store, &(struct consul_node){instance->node, &instance->service,
+                                                       instance->checks, 1, instance->check_count});
         }
         return ret;
 }
@@ -88,12 +87,12 @@ void catalog_ask_consul(struct catalog_read *take_read)
 {
         struct catalog_read *read = take_read;
         const uint64_t now_ms = uv_now(read->timer.loop);
-        struct upstream_question question = {.method = "Internal.NodeDump",
-                                             .repeatable = true,
-                                             .timeout_ms =
-                                                 api_call_timeout_ms(read->api, read->request),
-                                             .done = on_answered,
-                                             .arg = read};
+        struct consul_client_question question = {.method = "Internal.NodeDump",
+                                                  .repeatable = true,
+                                                  .timeout_ms =
+                                                      api_call_timeout_ms(read->api, read->request),
+                                                  .done = on_answered,
+                                                  .arg = read};
         struct consul_query query = CONSUL_QUERY_INIT;
 
         query.datacenter = api_datacenter(read->api, read->request);
@@ -110,7 +109,7 @@ void catalog_ask_consul(struct catalog_read *take_read)
                 question.method = "Internal.NodeInfo";
                 query.node = read->name;
         }
-        read->call = remote_read(read->api->agent, &query, &question);
+        read->call = rpc_client_read(read->api->agent, &query, &question);
         if (read->call == NULL)
                 on_answered(read, "out of memory", (struct pack_slice){NULL, 0});
 }

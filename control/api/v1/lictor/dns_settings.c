@@ -18,8 +18,8 @@ static void write_listener(struct json_writer *w, const char *address, int port)
         json_writer_end_object(w);
 }
 
-void insight_write_port_listeners(const struct runtime_config *dataplane, size_t port,
-                                  struct json_writer *w)
+void api_lictor_write_port_listeners(const struct runtime_config *dataplane, size_t port,
+                                     struct json_writer *w)
 {
         const char *address;
 
@@ -45,11 +45,11 @@ static void put_listeners(const struct config *config, struct json_writer *w)
                         write_listener(w, host, config->ports.dns);
         }
         for (size_t i = 0; i < dataplane->port_count; i++)
-                insight_write_port_listeners(dataplane, i, w);
+                api_lictor_write_port_listeners(dataplane, i, w);
         json_writer_end_array(w);
 }
 
-void insight_put_dns_settings(const struct config *config, struct json_writer *w)
+void api_lictor_put_dns_settings(const struct config *config, struct json_writer *w)
 {
         json_writer_put_string(w, "Node", config->node_name);
         json_writer_put_string(w, "Datacenter", config->datacenter);
@@ -61,7 +61,7 @@ void insight_put_dns_settings(const struct config *config, struct json_writer *w
         json_writer_put_bool(w, "EnableTruncate", config->dns.enable_truncate);
 }
 
-void api_insight_dns(struct http_request *request, void *app)
+void api_lictor_dns(struct http_request *request, void *app)
 {
         const struct api *api = app;
         struct publisher_config settings;
@@ -70,7 +70,7 @@ void api_insight_dns(struct http_request *request, void *app)
         agent_publisher_settings(api->agent->config, &settings);
         json_writer_init(&w, http_request_pretty(request));
         json_writer_begin_object(&w);
-        insight_put_dns_settings(api->agent->config, &w);
+        api_lictor_put_dns_settings(api->agent->config, &w);
         json_writer_put_uint(
             &w, "TTL", publisher_service_ttl_s(&settings, api_param(request, "service"), true));
         json_writer_end_object(&w);

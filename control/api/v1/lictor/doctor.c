@@ -12,7 +12,7 @@
 
 struct examination {
         uv_work_t work;
-        struct insight *insight; // NULL after its end
+        struct api_lictor *lictor; // NULL after its end
         struct api_pending *pending;
         struct doctor_facts *facts;
 };
@@ -21,7 +21,7 @@ static void examine(uv_work_t *work)
 {
         struct examination *examination = work->data;
 
-        doctor_examine(examination->facts);
+        doctor_gather_facts(examination->facts);
 }
 
 static void on_examined(uv_work_t *work, int status)
@@ -30,10 +30,10 @@ static void on_examined(uv_work_t *work, int status)
         struct http_request *request = api_pending_end(examination->pending, NULL);
 
         (void)status;
-        if (examination->insight != NULL)
-                examination->insight->examination = NULL;
+        if (examination->lictor != NULL)
+                examination->lictor->examination = NULL;
         if (request != NULL) {
-                json_t *report = doctor_judge(examination->facts);
+                json_t *report = doctor_apply_rules(examination->facts);
 
                 if (report != NULL)
                         api_reply_value(request, report);
@@ -44,13 +44,13 @@ static void on_examined(uv_work_t *work, int status)
         free(examination);
 }
 
-void insight_abandon_examination(struct insight *insight)
+void api_lictor_abandon_examination(struct api_lictor *lictor)
 {
-        if (insight->examination != NULL)
-                insight->examination->insight = NULL;
+        if (lictor->examination != NULL)
+                lictor->examination->lictor = NULL;
 }
 
-void api_insight_doctor(struct http_request *request, void *app)
+void api_lictor_doctor(struct http_request *request, void *app)
 {
         struct api *api = app;
         struct examination *examination;
@@ -59,7 +59,7 @@ void api_insight_doctor(struct http_request *request, void *app)
 
         if (!api_check_datacenter(api, request))
                 return;
-        if (api->insight->examination != NULL) {
+        if (api->lictor->examination != NULL) {
                 http_reply_text(request, 429,
                                 "Another examination is under way; if that lasts, the disk or a "
                                 "name server hangs");
@@ -77,7 +77,7 @@ void api_insight_doctor(struct http_request *request, void *app)
                 return;
         }
         doctor_add_agent(facts, api->agent);
-        *examination = (struct examination){{.data = examination}, api->insight, pending, facts};
-        api->insight->examination = examination;
+        *examination = (struct examination){{.data = examination}, api->lictor, pending, facts};
+        api->lictor->examination = examination;
         uv_queue_work(&api->agent->loop, &examination->work, examine, on_examined);
 }

@@ -7,7 +7,7 @@
 #define SAMPLE_INTERVAL_MS 1000u
 #define CHANGES_IDLE_MS    600000u
 
-uint64_t insight_unix_ms(void)
+uint64_t api_lictor_unix_ms(void)
 {
         struct timespec now;
 
@@ -15,44 +15,44 @@ uint64_t insight_unix_ms(void)
         return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
 }
 
-const struct summary_changes *insight_changes(struct insight *insight)
+const struct summary_changes *api_lictor_changes(struct api_lictor *lictor)
 {
-        if (insight->changes == NULL) {
-                insight->changes = summary_changes_create(insight->agent->store);
-                insight->epoch = random_next(&(uint64_t){uv_hrtime()});
+        if (lictor->changes == NULL) {
+                lictor->changes = summary_changes_create(lictor->agent->store);
+                lictor->epoch = random_next(&(uint64_t){uv_hrtime()});
         }
-        insight->changes_used_ms = uv_now(&insight->agent->loop);
-        return insight->changes;
+        lictor->changes_used_ms = uv_now(&lictor->agent->loop);
+        return lictor->changes;
 }
 
 static void on_second(uv_timer_t *timer)
 {
-        struct insight *insight = timer->data;
-        const struct runtime *runtime = insight->agent->runtime;
+        struct api_lictor *lictor = timer->data;
+        const struct runtime *runtime = lictor->agent->runtime;
 
         if (runtime != NULL) {
                 unsigned count =
-                    runtime_counters_read(runtime, insight->workers, RUNTIME_WORKER_MAX);
+                    runtime_counters_read(runtime, lictor->workers, RUNTIME_WORKER_MAX);
 
-                history_add(&insight->history, insight->workers, count, uv_hrtime() / 1000000);
+                history_add(&lictor->history, lictor->workers, count, uv_hrtime() / 1000000);
         }
-        if (uv_now(timer->loop) - insight->changes_used_ms > CHANGES_IDLE_MS) {
-                summary_changes_destroy(insight->changes);
-                insight->changes = NULL;
+        if (uv_now(timer->loop) - lictor->changes_used_ms > CHANGES_IDLE_MS) {
+                summary_changes_destroy(lictor->changes);
+                lictor->changes = NULL;
         }
 }
 
-struct insight *insight_create(struct agent *agent)
+struct api_lictor *api_lictor_create(struct agent *agent)
 {
-        struct insight *insight = calloc(1, sizeof(*insight));
+        struct api_lictor *lictor = calloc(1, sizeof(*lictor));
 
-        if (insight == NULL)
+        if (lictor == NULL)
                 return NULL;
-        insight->agent = agent;
-        uv_timer_init(&agent->loop, &insight->timer);
-        insight->timer.data = insight;
-        uv_timer_start(&insight->timer, on_second, 0, SAMPLE_INTERVAL_MS);
-        return insight;
+        lictor->agent = agent;
+        uv_timer_init(&agent->loop, &lictor->timer);
+        lictor->timer.data = lictor;
+        uv_timer_start(&lictor->timer, on_second, 0, SAMPLE_INTERVAL_MS);
+        return lictor;
 }
 
 static void on_closed(uv_handle_t *timer)
@@ -60,12 +60,12 @@ static void on_closed(uv_handle_t *timer)
         free(timer->data);
 }
 
-void insight_destroy(struct insight *take_insight)
+void api_lictor_destroy(struct api_lictor *take_lictor)
 {
-        if (take_insight == NULL)
+        if (take_lictor == NULL)
                 return;
-        summary_changes_destroy(take_insight->changes);
-        insight_abandon_examination(take_insight);
-        history_fini(&take_insight->history);
-        uv_close((uv_handle_t *)&take_insight->timer, on_closed);
+        summary_changes_destroy(take_lictor->changes);
+        api_lictor_abandon_examination(take_lictor);
+        history_fini(&take_lictor->history);
+        uv_close((uv_handle_t *)&take_lictor->timer, on_closed);
 }

@@ -6,7 +6,7 @@
 #include "control/api/v1/lictor/lictor.h"
 #include "control/state/summary/summary.h"
 
-struct insight {
+struct api_lictor {
         struct agent *agent;
         uv_timer_t timer;
         struct history history;
@@ -18,13 +18,13 @@ struct insight {
 };
 
 /** The ring of changes, which the first call starts. returns  NULL without a free listener. */
-const struct summary_changes *insight_changes(struct insight *insight);
+const struct summary_changes *api_lictor_changes(struct api_lictor *lictor);
 
 /** Let an examination that is under way end by itself. */
-void insight_abandon_examination(struct insight *insight);
+void api_lictor_abandon_examination(struct api_lictor *lictor);
 
 /** Write where a DPDK port answers DNS, as elements of an open array. */
-void insight_write_port_listeners(const struct runtime_config *dataplane, size_t port,
-                                  struct json_writer *w);
+void api_lictor_write_port_listeners(const struct runtime_config *dataplane, size_t port,
+                                     struct json_writer *w);
 
 #endif

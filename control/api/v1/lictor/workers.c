@@ -30,7 +30,7 @@ static void put_ports(const struct agent *agent, struct json_writer *w)
                 json_writer_put_string(w, "Driver", runtime_port_driver(runtime, i));
                 json_writer_key(w, "Listen");
                 json_writer_begin_array(w);
-                insight_write_port_listeners(&agent->config->dataplane, i, w);
+                api_lictor_write_port_listeners(&agent->config->dataplane, i, w);
                 json_writer_end_array(w);
                 put_pollers(runtime, i, w);
                 json_writer_put_bool(w, "Up", port.is_up);
@@ -93,7 +93,7 @@ static void put_table(const struct agent *agent, struct json_writer *w)
         json_writer_end_object(w);
 }
 
-void api_insight_workers(struct http_request *request, void *app)
+void api_lictor_workers(struct http_request *request, void *app)
 {
         static const char *const drivers[] = {
             [RUNTIME_SOCKET] = "socket", [RUNTIME_DPDK] = "dpdk", [RUNTIME_AUTO] = "auto"};
@@ -110,12 +110,12 @@ void api_insight_workers(struct http_request *request, void *app)
         }
         json_writer_init(&w, http_request_pretty(request));
         json_writer_begin_object(&w);
-        json_writer_put_uint(&w, "Now", insight_unix_ms());
+        json_writer_put_uint(&w, "Now", api_lictor_unix_ms());
         json_writer_put_string(&w, "Node", agent->config->node_name);
         json_writer_put_string(&w, "Driver", drivers[agent->config->dataplane.driver]);
-        json_writer_put_uint(&w, "Second", api->insight->history.sample_count);
+        json_writer_put_uint(&w, "Second", api->lictor->history.sample_count);
         json_writer_key(&w, "Workers");
-        history_write(&api->insight->history, (unsigned)seconds, &w);
+        history_write(&api->lictor->history, (unsigned)seconds, &w);
         put_ports(agent, &w);
         put_interfaces(agent->runtime, &w);
         put_tcp(agent->dns_tcp, &w);

@@ -261,11 +261,11 @@ static void ask_consul(struct asking *asking, const struct keyring_wish *wish,
                        const char *datacenter)
 {
         struct elsewhere *elsewhere = memory_get(sizeof(*elsewhere));
-        const struct upstream_question question = {.method = "Internal.KeyringOperation",
-                                                   .repeatable = asking->is_list,
-                                                   .timeout_ms = UPSTREAM_ANSWER_MS,
-                                                   .done = on_consul,
-                                                   .arg = elsewhere};
+        const struct consul_client_question question = {.method = "Internal.KeyringOperation",
+                                                        .repeatable = asking->is_list,
+                                                        .timeout_ms = CONSUL_CLIENT_ANSWER_MS,
+                                                        .done = on_consul,
+                                                        .arg = elsewhere};
         json_t *args =
             json_pack("{s:s, s:s, s:i, s:b, s:b}", "Operation", keyring_operation(wish->action),
                       "Key", wish->key, "RelayFactor", (int)wish->relay_factor, "LocalOnly",
@@ -274,8 +274,8 @@ static void ask_consul(struct asking *asking, const struct keyring_wish *wish,
         elsewhere->asking = asking;
         snprintf(elsewhere->datacenter, sizeof(elsewhere->datacenter), "%s", datacenter);
         asking->waiting_for++;
-        if (remote_call_json(asking->agent, datacenter, wish->token != NULL ? wish->token : "",
-                             args, &question) == NULL)
+        if (rpc_client_call_json(asking->agent, datacenter, wish->token != NULL ? wish->token : "",
+                                 args, &question) == NULL)
                 on_consul(elsewhere, "out of memory", (struct pack_slice){NULL, 0});
 }
 

@@ -73,10 +73,10 @@ void api_operator_raft_peer(struct http_request *request, void *app)
         } else if (address != NULL && id != NULL) {
                 http_reply_text(request, 400, "Must specify only one of ?id or ?address");
         } else if (api_asks_consul(api, request)) {
-                api_order_consul(api, request,
-                                 id != NULL ? "Operator.RaftRemovePeerByID"
-                                            : "Operator.RaftRemovePeerByAddress",
-                                 json_pack("{s:s*, s:s*}", "ID", id, "Address", address), NULL);
+                api_write_via_consul(api, request,
+                                     id != NULL ? "Operator.RaftRemovePeerByID"
+                                                : "Operator.RaftRemovePeerByAddress",
+                                     json_pack("{s:s*, s:s*}", "ID", id, "Address", address), NULL);
         } else {
                 pending = api_pending_create(api, request);
                 if (pending != NULL)

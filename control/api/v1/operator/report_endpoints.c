@@ -50,7 +50,7 @@ void api_ui_catalog_overview(struct http_request *request, void *app)
         struct api *api = app;
 
         if (api_check_read(api, request))
-                api_reply_value(request, census_health(api->agent->store));
+                api_reply_value(request, usage_count_health(api->agent->store));
 }
 
 void api_operator_raft_configuration(struct http_request *request, void *app)

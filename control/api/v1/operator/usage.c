@@ -47,11 +47,11 @@ static void on_answer(void *arg, const char *error, struct pack_slice body)
 
 static void ask_others(const struct agent *agent, const char *token, struct gathering *gathering)
 {
-        const struct upstream_question question = {.method = "Operator.Usage",
-                                                   .repeatable = true,
-                                                   .timeout_ms = ANSWER_TIMEOUT_MS,
-                                                   .done = on_answer,
-                                                   .arg = gathering};
+        const struct consul_client_question question = {.method = "Operator.Usage",
+                                                        .repeatable = true,
+                                                        .timeout_ms = ANSWER_TIMEOUT_MS,
+                                                        .done = on_answer,
+                                                        .arg = gathering};
         struct member_datacenter known[MEMBER_DATACENTERS_MAX];
         size_t count = members_datacenters(agent->members, known, MEMBER_DATACENTERS_MAX);
         struct consul_query query = CONSUL_QUERY_INIT;
@@ -60,7 +60,7 @@ static void ask_others(const struct agent *agent, const char *token, struct gath
         for (size_t i = 0; i < count && i < MEMBER_DATACENTERS_MAX; i++) {
                 query.datacenter = known[i].name;
                 if (strcmp(known[i].name, agent->config->datacenter) != 0 &&
-                    remote_read(agent, &query, &question) != NULL)
+                    rpc_client_read(agent, &query, &question) != NULL)
                         gathering->waiting_for++;
         }
 }
@@ -78,7 +78,7 @@ void report_usage(const struct agent *agent, const struct usage_wish *wish, repo
             (struct gathering){.log = agent->log, .waiting_for = 1, .done = done, .arg = arg};
         gathering->report = json_pack(
             "{s:{s:o}, s:I, s:I, s:b, s:s, s:b, s:i, s:b}", "Usage", agent->config->datacenter,
-            census_usage(agent->store), "Index", (json_int_t)wish->meta->index, "LastContact",
+            usage_count(agent->store), "Index", (json_int_t)wish->meta->index, "LastContact",
             (json_int_t)wish->meta->last_contact_ms * NS_PER_MS, "KnownLeader",
             wish->meta->known_leader, "ConsistencyLevel", wish->consistency, "NotModified", false,
             "Backend", 0, "ResultsFilteredByACLs", false);

@@ -206,12 +206,12 @@ struct consul_get *consul_get_start(struct consul_http *http, uint64_t timeout_m
         return NULL;
 }
 
-struct consul_http *consul_http_create(uv_loop_t *loop, struct names *names,
+struct consul_http *consul_http_create(uv_loop_t *loop, struct hosts *hosts,
                                        const struct config_follow *settings)
 {
         struct consul_http *http = calloc(1, sizeof(*http));
 
-        if (http == NULL || transfers_create(loop, names, &http->transfers) < 0) {
+        if (http == NULL || transfers_create(loop, hosts, &http->transfers) < 0) {
                 free(http);
                 return NULL;
         }

@@ -16,7 +16,7 @@
 /* Requests on one HTTP/2 connection. libcurl visits them all whenever one is answered. */
 #define CONSUL_HTTP_STREAMS 32u
 
-struct names;
+struct hosts;
 struct consul_http;
 struct consul_get;
 
@@ -33,7 +33,7 @@ struct consul_reply {
 typedef void (*consul_reply_fn)(void *arg, const struct consul_reply *reply);
 
 /** @settings  borrowed, and read for each request. returns  NULL without memory. */
-struct consul_http *consul_http_create(uv_loop_t *loop, struct names *names,
+struct consul_http *consul_http_create(uv_loop_t *loop, struct hosts *hosts,
                                        const struct config_follow *settings);
 
 /** Free it when no request is running. NULL is allowed. */

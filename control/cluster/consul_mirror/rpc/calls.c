@@ -9,9 +9,9 @@
 #define UNREADABLE_TEXT "the server's answer cannot be read"
 
 struct call {
-        struct replica *replica;
+        struct rpc_source *rpc_source;
         struct mirror_request request;
-        struct upstream_call *rpc;
+        struct consul_client_call *rpc;
         struct grpc_stream *stream;
         bool is_opening;             // the stream's snapshot has not ended
         struct stream_events events; // of that snapshot
@@ -19,8 +19,8 @@ struct call {
 
 static void set_opening(struct call *call, bool is_opening)
 {
-        call->replica->opening_count -= call->is_opening;
-        call->replica->opening_count += is_opening;
+        call->rpc_source->opening_count -= call->is_opening;
+        call->rpc_source->opening_count += is_opening;
         call->is_opening = is_opening;
 }
 
@@ -29,7 +29,7 @@ static void cancel(void *take_call)
         struct call *call = take_call;
 
         if (call->rpc != NULL)
-                upstream_cancel(call->rpc);
+                consul_client_cancel(call->rpc);
         if (call->stream != NULL)
                 grpc_stream_cancel(call->stream);
         set_opening(call, false);
@@ -52,7 +52,7 @@ static void on_answer(void *arg, const char *error, struct pack_slice body)
         struct call *call = arg;
 
         call->rpc = NULL;
-        if (error == NULL && upstream_part_get(call->request.kind, body, &arena, &answer) < 0)
+        if (error == NULL && consul_part_get(call->request.kind, body, &arena, &answer) < 0)
                 error = UNREADABLE_TEXT;
         finish(call, error, &answer);
         json_decref(answer.queries);
@@ -67,16 +67,16 @@ static bool begin_rpc(struct call *call)
             [MIRROR_QUERIES] = "PreparedQuery.List",    [MIRROR_SERVICE] = "Health.ServiceNodes"};
         static const struct text_pair probe = {MIRROR_PROBE_KEY, MIRROR_PROBE_VALUE};
         const struct mirror_request *request = &call->request;
-        const struct upstream_question question = {.method = methods[request->kind],
-                                                   .unlimited = true,
-                                                   .timeout_ms = request->timeout_ms,
-                                                   .done = on_answer,
-                                                   .arg = call};
-        struct upstream *upstream = call->replica->options.upstream;
+        const struct consul_client_question question = {.method = methods[request->kind],
+                                                        .unlimited = true,
+                                                        .timeout_ms = request->timeout_ms,
+                                                        .done = on_answer,
+                                                        .arg = call};
+        struct consul_client *upstream = call->rpc_source->options.upstream;
         struct consul_query query = CONSUL_QUERY_INIT;
 
-        query.datacenter = upstream_datacenter(upstream);
-        query.token = call->replica->token;
+        query.datacenter = consul_client_datacenter(upstream);
+        query.token = call->rpc_source->token;
         query.service_name = request->service;
         query.min_index = request->index;
         query.max_wait_ns = (int64_t)request->wait_ms * NS_PER_MS;
@@ -85,7 +85,7 @@ static bool begin_rpc(struct call *call)
                 query.state = request->kind == MIRROR_CRITICAL ? "critical" : "warning";
         if (request->is_probe)
                 query.node_meta = (struct text_map){&probe, 1};
-        call->rpc = upstream_query(upstream, &query, &question);
+        call->rpc = consul_client_query(upstream, &query, &question);
         return call->rpc != NULL;
 }
 
@@ -99,7 +99,7 @@ static void on_ended(void *arg, int code, const char *text)
         call->stream = NULL;
         set_opening(call, false);
         if (code == GRPC_UNIMPLEMENTED)
-                call->replica->lacks_streams = true;
+                call->rpc_source->lacks_streams = true;
         if (!was_opening || !begin_rpc(call))
                 finish(call, text, NULL);
 }
@@ -115,7 +115,7 @@ static void tell_events(struct call *call)
                                              .instances = events.instances};
 
         call->events = (struct stream_events){.index = 0};
-        call->replica->link_again_ms = 0;
+        call->rpc_source->link_again_ms = 0;
         set_opening(call, false);
         call->request.done(call->request.arg, NULL, &answer);
         stream_events_clear(&events);
@@ -126,7 +126,7 @@ static void on_event(void *arg, const uint8_t *bytes, size_t len)
         struct call *call = arg;
 
         if (call->is_opening)
-                call->replica->opening_ms = uv_now(call->replica->options.loop);
+                call->rpc_source->opening_ms = uv_now(call->rpc_source->options.loop);
         if (stream_events_add(&call->events, bytes, len) < 0) {
                 grpc_stream_cancel(call->stream);
                 on_ended(call, GRPC_INTERNAL, UNREADABLE_TEXT);
@@ -138,18 +138,18 @@ static void on_event(void *arg, const uint8_t *bytes, size_t len)
 static void *ask(void *arg, const struct mirror_request *request)
 {
         struct call *call = calloc(1, sizeof(*call));
-        struct replica *replica = arg;
+        struct rpc_source *rpc_source = arg;
 
         if (call == NULL)
                 return NULL;
-        call->replica = replica;
+        call->rpc_source = rpc_source;
         call->request = *request;
         if (request->kind == MIRROR_SERVICE && !request->is_probe && !request->stale)
                 call->stream =
-                    replica_subscribe(replica, request->service,
-                                      &(struct grpc_stream_events){call, on_event, on_ended});
-        if (replica->opening_count == 0)
-                replica->opening_ms = uv_now(replica->options.loop);
+                    rpc_source_subscribe(rpc_source, request->service,
+                                         &(struct grpc_stream_events){call, on_event, on_ended});
+        if (rpc_source->opening_count == 0)
+                rpc_source->opening_ms = uv_now(rpc_source->options.loop);
         set_opening(call, call->stream != NULL);
         if (call->stream != NULL || begin_rpc(call))
                 return call;
@@ -157,7 +157,7 @@ static void *ask(void *arg, const struct mirror_request *request)
         return NULL;
 }
 
-struct mirror_source replica_source(struct replica *replica)
+struct mirror_source rpc_source_ops(struct rpc_source *rpc_source)
 {
-        return (struct mirror_source){replica, ask, cancel};
+        return (struct mirror_source){rpc_source, ask, cancel};
 }

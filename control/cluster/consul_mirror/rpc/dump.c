@@ -21,7 +21,7 @@ static void *grow(struct arena *arena, void *items, size_t count, size_t size)
 }
 
 static int get_services(struct pack_slice list, const char *node, struct arena *arena,
-                        struct upstream_node *out)
+                        struct consul_node *out)
 {
         struct msgpack_reader r = pack_reader_of(list);
         uint64_t index;
@@ -51,7 +51,7 @@ static int get_services(struct pack_slice list, const char *node, struct arena *
 }
 
 static int get_checks(struct pack_slice list, const char *node, struct arena *arena,
-                      struct upstream_node *out)
+                      struct consul_node *out)
 {
         struct msgpack_reader r = pack_reader_of(list);
         uint64_t index;
@@ -78,7 +78,7 @@ struct packed_lists {
 };
 
 static int get_node(struct msgpack_reader *r, const char *datacenter, struct arena *arena,
-                    struct upstream_node *out)
+                    struct consul_node *out)
 {
         static const struct wire_field fields[] = {
             WIRE_FIELD(struct packed_lists, services, "Services", WIRE_VALUE),
@@ -88,7 +88,7 @@ static int get_node(struct msgpack_reader *r, const char *datacenter, struct are
         struct msgpack_reader again = *r;
         uint64_t index;
 
-        *out = (struct upstream_node){.services = NULL};
+        *out = (struct consul_node){.services = NULL};
         if (pack_peek(r) != PACK_IS_MAP || consul_get_node(r, arena, &out->node, &index) < 0 ||
             wire_get(&again, fields, 2, arena, &lists) < 0 || out->node.name[0] == '\0')
                 return -EBADMSG;
@@ -98,15 +98,15 @@ static int get_node(struct msgpack_reader *r, const char *datacenter, struct are
         return get_checks(lists.checks, out->node.name, arena, out);
 }
 
-int upstream_dump_get(struct pack_slice body, const char *datacenter, struct arena *arena,
-                      struct upstream_dump *out)
+int consul_dump_get(struct pack_slice body, const char *datacenter, struct arena *arena,
+                    struct consul_dump *out)
 {
         static const struct wire_field fields[] = {{"Dump", WIRE_VALUE, 0}};
         struct pack_slice list = {NULL, 0};
         struct msgpack_reader r = pack_reader_of(body);
         uint32_t count = 0;
 
-        *out = (struct upstream_dump){.nodes = NULL};
+        *out = (struct consul_dump){.nodes = NULL};
         if (consul_meta_get(body, &out->meta) < 0 || wire_get(&r, fields, 1, arena, &list) < 0)
                 return -EBADMSG;
         r = pack_reader_of(list);
@@ -153,7 +153,7 @@ static int get_instance_item(struct msgpack_reader *r, struct arena *arena, void
             WIRE_FIELD(struct packed_instance, checks, "Checks", WIRE_VALUE),
         };
         struct packed_instance packed = {.node = {NULL, 0}};
-        struct upstream_node lists = {.checks = NULL};
+        struct consul_node lists = {.checks = NULL};
         struct mirror_instance *out = item;
         struct msgpack_reader node, service;
 
@@ -183,8 +183,8 @@ static const struct {
     [MIRROR_SERVICE] = {"Nodes", sizeof(struct mirror_instance), get_instance_item},
 };
 
-int upstream_part_get(enum mirror_kind kind, struct pack_slice body, struct arena *arena,
-                      struct mirror_answer *out)
+int consul_part_get(enum mirror_kind kind, struct pack_slice body, struct arena *arena,
+                    struct mirror_answer *out)
 {
         const struct wire_field field = {part_forms[kind].member, WIRE_VALUE, 0};
         const size_t size = part_forms[kind].item_size;

@@ -10,15 +10,15 @@
 #include "control/cluster/consul_mirror/source.h"
 #include "control/wire/consul_codec/args.h"
 
-struct upstream_node {
+struct consul_node {
         struct catalog_node node;
         struct catalog_service *services;
         struct catalog_check *checks;
         size_t service_count, check_count;
 };
 
-struct upstream_dump {
-        struct upstream_node *nodes;
+struct consul_dump {
+        struct consul_node *nodes;
         size_t node_count;
         struct consul_meta meta;
 };
@@ -29,15 +29,15 @@ struct upstream_dump {
  * @arena       gets the texts and arrays.
  * returns      0 or -EBADMSG.
  */
-int upstream_dump_get(struct pack_slice body, const char *datacenter, struct arena *arena,
-                      struct upstream_dump *out);
+int consul_dump_get(struct pack_slice body, const char *datacenter, struct arena *arena,
+                    struct consul_dump *out);
 
 /**
  * Read the answer to the call for a part of the catalog.
  * @out     its queries are to be released in any case.
  * returns  0 or -EBADMSG.
  */
-int upstream_part_get(enum mirror_kind kind, struct pack_slice body, struct arena *arena,
-                      struct mirror_answer *out);
+int consul_part_get(enum mirror_kind kind, struct pack_slice body, struct arena *arena,
+                    struct mirror_answer *out);
 
 #endif

@@ -12,42 +12,42 @@
 #include "control/cluster/consul_client/client.h"
 #include "control/cluster/feed/feed_client.h"
 
-struct replica;
+struct rpc_source;
 
-struct replica_options {
+struct rpc_source_options {
         uv_loop_t *loop; /* borrowed, as all below */
         const struct log *log;
-        struct upstream *upstream;
+        struct consul_client *upstream;
         struct tls_context *tls; /* for streams; NULL: plain text */
         struct store *store;     /* only the replica writes to it while the servers are Consul's */
         const char *(*token)(void *token_arg); /* what the catalog is read with; it may change */
         void *token_arg;
         void *arg;
-        void (*synced)(void *arg); /* as follower_options has them */
+        void (*synced)(void *arg); /* as feed_client_options has them */
         void (*lost)(void *arg);
 };
 
-/** replica_wake starts the copying. returns  NULL without memory. */
-struct replica *replica_create(const struct replica_options *options);
+/** rpc_source_wake starts the copying. returns  NULL without memory. */
+struct rpc_source *rpc_source_create(const struct rpc_source_options *options);
 
 /**
  * Stop, before the upstream is closed. The memory is freed in the loop's next turns. NULL is
  * allowed.
  */
-void replica_destroy(struct replica *take_replica);
+void rpc_source_destroy(struct rpc_source *take_rpc_source);
 
 /** Ask a server now, unless a call is under way. */
-void replica_wake(struct replica *replica);
+void rpc_source_wake(struct rpc_source *rpc_source);
 
 /**
  * Wait until the copy shows all changes acknowledged before this call.
  * @done  called exactly once, perhaps before return.
  */
-void replica_wait(struct replica *replica, follower_ready_fn done, void *arg);
+void rpc_source_wait(struct rpc_source *rpc_source, feed_client_ready_fn done, void *arg);
 
 /**
  * The state of the copy: index is that of Consul's servers, snapshots counts the answers applied.
  */
-void replica_state(const struct replica *replica, struct follower_state *out);
+void rpc_source_state(const struct rpc_source *rpc_source, struct feed_client_state *out);
 
 #endif

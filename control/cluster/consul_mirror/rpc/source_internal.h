@@ -1,7 +1,7 @@
 #ifndef LICTOR_CONSUL_MIRROR_RPC_SOURCE_INTERNAL_H
 #define LICTOR_CONSUL_MIRROR_RPC_SOURCE_INTERNAL_H
 
-/* replica.c keeps a connection for streams to the leader; replica_calls.c is the mirror's source.
+/* source.c keeps a connection for streams to the leader; calls.c is the mirror's source.
  */
 
 #include "control/cluster/consul_mirror/mirror.h"
@@ -9,16 +9,16 @@
 #include "control/cluster/consul_mirror/rpc/stream_events.h"
 #include "control/cluster/consul_mirror/rpc/stream_link.h"
 
-#define REPLICA_ADDRESS_MAX 64u
+#define RPC_SOURCE_ADDRESS_MAX 64u
 
-struct replica {
-        struct replica_options options;
+struct rpc_source {
+        struct rpc_source_options options;
         struct mirror *mirror;
         size_t watches_left;
         char *token; // that the calls under way were made with
 
-        struct upstream_call *leader_call;
-        char leader[REPLICA_ADDRESS_MAX]; // that the link leads to
+        struct consul_client_call *leader_call;
+        char leader[RPC_SOURCE_ADDRESS_MAX]; // that the link leads to
         struct stream_link *link;
         uint64_t link_again_ms; // before it, the same leader is not connected to again
         bool lacks_streams;     // the server has refused the method
@@ -31,10 +31,10 @@ struct replica {
 };
 
 /** Open a stream as stream_request_put names it. returns  NULL when that is not possible now. */
-struct grpc_stream *replica_subscribe(struct replica *replica, const char *service,
-                                      const struct grpc_stream_events *events);
+struct grpc_stream *rpc_source_subscribe(struct rpc_source *rpc_source, const char *service,
+                                         const struct grpc_stream_events *events);
 
 /** The source for its mirror. */
-struct mirror_source replica_source(struct replica *replica);
+struct mirror_source rpc_source_ops(struct rpc_source *rpc_source);
 
 #endif

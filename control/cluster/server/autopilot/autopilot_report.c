@@ -44,10 +44,10 @@ static const struct server_info *info_of(const struct server *server, const char
         return NULL;
 }
 
-static void put_server(const struct duties *duties, struct json_writer *w,
+static void put_server(const struct leader_loop *leader_loop, struct json_writer *w,
                        const struct autopilot_server *seen, const char *status_key)
 {
-        const struct server *server = duties->server;
+        const struct server *server = leader_loop->server;
         const struct autopilot_sight *sight = &seen->sight;
         const struct server_info *info = info_of(server, sight->node_id);
         const char *name = server_name_of(server, sight->node_id);
@@ -70,12 +70,12 @@ static void put_server(const struct duties *duties, struct json_writer *w,
         json_writer_put_bool(w, "Healthy", seen->healthy);
         if (strcmp(status_key, "SerfStatus") == 0)
                 json_writer_put_bool(w, "Voter", sight->voter);
-        put_time(w, "StableSince", seen->stable_since_ms + duties->autopilot.unix_offset_ms);
+        put_time(w, "StableSince", seen->stable_since_ms + leader_loop->autopilot.unix_offset_ms);
 }
 
-static void write_health(const struct duties *duties, struct json_writer *w)
+static void write_health(const struct leader_loop *leader_loop, struct json_writer *w)
 {
-        const struct autopilot *autopilot = &duties->autopilot;
+        const struct autopilot *autopilot = &leader_loop->autopilot;
 
         json_writer_begin_object(w);
         json_writer_put_bool(w, "Healthy", autopilot->healthy);
@@ -84,16 +84,16 @@ static void write_health(const struct duties *duties, struct json_writer *w)
         json_writer_begin_array(w);
         for (unsigned i = 0; i < autopilot->server_count; i++) {
                 json_writer_begin_object(w);
-                put_server(duties, w, &autopilot->servers[i], "SerfStatus");
+                put_server(leader_loop, w, &autopilot->servers[i], "SerfStatus");
                 json_writer_end_object(w);
         }
         json_writer_end_array(w);
         json_writer_end_object(w);
 }
 
-static void write_state(const struct duties *duties, struct json_writer *w)
+static void write_state(const struct leader_loop *leader_loop, struct json_writer *w)
 {
-        const struct autopilot *autopilot = &duties->autopilot;
+        const struct autopilot *autopilot = &leader_loop->autopilot;
 
         json_writer_begin_object(w);
         json_writer_put_bool(w, "Healthy", autopilot->healthy);
@@ -106,7 +106,7 @@ static void write_state(const struct duties *duties, struct json_writer *w)
 
                 json_writer_key(w, sight->node_id);
                 json_writer_begin_object(w);
-                put_server(duties, w, &autopilot->servers[i], "NodeStatus");
+                put_server(leader_loop, w, &autopilot->servers[i], "NodeStatus");
                 json_writer_put_bool(w, "ReadReplica", false);
                 json_writer_put_string(w, "Status",
                                        sight->leader  ? "leader"
@@ -117,9 +117,10 @@ static void write_state(const struct duties *duties, struct json_writer *w)
                 json_writer_end_object(w);
         }
         json_writer_end_object(w);
-        json_writer_put_string(
-            w, "Leader",
-            *server_leader_address(duties->server) != '\0' ? duties->server->own.node_id : "");
+        json_writer_put_string(w, "Leader",
+                               *server_leader_address(leader_loop->server) != '\0'
+                                   ? leader_loop->server->own.node_id
+                                   : "");
         json_writer_key(w, "Voters");
         json_writer_begin_array(w);
         for (unsigned i = 0; i < autopilot->server_count; i++) {
@@ -164,7 +165,7 @@ static void judge_by_gossip(const struct server *server, struct autopilot *out)
 
 bool server_health(const struct server *server, bool *healthy, unsigned *failure_tolerance)
 {
-        struct autopilot autopilot = server->duties->autopilot;
+        struct autopilot autopilot = server->leader_loop->autopilot;
 
         if (!server_leads(server))
                 judge_by_gossip(server, &autopilot);
@@ -173,7 +174,7 @@ bool server_health(const struct server *server, bool *healthy, unsigned *failure
         return autopilot.server_count > 0;
 }
 
-static void report(const struct duties *duties, const struct operator_request *request,
+static void report(const struct leader_loop *leader_loop, const struct operator_request *request,
                    operator_done_fn done, void *arg)
 {
         struct operator_answer answer = {.status = 200, .is_json = true};
@@ -183,11 +184,11 @@ static void report(const struct duties *duties, const struct operator_request *r
 
         json_writer_init(&w, request->pretty);
         if (request->action == OPERATOR_HEALTH) {
-                write_health(duties, &w);
+                write_health(leader_loop, &w);
                 // As Consul: monitoring may look at the status alone.
-                answer.status = duties->autopilot.healthy ? 200 : 429;
+                answer.status = leader_loop->autopilot.healthy ? 200 : 429;
         } else {
-                write_state(duties, &w);
+                write_state(leader_loop, &w);
         }
         text = json_writer_take(&w, &len);
         if (text == NULL) {
@@ -200,17 +201,17 @@ static void report(const struct duties *duties, const struct operator_request *r
         free(text);
 }
 
-void duties_report(struct duties *duties, const struct operator_request *request,
-                   operator_done_fn done, void *arg)
+void leader_loop_report(struct leader_loop *leader_loop, const struct operator_request *request,
+                        operator_done_fn done, void *arg)
 {
-        duties_judge(duties);
-        report(duties, request, done, arg);
+        leader_loop_judge(leader_loop);
+        report(leader_loop, request, done, arg);
 }
 
 void server_report_stale(struct server *server, const struct operator_request *request,
                          operator_done_fn done, void *arg)
 {
-        struct duties view = {.server = server};
+        struct leader_loop view = {.server = server};
 
         if (*server_leader_address(server) != '\0') {
                 server_operate(server, request, done, arg);

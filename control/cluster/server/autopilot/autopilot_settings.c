@@ -27,29 +27,29 @@ void server_autopilot_config(const struct server *server, struct autopilot_confi
 
 static void on_settled(void *arg, const struct fsm_result *result)
 {
-        struct duties *duties = arg;
+        struct leader_loop *leader_loop = arg;
 
         (void)result;
-        duties->setting_pending = false;
-        duties_release(duties);
+        leader_loop->setting_pending = false;
+        leader_loop_release(leader_loop);
 }
 
-void duties_settle_autopilot(struct duties *duties)
+void leader_loop_settle_autopilot(struct leader_loop *leader_loop)
 {
         struct command command = {.type = COMMAND_SETTING, .setting.cas = true};
         struct autopilot_config config;
         char *text;
 
-        if (duties->setting_pending ||
-            store_setting_get(duties->server->options.store, SETTING_AUTOPILOT) != NULL)
+        if (leader_loop->setting_pending ||
+            store_setting_get(leader_loop->server->options.store, SETTING_AUTOPILOT) != NULL)
                 return;
-        server_autopilot_config(duties->server, &config);
+        server_autopilot_config(leader_loop->server, &config);
         text = autopilot_config_text(&config);
         if (text == NULL)
                 return;
         command.setting.setting = (struct catalog_setting){SETTING_AUTOPILOT, text};
-        duties->setting_pending = true;
-        duties->reference_count++;
-        propose_command(server_proposer(duties->server), &command, on_settled, duties);
+        leader_loop->setting_pending = true;
+        leader_loop->reference_count++;
+        propose_command(server_proposer(leader_loop->server), &command, on_settled, leader_loop);
         free(text);
 }

@@ -12,23 +12,23 @@
 #define TICK_MS     100u
 #define COMPLAIN_MS 60000u
 
-void introductions_release(struct introductions *introductions)
+void hello_exchange_release(struct hello_exchange *hello_exchange)
 {
-        if (--introductions->reference_count > 0)
+        if (--hello_exchange->reference_count > 0)
                 return;
-        if (introductions->closed != NULL)
-                introductions->closed(introductions->closed_arg);
-        free(introductions);
+        if (hello_exchange->closed != NULL)
+                hello_exchange->closed(hello_exchange->closed_arg);
+        free(hello_exchange);
 }
 
-void introductions_complain(struct introductions *introductions, const char *text)
+void hello_exchange_complain(struct hello_exchange *hello_exchange, const char *text)
 {
-        uint64_t now_ms = uv_now(introductions->options.loop);
+        uint64_t now_ms = uv_now(hello_exchange->options.loop);
         uint64_t digest = XXH3_64bits(text, strlen(text));
-        struct refusal *oldest = &introductions->refusals[0];
+        struct refusal *oldest = &hello_exchange->refusals[0];
 
         for (size_t i = 0; i < REFUSAL_MAX; i++) {
-                struct refusal *refusal = &introductions->refusals[i];
+                struct refusal *refusal = &hello_exchange->refusals[i];
 
                 if (refusal->digest == digest && refusal->until_ms > now_ms)
                         return;
@@ -36,68 +36,68 @@ void introductions_complain(struct introductions *introductions, const char *tex
                         oldest = refusal;
         }
         *oldest = (struct refusal){digest, now_ms + COMPLAIN_MS};
-        log_error(introductions->options.log, "server", "%s", text);
+        log_error(hello_exchange->options.log, "server", "%s", text);
 }
 
-void introductions_encode(struct introductions *introductions, struct byte_buffer *out)
+void hello_exchange_encode(struct hello_exchange *hello_exchange, struct byte_buffer *out)
 {
-        struct introduction *said = calloc(1, sizeof(*said));
+        struct hello *said = calloc(1, sizeof(*said));
 
         if (said == NULL)
                 return;
-        said->own = introductions->members[0].info;
+        said->own = hello_exchange->members[0].info;
         said->founder_count =
-            introductions->options.founders(introductions->options.arg, said->founders);
-        introduction_encode(said, out);
+            hello_exchange->options.founders(hello_exchange->options.arg, said->founders);
+        hello_encode(said, out);
         free(said);
 }
 
-static void tell(struct introductions *introductions, size_t i)
+static void tell(struct hello_exchange *hello_exchange, size_t i)
 {
-        const struct server_member member = introductions->members[i];
+        const struct server_member member = hello_exchange->members[i];
 
-        introductions->options.event(introductions->options.arg, &member);
+        hello_exchange->options.event(hello_exchange->options.arg, &member);
 }
 
-static void set_life(struct introductions *introductions, size_t i, enum server_life life)
+static void set_life(struct hello_exchange *hello_exchange, size_t i, enum server_life life)
 {
         static const char *const words[] = {"joined", "left", "failed"};
-        struct server_member *member = &introductions->members[i];
+        struct server_member *member = &hello_exchange->members[i];
 
         if (member->life == life)
                 return;
         member->life = life;
-        member->since_ms = uv_now(introductions->options.loop);
-        log_info(introductions->options.log, "server", "server %s: name=%s address=%s", words[life],
-                 member->info.name, member->info.address);
-        tell(introductions, i);
+        member->since_ms = uv_now(hello_exchange->options.loop);
+        log_info(hello_exchange->options.log, "server", "server %s: name=%s address=%s",
+                 words[life], member->info.name, member->info.address);
+        tell(hello_exchange, i);
 }
 
-static void remove_member(struct introductions *introductions, size_t i)
+static void remove_member(struct hello_exchange *hello_exchange, size_t i)
 {
-        introductions->member_count--;
-        memmove(&introductions->members[i], &introductions->members[i + 1],
-                (introductions->member_count - i) * sizeof(introductions->members[0]));
+        hello_exchange->member_count--;
+        memmove(&hello_exchange->members[i], &hello_exchange->members[i + 1],
+                (hello_exchange->member_count - i) * sizeof(hello_exchange->members[0]));
 }
 
-static size_t find_member(const struct introductions *introductions, const char *node_id)
+static size_t find_member(const struct hello_exchange *hello_exchange, const char *node_id)
 {
         size_t i = 0;
 
-        while (i < introductions->member_count &&
-               strcmp(introductions->members[i].info.node_id, node_id) != 0)
+        while (i < hello_exchange->member_count &&
+               strcmp(hello_exchange->members[i].info.node_id, node_id) != 0)
                 i++;
         return i;
 }
 
 // Make room for a server by forgetting a dead one.
-static bool make_room(struct introductions *introductions)
+static bool make_room(struct hello_exchange *hello_exchange)
 {
-        if (introductions->member_count < SERVER_KNOWN_MAX)
+        if (hello_exchange->member_count < SERVER_KNOWN_MAX)
                 return true;
-        for (size_t i = 1; i < introductions->member_count; i++) {
-                if (introductions->members[i].life != SERVER_ALIVE) {
-                        remove_member(introductions, i);
+        for (size_t i = 1; i < hello_exchange->member_count; i++) {
+                if (hello_exchange->members[i].life != SERVER_ALIVE) {
+                        remove_member(hello_exchange, i);
                         return true;
                 }
         }
@@ -106,14 +106,14 @@ static bool make_room(struct introductions *introductions)
 
 // A new server replaces a dead one of the same name. That one stays in the list until there is no
 // room for it, as the leader removes servers that left from the Raft configuration.
-static void retire_name(struct introductions *introductions, const struct server_info *info)
+static void retire_name(struct hello_exchange *hello_exchange, const struct server_info *info)
 {
-        for (size_t i = 1; i < introductions->member_count; i++) {
-                const struct server_info *known = &introductions->members[i].info;
+        for (size_t i = 1; i < hello_exchange->member_count; i++) {
+                const struct server_info *known = &hello_exchange->members[i].info;
 
                 if (strcmp(known->name, info->name) == 0 &&
                     strcmp(known->node_id, info->node_id) != 0)
-                        set_life(introductions, i, SERVER_LEFT);
+                        set_life(hello_exchange, i, SERVER_LEFT);
         }
 }
 
@@ -127,30 +127,30 @@ static bool same_info(const struct server_info *a, const struct server_info *b)
                a->candidates == b->candidates;
 }
 
-static void update_member(struct introductions *introductions, const struct introduction *said)
+static void update_member(struct hello_exchange *hello_exchange, const struct hello *said)
 {
-        size_t i = find_member(introductions, said->own.node_id);
-        struct server_member *member = &introductions->members[i];
+        size_t i = find_member(hello_exchange, said->own.node_id);
+        struct server_member *member = &hello_exchange->members[i];
         bool changed;
 
-        if (i == introductions->member_count) {
-                introductions->member_count++;
+        if (i == hello_exchange->member_count) {
+                hello_exchange->member_count++;
                 // set_life below reports that it joined.
                 *member = (struct server_member){.life = SERVER_FAILED};
         }
         changed = !same_info(&member->info, &said->own);
         member->info = said->own;
         if (member->life != SERVER_ALIVE)
-                set_life(introductions, i, SERVER_ALIVE);
+                set_life(hello_exchange, i, SERVER_ALIVE);
         else if (changed)
-                tell(introductions, i);
+                tell(hello_exchange, i);
 }
 
 // Gossip decides who is alive: a server unknown to it, or known with another address, has to wait.
-static bool is_seen(const struct introductions *introductions, const struct server_info *info)
+static bool is_seen(const struct hello_exchange *hello_exchange, const struct server_info *info)
 {
-        for (size_t i = 0; i < introductions->sighting_count; i++) {
-                const struct server_sighting *sighting = &introductions->sightings[i];
+        for (size_t i = 0; i < hello_exchange->sighting_count; i++) {
+                const struct server_sighting *sighting = &hello_exchange->sightings[i];
 
                 if (sighting->life == SERVER_ALIVE &&
                     strcmp(sighting->node_id, info->node_id) == 0 &&
@@ -160,62 +160,62 @@ static bool is_seen(const struct introductions *introductions, const struct serv
         return false;
 }
 
-bool introductions_learn(struct introductions *introductions, const struct introduction *said,
-                         char *reason, size_t reason_size)
+bool hello_exchange_learn(struct hello_exchange *hello_exchange, const struct hello *said,
+                          char *reason, size_t reason_size)
 {
-        const struct server_info *own = &introductions->members[0].info;
+        const struct server_info *own = &hello_exchange->members[0].info;
 
         if (strcmp(said->own.node_id, own->node_id) == 0 &&
             strcmp(said->own.address, own->address) == 0)
                 return true;
-        if (!server_is_acceptable(introductions->members, introductions->member_count, &said->own,
+        if (!server_is_acceptable(hello_exchange->members, hello_exchange->member_count, &said->own,
                                   reason, reason_size)) {
-                introductions_complain(introductions, reason);
+                hello_exchange_complain(hello_exchange, reason);
                 return false;
         }
         if (said->founder_count > 0)
-                introductions->options.offered(introductions->options.arg, said->founders,
-                                               said->founder_count);
-        if (!is_seen(introductions, &said->own))
+                hello_exchange->options.offered(hello_exchange->options.arg, said->founders,
+                                                said->founder_count);
+        if (!is_seen(hello_exchange, &said->own))
                 return true;
-        retire_name(introductions, &said->own);
-        if (find_member(introductions, said->own.node_id) == introductions->member_count &&
-            !make_room(introductions)) {
+        retire_name(hello_exchange, &said->own);
+        if (find_member(hello_exchange, said->own.node_id) == hello_exchange->member_count &&
+            !make_room(hello_exchange)) {
                 snprintf(reason, reason_size, "too many servers are known: %s is not joined",
                          said->own.address);
-                introductions_complain(introductions, reason);
+                hello_exchange_complain(hello_exchange, reason);
                 return false;
         }
-        update_member(introductions, said);
+        update_member(hello_exchange, said);
         return true;
 }
 
 // Add a server that was dead already when this one started.
-static void add_gone(struct introductions *introductions, const struct server_sighting *sighting)
+static void add_gone(struct hello_exchange *hello_exchange, const struct server_sighting *sighting)
 {
-        struct server_member *member = &introductions->members[introductions->member_count];
+        struct server_member *member = &hello_exchange->members[hello_exchange->member_count];
 
-        if (introductions->member_count == SERVER_KNOWN_MAX)
+        if (hello_exchange->member_count == SERVER_KNOWN_MAX)
                 return;
         *member = (struct server_member){.life = sighting->life,
-                                         .since_ms = uv_now(introductions->options.loop)};
+                                         .since_ms = uv_now(hello_exchange->options.loop)};
         memcpy(member->info.name, sighting->name, sizeof(sighting->name));
         memcpy(member->info.node_id, sighting->node_id, sizeof(sighting->node_id));
         memcpy(member->info.address, sighting->address, sizeof(sighting->address));
-        memcpy(member->info.datacenter, introductions->members[0].info.datacenter,
+        memcpy(member->info.datacenter, hello_exchange->members[0].info.datacenter,
                sizeof(member->info.datacenter));
-        introductions->member_count++;
-        tell(introductions, introductions->member_count - 1);
+        hello_exchange->member_count++;
+        tell(hello_exchange, hello_exchange->member_count - 1);
 }
 
 // Of several members with one ID, which a renamed server leaves behind, the living one counts.
-static const struct server_sighting *find_sighting(const struct introductions *introductions,
+static const struct server_sighting *find_sighting(const struct hello_exchange *hello_exchange,
                                                    const char *node_id)
 {
         const struct server_sighting *found = NULL;
 
-        for (size_t i = 0; i < introductions->sighting_count; i++) {
-                const struct server_sighting *sighting = &introductions->sightings[i];
+        for (size_t i = 0; i < hello_exchange->sighting_count; i++) {
+                const struct server_sighting *sighting = &hello_exchange->sightings[i];
 
                 if (strcmp(sighting->node_id, node_id) == 0 &&
                     (found == NULL || sighting->life == SERVER_ALIVE))
@@ -224,50 +224,50 @@ static const struct server_sighting *find_sighting(const struct introductions *i
         return found;
 }
 
-void introductions_sight(struct introductions *introductions,
-                         const struct server_sighting sightings[], size_t count)
+void hello_exchange_sight(struct hello_exchange *hello_exchange,
+                          const struct server_sighting sightings[], size_t count)
 {
-        const char *own_id = introductions->members[0].info.node_id;
+        const char *own_id = hello_exchange->members[0].info.node_id;
         const struct server_sighting *sighting;
 
-        introductions->sighting_count = count < SERVER_KNOWN_MAX ? count : SERVER_KNOWN_MAX;
-        memcpy(introductions->sightings, sightings,
-               introductions->sighting_count * sizeof(sightings[0]));
-        for (size_t i = introductions->member_count - 1; i > 0; i--) {
-                const struct server_info *info = &introductions->members[i].info;
+        hello_exchange->sighting_count = count < SERVER_KNOWN_MAX ? count : SERVER_KNOWN_MAX;
+        memcpy(hello_exchange->sightings, sightings,
+               hello_exchange->sighting_count * sizeof(sightings[0]));
+        for (size_t i = hello_exchange->member_count - 1; i > 0; i--) {
+                const struct server_info *info = &hello_exchange->members[i].info;
 
-                sighting = find_sighting(introductions, info->node_id);
+                sighting = find_sighting(hello_exchange, info->node_id);
                 if (sighting == NULL) {
-                        set_life(introductions, i, SERVER_LEFT);
+                        set_life(hello_exchange, i, SERVER_LEFT);
                 } else if (sighting->life != SERVER_ALIVE ||
                            strcmp(sighting->address, info->address) == 0) {
-                        set_life(introductions, i, sighting->life);
+                        set_life(hello_exchange, i, sighting->life);
                 }
         }
-        for (size_t i = 0; i < introductions->sighting_count; i++) {
-                sighting = &introductions->sightings[i];
+        for (size_t i = 0; i < hello_exchange->sighting_count; i++) {
+                sighting = &hello_exchange->sightings[i];
                 if (sighting->life != SERVER_ALIVE &&
-                    sighting == find_sighting(introductions, sighting->node_id) &&
+                    sighting == find_sighting(hello_exchange, sighting->node_id) &&
                     strcmp(sighting->node_id, own_id) != 0 &&
-                    find_member(introductions, sighting->node_id) == introductions->member_count)
-                        add_gone(introductions, sighting);
+                    find_member(hello_exchange, sighting->node_id) == hello_exchange->member_count)
+                        add_gone(hello_exchange, sighting);
         }
-        introductions_set_targets(introductions);
+        hello_exchange_set_targets(hello_exchange);
 }
 
-void introductions_receive(struct introductions *introductions,
-                           struct forward_incoming *take_incoming, const uint8_t *payload,
-                           size_t len)
+void hello_exchange_receive(struct hello_exchange *hello_exchange,
+                            struct forward_incoming *take_incoming, const uint8_t *payload,
+                            size_t len)
 {
-        struct introduction *said = malloc(sizeof(*said));
+        struct hello *said = malloc(sizeof(*said));
         struct byte_buffer answer = BYTE_BUFFER_INIT;
         char reason[512] = "the introduction cannot be read";
 
-        if (said == NULL || introduction_decode(payload, len, said) < 0 ||
-            !introductions_learn(introductions, said, reason, sizeof(reason))) {
+        if (said == NULL || hello_decode(payload, len, said) < 0 ||
+            !hello_exchange_learn(hello_exchange, said, reason, sizeof(reason))) {
                 forward_answer_text(take_incoming, FORWARD_REFUSED, reason);
         } else {
-                introductions_encode(introductions, &answer);
+                hello_exchange_encode(hello_exchange, &answer);
                 forward_answer(take_incoming, FORWARD_OK, answer.bytes, answer.len);
                 byte_buffer_fini(&answer);
         }
@@ -276,12 +276,12 @@ void introductions_receive(struct introductions *introductions,
 
 static void on_tick(uv_timer_t *timer)
 {
-        introductions_ask_targets(timer->data);
+        hello_exchange_ask_targets(timer->data);
 }
 
-static struct introductions *of(struct discovery *self)
+static struct hello_exchange *of(struct discovery *self)
 {
-        return (struct introductions *)((char *)self - offsetof(struct introductions, discovery));
+        return (struct hello_exchange *)((char *)self - offsetof(struct hello_exchange, discovery));
 }
 
 static const struct server_member *members(struct discovery *self, size_t *count)
@@ -292,13 +292,13 @@ static const struct server_member *members(struct discovery *self, size_t *count
 
 static void announce(struct discovery *self, const struct server_info *own)
 {
-        struct introductions *introductions = of(self);
+        struct hello_exchange *hello_exchange = of(self);
 
-        if (same_info(&introductions->members[0].info, own))
+        if (same_info(&hello_exchange->members[0].info, own))
                 return;
-        introductions->members[0].info = *own;
-        for (size_t i = 0; i < introductions->target_count; i++)
-                introductions->targets[i].next_ms = 0;
+        hello_exchange->members[0].info = *own;
+        for (size_t i = 0; i < hello_exchange->target_count; i++)
+                hello_exchange->targets[i].next_ms = 0;
 }
 
 static void leave(struct discovery *self, void (*done)(void *arg), void *arg)
@@ -308,41 +308,41 @@ static void leave(struct discovery *self, void (*done)(void *arg), void *arg)
 
 static void forget(struct discovery *self, const char *node_id)
 {
-        struct introductions *introductions = of(self);
-        size_t i = find_member(introductions, node_id);
+        struct hello_exchange *hello_exchange = of(self);
+        size_t i = find_member(hello_exchange, node_id);
 
-        if (i == 0 || i == introductions->member_count ||
-            introductions->members[i].life == SERVER_ALIVE)
+        if (i == 0 || i == hello_exchange->member_count ||
+            hello_exchange->members[i].life == SERVER_ALIVE)
                 return;
-        introductions->options.forget(introductions->options.arg,
-                                      introductions->members[i].info.name);
-        set_life(introductions, i, SERVER_LEFT);
+        hello_exchange->options.forget(hello_exchange->options.arg,
+                                       hello_exchange->members[i].info.name);
+        set_life(hello_exchange, i, SERVER_LEFT);
 }
 
 static void on_timer_closed(uv_handle_t *handle)
 {
-        introductions_release(handle->data);
+        hello_exchange_release(handle->data);
 }
 
-struct introductions *introductions_create(const struct introductions_options *options)
+struct hello_exchange *hello_exchange_create(const struct hello_exchange_options *options)
 {
-        struct introductions *introductions = calloc(1, sizeof(*introductions));
+        struct hello_exchange *hello_exchange = calloc(1, sizeof(*hello_exchange));
 
-        if (introductions == NULL)
+        if (hello_exchange == NULL)
                 return NULL;
-        introductions->discovery = (struct discovery){members, announce, leave, forget};
-        introductions->options = *options;
-        introductions->members[0] = (struct server_member){
+        hello_exchange->discovery = (struct discovery){members, announce, leave, forget};
+        hello_exchange->options = *options;
+        hello_exchange->members[0] = (struct server_member){
             .info = options->own, .life = SERVER_ALIVE, .since_ms = uv_now(options->loop)};
-        introductions->member_count = 1;
-        introductions->reference_count = 1;
-        uv_timer_init(options->loop, &introductions->timer);
-        introductions->timer.data = introductions;
-        uv_timer_start(&introductions->timer, on_tick, 0, TICK_MS);
-        return introductions;
+        hello_exchange->member_count = 1;
+        hello_exchange->reference_count = 1;
+        uv_timer_init(options->loop, &hello_exchange->timer);
+        hello_exchange->timer.data = hello_exchange;
+        uv_timer_start(&hello_exchange->timer, on_tick, 0, TICK_MS);
+        return hello_exchange;
 }
 
-void introductions_close(struct introductions *take, void (*closed)(void *arg), void *arg)
+void hello_exchange_close(struct hello_exchange *take, void (*closed)(void *arg), void *arg)
 {
         take->closing = true;
         take->closed = closed;
@@ -350,14 +350,14 @@ void introductions_close(struct introductions *take, void (*closed)(void *arg), 
         uv_close((uv_handle_t *)&take->timer, on_timer_closed);
 }
 
-const struct server_sighting *introductions_sightings(const struct introductions *introductions,
-                                                      size_t *count)
+const struct server_sighting *hello_exchange_sightings(const struct hello_exchange *hello_exchange,
+                                                       size_t *count)
 {
-        *count = introductions->sighting_count;
-        return introductions->sightings;
+        *count = hello_exchange->sighting_count;
+        return hello_exchange->sightings;
 }
 
-struct discovery *introductions_discovery(struct introductions *introductions)
+struct discovery *hello_exchange_discovery(struct hello_exchange *hello_exchange)
 {
-        return &introductions->discovery;
+        return &hello_exchange->discovery;
 }

@@ -12,9 +12,9 @@
 #include "control/cluster/server/bootstrap/hello_codec.h"
 #include "control/cluster/server/forward/forward.h"
 
-struct introductions;
+struct hello_exchange;
 
-struct introductions_options {
+struct hello_exchange_options {
         uv_loop_t *loop; /* borrowed for the whole life, as all pointers below */
         const struct log *log;
         struct forward *forward;
@@ -33,10 +33,10 @@ struct introductions_options {
 };
 
 /** returns  NULL without memory. Nothing is sent before the loop runs. */
-struct introductions *introductions_create(const struct introductions_options *options);
+struct hello_exchange *hello_exchange_create(const struct hello_exchange_options *options);
 
 /** Stop. Answers to requests under way are ignored: close the forward afterwards. */
-void introductions_close(struct introductions *take, void (*closed)(void *arg), void *arg);
+void hello_exchange_close(struct hello_exchange *take, void (*closed)(void *arg), void *arg);
 
 /* A server as gossip sees it. */
 struct server_sighting {
@@ -48,19 +48,19 @@ struct server_sighting {
 };
 
 /** Take over gossip's list of the datacenter's other servers. A server that is missing has left. */
-void introductions_sight(struct introductions *introductions,
-                         const struct server_sighting sightings[], size_t count);
+void hello_exchange_sight(struct hello_exchange *hello_exchange,
+                          const struct server_sighting sightings[], size_t count);
 
 /** The latest of these lists; borrowed until the next. */
-const struct server_sighting *introductions_sightings(const struct introductions *introductions,
-                                                      size_t *count);
+const struct server_sighting *hello_exchange_sightings(const struct hello_exchange *hello_exchange,
+                                                       size_t *count);
 
 /** The servers found, as others use them; borrowed. */
-struct discovery *introductions_discovery(struct introductions *introductions);
+struct discovery *hello_exchange_discovery(struct hello_exchange *hello_exchange);
 
 /** Answer another server's introduction. */
-void introductions_receive(struct introductions *introductions,
-                           struct forward_incoming *take_incoming, const uint8_t *payload,
-                           size_t len);
+void hello_exchange_receive(struct hello_exchange *hello_exchange,
+                            struct forward_incoming *take_incoming, const uint8_t *payload,
+                            size_t len);
 
 #endif

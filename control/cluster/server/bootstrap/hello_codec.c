@@ -8,7 +8,7 @@
 
 #define FIELD_COUNT 13u
 
-static void put_founders(const struct introduction *in, struct byte_buffer *out)
+static void put_founders(const struct hello *in, struct byte_buffer *out)
 {
         msgpack_put_array(out, 2 * in->founder_count);
         for (unsigned i = 0; i < in->founder_count; i++) {
@@ -17,7 +17,7 @@ static void put_founders(const struct introduction *in, struct byte_buffer *out)
         }
 }
 
-void introduction_encode(const struct introduction *in, struct byte_buffer *out)
+void hello_encode(const struct hello *in, struct byte_buffer *out)
 {
         const struct server_info *own = &in->own;
 
@@ -95,7 +95,7 @@ static int get_own(struct msgpack_reader *r, struct server_info *own)
         return 0;
 }
 
-static int get_founders(struct msgpack_reader *r, struct introduction *out)
+static int get_founders(struct msgpack_reader *r, struct hello *out)
 {
         uint32_t count;
 
@@ -110,15 +110,14 @@ static int get_founders(struct msgpack_reader *r, struct introduction *out)
         return 0;
 }
 
-int introduction_decode(const uint8_t *bytes, size_t len, struct introduction *out)
+int hello_decode(const uint8_t *bytes, size_t len, struct hello *out)
 {
         struct msgpack_reader r = {bytes, bytes + len};
         uint32_t fields;
 
         memset(out, 0, sizeof(*out));
-        if (len > INTRODUCTION_BYTES_MAX || msgpack_get_array(&r, &fields) < 0 ||
-            fields != FIELD_COUNT || get_own(&r, &out->own) < 0 || get_founders(&r, out) < 0 ||
-            !msgpack_at_end(&r))
+        if (len > HELLO_BYTES_MAX || msgpack_get_array(&r, &fields) < 0 || fields != FIELD_COUNT ||
+            get_own(&r, &out->own) < 0 || get_founders(&r, out) < 0 || !msgpack_at_end(&r))
                 return -EBADMSG;
         return 0;
 }

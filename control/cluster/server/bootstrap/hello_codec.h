@@ -8,8 +8,8 @@
 #include "control/base/msgpack/msgpack.h"
 #include "control/cluster/server/discovery.h"
 
-#define INTRODUCTION_BYTES_MAX 65536u
-#define FOUNDER_MAX            16u
+#define HELLO_BYTES_MAX 65536u
+#define FOUNDER_MAX     16u
 
 /* A server of the cluster's first configuration. */
 struct founder {
@@ -17,7 +17,7 @@ struct founder {
         char address[SERVER_ADDRESS_MAX];
 };
 
-struct introduction {
+struct hello {
         struct server_info own;
         /* The first configuration, while the log holds nothing else. */
         struct founder founders[FOUNDER_MAX];
@@ -25,9 +25,9 @@ struct introduction {
 };
 
 /** Append an encoding. */
-void introduction_encode(const struct introduction *in, struct byte_buffer *out);
+void hello_encode(const struct hello *in, struct byte_buffer *out);
 
 /** Read one and check its addresses and IDs. returns  0 or -EBADMSG. */
-int introduction_decode(const uint8_t *bytes, size_t len, struct introduction *out);
+int hello_decode(const uint8_t *bytes, size_t len, struct hello *out);
 
 #endif

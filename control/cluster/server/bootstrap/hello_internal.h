@@ -20,9 +20,9 @@ struct refusal {
         uint64_t until_ms;
 };
 
-struct introductions {
+struct hello_exchange {
         struct discovery discovery;
-        struct introductions_options options;
+        struct hello_exchange_options options;
         struct server_member members[SERVER_KNOWN_MAX]; /* this server first */
         size_t member_count;
         struct server_sighting sightings[SERVER_KNOWN_MAX];
@@ -37,24 +37,24 @@ struct introductions {
         void *closed_arg;
 };
 
-void introductions_release(struct introductions *introductions);
+void hello_exchange_release(struct hello_exchange *hello_exchange);
 
 /** Append this server's introduction. */
-void introductions_encode(struct introductions *introductions, struct byte_buffer *out);
+void hello_exchange_encode(struct hello_exchange *hello_exchange, struct byte_buffer *out);
 
 /**
  * Take another server's introduction. @reason  why it is refused. returns  whether it is accepted.
  */
-bool introductions_learn(struct introductions *introductions, const struct introduction *said,
-                         char *reason, size_t reason_size);
+bool hello_exchange_learn(struct hello_exchange *hello_exchange, const struct hello *said,
+                          char *reason, size_t reason_size);
 
 /** Log an error, the same one at most once a minute. */
-void introductions_complain(struct introductions *introductions, const char *text);
+void hello_exchange_complain(struct hello_exchange *hello_exchange, const char *text);
 
 /** Introduce this server to the targets that are due. */
-void introductions_ask_targets(struct introductions *introductions);
+void hello_exchange_ask_targets(struct hello_exchange *hello_exchange);
 
 /** Update the list of targets, after sightings changed. */
-void introductions_set_targets(struct introductions *introductions);
+void hello_exchange_set_targets(struct hello_exchange *hello_exchange);
 
 #endif

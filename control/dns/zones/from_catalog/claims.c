@@ -20,16 +20,15 @@ struct claimed_name {
 
 void claims_init(struct claims *claims, struct zone_set *set)
 {
-        *claims = (struct claims){
-            .set = set, .records = ordered_index_create(), .names = ordered_index_create()};
+        *claims = (struct claims){.set = set, .records = btree_create(), .names = btree_create()};
 }
 
 void claims_fini(struct claims *claims)
 {
-        ordered_index_strip(claims->records, free, SIZE_MAX);
-        ordered_index_destroy(claims->records);
-        ordered_index_strip(claims->names, free, SIZE_MAX);
-        ordered_index_destroy(claims->names);
+        btree_strip(claims->records, free, SIZE_MAX);
+        btree_destroy(claims->records);
+        btree_strip(claims->names, free, SIZE_MAX);
+        btree_destroy(claims->names);
         free(claims->changed);
         free(claims->gathered);
 }
@@ -51,13 +50,13 @@ static void count_record(struct claims *claims, const struct claim *claim, int c
 
         memcpy(key, claim->bytes, owner_length);
         for (uint16_t length = owner_length; length > 0; length = auth_key_parent(key, length)) {
-                struct claimed_name *name = ordered_index_get(claims->names, key, length);
+                struct claimed_name *name = btree_get(claims->names, key, length);
 
                 if (name == NULL) {
                         name = memory_get_zeroed(1, sizeof(*name) + length);
                         name->length = length;
                         memcpy(name->key, key, length);
-                        ordered_index_set(claims->names, name->key, length, name);
+                        btree_set(claims->names, name->key, length, name);
                         note_change(claims, name);
                 }
                 name->record_count += change;
@@ -66,15 +65,15 @@ static void count_record(struct claims *claims, const struct claim *claim, int c
         }
 }
 
-struct claim *claims_take(struct claims *claims, const struct ordered_entry *record)
+struct claim *claims_take(struct claims *claims, const struct btree_entry *record)
 {
-        struct claim *claim = ordered_index_get(claims->records, record->key, record->key_len);
+        struct claim *claim = btree_get(claims->records, record->key, record->key_len);
 
         if (claim == NULL) {
                 claim = memory_get_zeroed(1, sizeof(*claim) + record->key_len);
                 claim->length = record->key_len;
                 memcpy(claim->bytes, record->key, claim->length);
-                ordered_index_set(claims->records, claim->bytes, claim->length, claim);
+                btree_set(claims->records, claim->bytes, claim->length, claim);
                 count_record(claims, claim, 1);
         }
         claim->holders++;
@@ -86,22 +85,22 @@ void claims_release(struct claims *claims, struct claim *take_claim)
         if (--take_claim->holders > 0)
                 return;
         count_record(claims, take_claim, -1);
-        free(ordered_index_remove(claims->records, take_claim->bytes, take_claim->length));
+        free(btree_remove(claims->records, take_claim->bytes, take_claim->length));
 }
 
 // Gather a name's records; of too many of a type, the best-ranked. returns  whether that is all.
 static bool gather(struct claims *claims, const struct claimed_name *name)
 {
         const uint32_t ttl_s = claims->set->zones[load_be16(name->key)].ttl_s;
-        struct ordered_cursor cursor;
+        struct btree_cursor cursor;
         const struct claim *claim;
         bool is_all = true;
         uint16_t type = 0;
         size_t bytes = 0;
 
         claims->gathered_count = 0;
-        ordered_index_seek_prefix(claims->records, name->key, name->length, &cursor);
-        while ((claim = ordered_cursor_next(&cursor, NULL, NULL)) != NULL) {
+        btree_seek_prefix(claims->records, name->key, name->length, &cursor);
+        while ((claim = btree_cursor_next(&cursor, NULL, NULL)) != NULL) {
                 const struct auth_record record = record_unpack(claim->bytes, claim->length, ttl_s);
 
                 bytes = (record.type == type ? bytes : 0) + DNS_RECORD_DATA + record.length;
@@ -126,7 +125,7 @@ void claims_publish(struct claims *claims)
                 claims->incomplete_count -= name->is_incomplete;
                 if (name->record_count == 0) {
                         auth_remove(auth, name->key, name->length);
-                        free(ordered_index_remove(claims->names, name->key, name->length));
+                        free(btree_remove(claims->names, name->key, name->length));
                         continue;
                 }
                 name->is_changed = false;

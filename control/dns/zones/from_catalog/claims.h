@@ -9,8 +9,8 @@ struct claim;
 
 struct claims {
         struct zone_set *set;
-        struct ordered_index *records; /* struct claim, by its string of a record_list */
-        struct ordered_index *names;   /* struct claimed_name, by auth_key() */
+        struct btree *records; /* struct claim, by its string of a record_list */
+        struct btree *names;   /* struct claimed_name, by auth_key() */
         struct claimed_name **changed;
         size_t changed_count, changed_capacity;
         struct auth_record *gathered; /* scratch */
@@ -24,7 +24,7 @@ void claims_init(struct claims *claims, struct zone_set *set);
 void claims_fini(struct claims *claims);
 
 /** @record  an item of a record_list, whose layer is its zone's position; copied. */
-struct claim *claims_take(struct claims *claims, const struct ordered_entry *record);
+struct claim *claims_take(struct claims *claims, const struct btree_entry *record);
 void claims_release(struct claims *claims, struct claim *take_claim);
 
 /** Write the names that have changed to the table, in the order of their changes. */

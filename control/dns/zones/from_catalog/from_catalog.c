@@ -27,9 +27,9 @@ struct claimant {
         struct claim *claims[];
 };
 
-struct registered {
+struct catalog_zones {
         const struct zones_options *options;
-        struct ordered_index *claimants; // by instance key
+        struct btree *claimants; // by instance key
         struct claims claims;
         size_t refused_count;
 };
@@ -71,8 +71,8 @@ static int shown_length(const char *text)
 }
 
 // The rules of unhealthy instances are read too, so that mistakes show at registration.
-static struct claimant *claimant_create(struct registered *r, const struct service_record *record,
-                                        bool logs)
+static struct claimant *claimant_create(struct catalog_zones *r,
+                                        const struct service_record *record, bool logs)
 {
         struct rule_job job = {.set = r->claims.set, .service = &record->service};
         const bool is_healthy = publisher_describe(r->options->publisher, record, &job.instance);
@@ -114,7 +114,7 @@ static void claimant_free(void *take_claimant)
 }
 
 // A batch may name an instance several times, and a reload names them all.
-static bool is_current(const struct registered *r, const struct claimant *claimant)
+static bool is_current(const struct catalog_zones *r, const struct claimant *claimant)
 {
         struct lictor_instance instance;
 
@@ -127,23 +127,23 @@ static bool is_current(const struct registered *r, const struct claimant *claima
 // New claims are taken before the old are released, so that unchanged names are not written.
 static void on_instance(void *arg, const struct service_record *noted)
 {
-        struct registered *r = arg;
+        struct catalog_zones *r = arg;
         const struct service_record *now;
         struct claimant *old;
 
         if (!has_rules(noted))
                 return;
-        old = ordered_index_get(r->claimants, noted->instance_key, noted->instance_key_len);
+        old = btree_get(r->claimants, noted->instance_key, noted->instance_key_len);
         now = store_service_get(r->options->store, noted->service.node, noted->service.id);
         if (has_rules(now) && acl_sees(publisher_identity(r->options->publisher), &now->head)) {
                 const bool is_known = old != NULL && old->record == now;
 
                 if (is_known && is_current(r, old))
                         return;
-                ordered_index_set(r->claimants, now->instance_key, now->instance_key_len,
-                                  claimant_create(r, now, !is_known || old->refused_count == 0));
+                btree_set(r->claimants, now->instance_key, now->instance_key_len,
+                          claimant_create(r, now, !is_known || old->refused_count == 0));
         } else {
-                ordered_index_remove(r->claimants, noted->instance_key, noted->instance_key_len);
+                btree_remove(r->claimants, noted->instance_key, noted->instance_key_len);
         }
         if (old == NULL)
                 return;
@@ -155,7 +155,7 @@ static void on_instance(void *arg, const struct service_record *noted)
 
 static void on_commit(void *arg)
 {
-        struct registered *r = arg;
+        struct catalog_zones *r = arg;
         const size_t before = r->claims.incomplete_count;
 
         claims_publish(&r->claims);
@@ -165,34 +165,35 @@ static void on_commit(void *arg)
                          r->claims.incomplete_count);
 }
 
-struct registered *registered_create(const struct zones_options *options, struct zone_set *set)
+struct catalog_zones *catalog_zones_create(const struct zones_options *options,
+                                           struct zone_set *set)
 {
-        struct registered *r = memory_get_zeroed(1, sizeof(*r));
+        struct catalog_zones *r = memory_get_zeroed(1, sizeof(*r));
 
         r->options = options;
-        r->claimants = ordered_index_create();
+        r->claimants = btree_create();
         claims_init(&r->claims, set);
         publisher_observe(options->publisher,
                           (struct publisher_observer){on_instance, on_commit, r});
         return r;
 }
 
-void registered_destroy(struct registered *registered)
+void catalog_zones_destroy(struct catalog_zones *catalog_zones)
 {
-        if (registered == NULL)
+        if (catalog_zones == NULL)
                 return;
-        publisher_observe(registered->options->publisher, (struct publisher_observer){0});
-        ordered_index_strip(registered->claimants, claimant_free, SIZE_MAX);
-        ordered_index_destroy(registered->claimants);
-        claims_fini(&registered->claims);
-        free(registered);
+        publisher_observe(catalog_zones->options->publisher, (struct publisher_observer){0});
+        btree_strip(catalog_zones->claimants, claimant_free, SIZE_MAX);
+        btree_destroy(catalog_zones->claimants);
+        claims_fini(&catalog_zones->claims);
+        free(catalog_zones);
 }
 
-void registered_count(const struct registered *registered, struct zones_stats *stats)
+void catalog_zones_count(const struct catalog_zones *catalog_zones, struct zones_stats *stats)
 {
-        stats->registered_records = ordered_index_count(registered->claims.records);
-        stats->refused_rules = registered->refused_count;
-        stats->incomplete_names = registered->claims.incomplete_count;
+        stats->registered_records = btree_count(catalog_zones->claims.records);
+        stats->refused_rules = catalog_zones->refused_count;
+        stats->incomplete_names = catalog_zones->claims.incomplete_count;
 }
 
 // @owner  an auth_key().
@@ -215,7 +216,7 @@ static bool covers(const struct zones_search *search, const uint8_t *owner)
 }
 
 // returns  the rules and records that it took.
-static size_t search_instance(const struct registered *r, const struct service_record *instance,
+static size_t search_instance(const struct catalog_zones *r, const struct service_record *instance,
                               const struct zones_search *search)
 {
         struct rule_job job = {.set = r->claims.set, .service = &instance->service};
@@ -227,7 +228,7 @@ static size_t search_instance(const struct registered *r, const struct service_r
                 if (rule_apply(&job, text) < 0)
                         search->refused(search->arg, instance, job.error);
         for (size_t i = 0; i < job.records.count; i++) {
-                const struct ordered_entry *item = &job.records.items[i];
+                const struct btree_entry *item = &job.records.items[i];
                 const struct auth_record record = record_unpack(item->key, item->key_len, 0);
 
                 if ((record.type == search->type || search->type == DNS_TYPE_ANY) &&
@@ -238,21 +239,22 @@ static size_t search_instance(const struct registered *r, const struct service_r
         return rule_count + job.attempts;
 }
 
-bool registered_search(const struct registered *registered, const struct zones_search *search)
+bool catalog_zones_search(const struct catalog_zones *catalog_zones,
+                          const struct zones_search *search)
 {
         const struct claimant *claimant;
-        struct ordered_cursor cursor;
+        struct btree_cursor cursor;
         size_t work = 0;
 
-        ordered_index_seek(registered->claimants, NULL, 0, &cursor);
-        while ((claimant = ordered_cursor_next(&cursor, NULL, NULL)) != NULL && work < SEARCH_MAX) {
+        btree_seek(catalog_zones->claimants, NULL, 0, &cursor);
+        while ((claimant = btree_cursor_next(&cursor, NULL, NULL)) != NULL && work < SEARCH_MAX) {
                 // Claimants lag behind the store while the publisher puts changes off.
                 const struct service_record *now =
-                    store_service_get(registered->options->store, claimant->record->service.node,
+                    store_service_get(catalog_zones->options->store, claimant->record->service.node,
                                       claimant->record->service.id);
 
                 if (now != NULL)
-                        work += search_instance(registered, now, search);
+                        work += search_instance(catalog_zones, now, search);
         }
         return claimant == NULL;
 }

@@ -8,15 +8,17 @@
 
 #include "control/dns/zones/zone_set.h"
 
-struct registered;
+struct catalog_zones;
 
 /** Add the records of the present instances, and follow the publisher. Both are borrowed. */
-struct registered *registered_create(const struct zones_options *options, struct zone_set *set);
+struct catalog_zones *catalog_zones_create(const struct zones_options *options,
+                                           struct zone_set *set);
 /** The set keeps its entries, for those who still read it. NULL is allowed. */
-void registered_destroy(struct registered *registered);
+void catalog_zones_destroy(struct catalog_zones *catalog_zones);
 
 /** Fill in the figures that concern registrations. */
-void registered_count(const struct registered *registered, struct zones_stats *stats);
-bool registered_search(const struct registered *registered, const struct zones_search *search);
+void catalog_zones_count(const struct catalog_zones *catalog_zones, struct zones_stats *stats);
+bool catalog_zones_search(const struct catalog_zones *catalog_zones,
+                          const struct zones_search *search);
 
 #endif

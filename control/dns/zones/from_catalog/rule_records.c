@@ -159,7 +159,7 @@ static int add_naptr(struct rule *rule, const char *owner)
                 at += 1 + length;
         }
         memcpy(data + at, replacement.wire, replacement.length);
-        fault = master_naptr_fault(data);
+        fault = zonefile_naptr_fault(data);
         if (fault != NULL)
                 return rule_fail(rule, "%s", fault);
         return add_record(rule, owner, &name, DNS_TYPE_NAPTR, data, at + replacement.length);

@@ -5,8 +5,8 @@
 #define BYTE_ORDER_MARK "\xEF\xBB\xBF"
 #define DOS_END_OF_FILE '\x1A'
 
-void master_open(struct master *m, const char *text, size_t length, const struct dns_name *origin,
-                 uint32_t ttl_s)
+void zonefile_open(struct zonefile *m, const char *text, size_t length,
+                   const struct dns_name *origin, uint32_t ttl_s)
 {
         m->at = text;
         m->end = text + length - (length > 0 && text[length - 1] == DOS_END_OF_FILE);
@@ -21,80 +21,82 @@ void master_open(struct master *m, const char *text, size_t length, const struct
         m->error[0] = '\0';
 }
 
-// returns  MASTER_END for a directive that needs nothing from the caller.
-static enum master_entry read_directive(struct master *m, struct master_token name)
+// returns  ZONEFILE_END for a directive that needs nothing from the caller.
+static enum zonefile_entry read_directive(struct zonefile *m, struct zonefile_token name)
 {
-        struct master_token token;
+        struct zonefile_token token;
         struct dns_name origin;
 
-        if (master_token_is(name, "$INCLUDE")) {
+        if (zonefile_token_is(name, "$INCLUDE")) {
                 m->include_origin = m->origin;
-                if (master_expect(m, &m->include) && master_token(m, &token))
-                        master_read_name(m, token, &m->include_origin);
-                return MASTER_INCLUDE;
+                if (zonefile_expect(m, &m->include) && zonefile_token(m, &token))
+                        zonefile_read_name(m, token, &m->include_origin);
+                return ZONEFILE_INCLUDE;
         }
-        if (master_token_is(name, "$ORIGIN")) {
-                if (master_expect(m, &token) && master_read_name(m, token, &origin))
+        if (zonefile_token_is(name, "$ORIGIN")) {
+                if (zonefile_expect(m, &token) && zonefile_read_name(m, token, &origin))
                         m->origin = origin;
-        } else if (master_token_is(name, "$TTL")) {
-                m->has_default_ttl = master_expect(m, &token) && master_period(m, token, &m->ttl_s);
-        } else if (master_token_is(name, "$GENERATE")) {
-                master_read_generate(m);
+        } else if (zonefile_token_is(name, "$TTL")) {
+                m->has_default_ttl =
+                    zonefile_expect(m, &token) && zonefile_period(m, token, &m->ttl_s);
+        } else if (zonefile_token_is(name, "$GENERATE")) {
+                zonefile_read_generate(m);
         } else {
-                master_fail(m, &name, "only $ORIGIN, $TTL, $INCLUDE and $GENERATE are supported");
+                zonefile_fail(m, &name, "only $ORIGIN, $TTL, $INCLUDE and $GENERATE are supported");
         }
-        return MASTER_END;
+        return ZONEFILE_END;
 }
 
 // TTL and class are optional, and come in either order.
-static bool read_record(struct master *m, struct master_token token, bool has_owner)
+static bool read_record(struct zonefile *m, struct zonefile_token token, bool has_owner)
 {
         bool has_ttl = false;
 
         // Otherwise "#old A 10.0.0.1" would be served.
         if (token.text[0] == '#' || token.text[0] == '/')
-                return master_fail(m, &token, "comments begin with a semicolon");
-        if (has_owner && !(master_read_name(m, token, &m->owner) && master_expect(m, &token)))
+                return zonefile_fail(m, &token, "comments begin with a semicolon");
+        if (has_owner && !(zonefile_read_name(m, token, &m->owner) && zonefile_expect(m, &token)))
                 return false;
         m->record = (struct auth_record){.data = m->data, .ttl_s = m->ttl_s};
         for (;;) {
                 if (!has_ttl && text_is_digit(token.text[0]))
-                        has_ttl = master_period(m, token, &m->record.ttl_s);
-                else if (!master_token_is_class(token))
+                        has_ttl = zonefile_period(m, token, &m->record.ttl_s);
+                else if (!zonefile_token_is_class(token))
                         break;
-                if (!master_expect(m, &token))
+                if (!zonefile_expect(m, &token))
                         return false;
         }
         if (!m->has_default_ttl)
                 m->ttl_s = m->record.ttl_s;
-        return master_read_data(m, token);
+        return zonefile_read_data(m, token);
 }
 
 // The generated line stands in for the text while it is read.
-static enum master_entry read_generated(struct master *m)
+static enum zonefile_entry read_generated(struct zonefile *m)
 {
         const char *const at = m->at, *const end = m->end;
         const unsigned next_line = m->line;
-        struct master_token token;
-        struct master_line line;
+        struct zonefile_token token;
+        struct zonefile_line line;
         bool is_read;
 
-        master_generate(m, &line);
+        zonefile_generate(m, &line);
         m->at = line.text;
         m->end = line.text + line.length;
-        is_read = master_expect(m, &token) && read_record(m, token, true) && master_end_entry(m);
+        is_read =
+            zonefile_expect(m, &token) && read_record(m, token, true) && zonefile_end_entry(m);
         m->at = at;
         m->end = end;
         m->line = is_read ? next_line : m->entry_line;
-        return is_read ? MASTER_RECORD : MASTER_ERROR;
+        return is_read ? ZONEFILE_RECORD : ZONEFILE_ERROR;
 }
 
-enum master_entry master_next(struct master *m)
+enum zonefile_entry zonefile_next(struct zonefile *m)
 {
-        enum master_entry entry = MASTER_END;
+        enum zonefile_entry entry = ZONEFILE_END;
 
-        while (entry == MASTER_END && m->generator.left == 0 && m->at < m->end) {
-                struct master_token token;
+        while (entry == ZONEFILE_END && m->generator.left == 0 && m->at < m->end) {
+                struct zonefile_token token;
                 bool has_owner;
 
                 if (m->generator.owner.length > 0)
@@ -107,14 +109,14 @@ enum master_entry master_next(struct master *m)
                 }
                 has_owner = !text_is_space(*m->at);
                 m->entry_line = m->line;
-                if (master_token(m, &token)) {
+                if (zonefile_token(m, &token)) {
                         if (token.text[0] == '$')
                                 entry = read_directive(m, token);
                         else if (read_record(m, token, has_owner))
-                                entry = MASTER_RECORD;
+                                entry = ZONEFILE_RECORD;
                 }
-                if (!master_end_entry(m))
-                        return MASTER_ERROR;
+                if (!zonefile_end_entry(m))
+                        return ZONEFILE_ERROR;
         }
         return m->generator.left > 0 ? read_generated(m) : entry;
 }

@@ -15,7 +15,7 @@ struct modifier {
         char base;
 };
 
-static bool take_char(struct master_token *rest, char wanted)
+static bool take_char(struct zonefile_token *rest, char wanted)
 {
         if (rest->length == 0 || *rest->text != wanted)
                 return false;
@@ -24,27 +24,27 @@ static bool take_char(struct master_token *rest, char wanted)
         return true;
 }
 
-static bool take_number(struct master_token *rest, uint32_t max, uint32_t *out)
+static bool take_number(struct zonefile_token *rest, uint32_t max, uint32_t *out)
 {
-        struct master_token digits = {.text = rest->text};
+        struct zonefile_token digits = {.text = rest->text};
 
         while (digits.length < rest->length && text_is_digit(rest->text[digits.length]))
                 digits.length++;
         rest->text += digits.length;
         rest->length -= digits.length;
-        return master_number(digits, max, out);
+        return zonefile_number(digits, max, out);
 }
 
-static void put(struct master *m, struct master_line *line, char c)
+static void put(struct zonefile *m, struct zonefile_line *line, char c)
 {
         if (line->length < sizeof(line->text))
                 line->text[line->length++] = c;
         else
-                master_fail(m, NULL, "a generated record has at most 2048 characters");
+                zonefile_fail(m, NULL, "a generated record has at most 2048 characters");
 }
 
 // The quotes around a token are gone, so those inside lose their escapes.
-static void put_token(struct master *m, struct master_line *line, struct master_token token)
+static void put_token(struct zonefile *m, struct zonefile_line *line, struct zonefile_token token)
 {
         for (size_t i = 0; i < token.length; i++) {
                 if (token.text[i] == '\\' && i + 1 < token.length) {
@@ -57,10 +57,10 @@ static void put_token(struct master *m, struct master_line *line, struct master_
         put(m, line, ' ');
 }
 
-static bool read_range(struct master *m, struct master_token token)
+static bool read_range(struct zonefile *m, struct zonefile_token token)
 {
-        struct master_generator *g = &m->generator;
-        struct master_token rest = token;
+        struct zonefile_generator *g = &m->generator;
+        struct zonefile_token rest = token;
         uint32_t stop;
 
         g->step = 1;
@@ -68,35 +68,35 @@ static bool read_range(struct master *m, struct master_token token)
             !take_number(&rest, INT32_MAX, &stop) ||
             (take_char(&rest, '/') && !take_number(&rest, INT32_MAX, &g->step)) ||
             rest.length > 0 || stop < g->next || g->step == 0)
-                return master_fail(m, &token, "not a range such as 1-20 or 0-254/2");
+                return zonefile_fail(m, &token, "not a range such as 1-20 or 0-254/2");
         g->left = (stop - g->next) / g->step + 1;
-        return g->left <= RECORDS_MAX || master_fail(m, &token, "more than 65536 records");
+        return g->left <= RECORDS_MAX || zonefile_fail(m, &token, "more than 65536 records");
 }
 
-bool master_read_generate(struct master *m)
+bool zonefile_read_generate(struct zonefile *m)
 {
-        struct master_line *pattern = &m->generator.pattern;
-        struct master_token token;
+        struct zonefile_line *pattern = &m->generator.pattern;
+        struct zonefile_token token;
 
-        if (!master_expect(m, &token) || !read_range(m, token) || !master_expect(m, &token))
+        if (!zonefile_expect(m, &token) || !read_range(m, token) || !zonefile_expect(m, &token))
                 return false;
         m->generator.owner = m->owner;
         pattern->length = 0;
         do {
                 put_token(m, pattern, token);
-                if (!master_expect(m, &token))
+                if (!zonefile_expect(m, &token))
                         return false;
-        } while (text_is_digit(token.text[0]) || master_token_is_class(token));
+        } while (text_is_digit(token.text[0]) || zonefile_token_is_class(token));
         put_token(m, pattern, token);
-        if (!master_expect(m, &token))
+        if (!zonefile_expect(m, &token))
                 return false;
         put_token(m, pattern, token);
-        return !master_token(m, &token) ||
-               master_fail(m, &token, "$GENERATE takes data of several fields in quotes");
+        return !zonefile_token(m, &token) ||
+               zonefile_fail(m, &token, "$GENERATE takes data of several fields in quotes");
 }
 
 // @rest  behind the opening brace.
-static bool take_modifier(struct master_token *rest, struct modifier *out)
+static bool take_modifier(struct zonefile_token *rest, struct modifier *out)
 {
         const bool is_negative = !take_char(rest, '+') && take_char(rest, '-');
         uint32_t offset;
@@ -116,7 +116,7 @@ static bool take_modifier(struct master_token *rest, struct modifier *out)
 }
 
 // The lowest first, as in ip6.arpa. The dots count towards the width.
-static void put_nibbles(struct master *m, struct master_line *line, uint32_t value,
+static void put_nibbles(struct zonefile *m, struct zonefile_line *line, uint32_t value,
                         struct modifier how)
 {
         const char *digits = how.base == 'n' ? "0123456789abcdef" : "0123456789ABCDEF";
@@ -132,16 +132,16 @@ static void put_nibbles(struct master *m, struct master_line *line, uint32_t val
 }
 
 // @rest  behind a dollar sign.
-static void put_number(struct master *m, struct master_line *line, struct master_token *rest)
+static void put_number(struct zonefile *m, struct zonefile_line *line, struct zonefile_token *rest)
 {
         struct modifier how = {.base = 'd'};
         char text[WIDTH_MAX + 1];
         uint32_t value;
 
         if (take_char(rest, '{') && !take_modifier(rest, &how))
-                master_fail(m, NULL, "not a modifier such as ${-1}, ${0,3} or ${0,2,x}");
+                zonefile_fail(m, NULL, "not a modifier such as ${-1}, ${0,3} or ${0,2,x}");
         if (m->generator.next + how.offset < 0)
-                master_fail(m, NULL, "an offset makes a number negative");
+                zonefile_fail(m, NULL, "an offset makes a number negative");
         value = (uint32_t)(m->generator.next + how.offset);
         if (how.base == 'n' || how.base == 'N') {
                 put_nibbles(m, line, value, how);
@@ -157,10 +157,10 @@ static void put_number(struct master *m, struct master_line *line, struct master
                 put(m, line, *at);
 }
 
-void master_generate(struct master *m, struct master_line *out)
+void zonefile_generate(struct zonefile *m, struct zonefile_line *out)
 {
-        struct master_generator *g = &m->generator;
-        struct master_token rest = {g->pattern.text, g->pattern.length, false};
+        struct zonefile_generator *g = &m->generator;
+        struct zonefile_token rest = {g->pattern.text, g->pattern.length, false};
         bool is_escaped = false;
 
         out->length = 0;

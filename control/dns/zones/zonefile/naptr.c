@@ -117,7 +117,7 @@ static const char *regexp_fault(const uint8_t *string)
         return fault;
 }
 
-const char *master_naptr_fault(const uint8_t *data)
+const char *zonefile_naptr_fault(const uint8_t *data)
 {
         const uint8_t *flags = data + 4, *service = flags + *flags + 1;
         const uint8_t *regexp = service + *service + 1, *replacement = regexp + *regexp + 1;

@@ -6,7 +6,7 @@
 
 #define SHOWN_MAX 80u
 
-bool master_fail(struct master *m, const struct master_token *token, const char *reason)
+bool zonefile_fail(struct zonefile *m, const struct zonefile_token *token, const char *reason)
 {
         if (m->error[0] != '\0')
                 return false;
@@ -19,12 +19,12 @@ bool master_fail(struct master *m, const struct master_token *token, const char 
         return false;
 }
 
-static bool is_line_end(const struct master *m)
+static bool is_line_end(const struct zonefile *m)
 {
         return m->at == m->end || *m->at == '\n' || *m->at == '\r';
 }
 
-static void next_line(struct master *m)
+static void next_line(struct zonefile *m)
 {
         if (m->at < m->end && *m->at == '\r')
                 m->at++;
@@ -34,7 +34,7 @@ static void next_line(struct master *m)
 }
 
 // returns  whether a token follows in this entry.
-static bool skip_blanks(struct master *m)
+static bool skip_blanks(struct zonefile *m)
 {
         for (;;) {
                 if (is_line_end(m)) {
@@ -42,7 +42,7 @@ static bool skip_blanks(struct master *m)
                                 return false;
                         if (m->at == m->end) {
                                 m->line = m->entry_line;
-                                return master_fail(m, NULL, "a parenthesis is not closed");
+                                return zonefile_fail(m, NULL, "a parenthesis is not closed");
                         }
                         next_line(m);
                 } else if (*m->at == ';') {
@@ -50,7 +50,7 @@ static bool skip_blanks(struct master *m)
                                 m->at++;
                 } else if (*m->at == '(' || *m->at == ')') {
                         if (m->in_parentheses == (*m->at == '('))
-                                return master_fail(m, NULL, "parentheses do not match");
+                                return zonefile_fail(m, NULL, "parentheses do not match");
                         m->in_parentheses = *m->at++ == '(';
                 } else if (*m->at == ' ' || *m->at == '\t') {
                         m->at++;
@@ -65,7 +65,7 @@ static bool ends_word(char c)
         return c == ' ' || c == '\t' || c == ';' || c == '(' || c == ')';
 }
 
-bool master_token(struct master *m, struct master_token *out)
+bool zonefile_token(struct zonefile *m, struct zonefile_token *out)
 {
         bool is_escaped = false;
 
@@ -79,7 +79,7 @@ bool master_token(struct master *m, struct master_token *out)
                 if (!is_escaped && (c == '"' || (!out->is_quoted && ends_word(c))))
                         break;
                 if (!out->is_quoted && (c < ' ' || c > '~'))
-                        return master_fail(
+                        return zonefile_fail(
                             m, NULL,
                             "a character outside quotes is not printable ASCII (a "
                             "typographic quote or blank?); retype it, or write \\DDD");
@@ -87,32 +87,32 @@ bool master_token(struct master *m, struct master_token *out)
         }
         out->length = (size_t)(m->at - out->text);
         if (out->is_quoted && is_line_end(m))
-                return master_fail(m, NULL, "a quote is not closed");
+                return zonefile_fail(m, NULL, "a quote is not closed");
         m->at += out->is_quoted;
         return true;
 }
 
-bool master_expect(struct master *m, struct master_token *out)
+bool zonefile_expect(struct zonefile *m, struct zonefile_token *out)
 {
-        if (master_token(m, out))
+        if (zonefile_token(m, out))
                 return true;
-        master_fail(m, NULL, "a field is missing");
+        zonefile_fail(m, NULL, "a field is missing");
         return false;
 }
 
-bool master_end_entry(struct master *m)
+bool zonefile_end_entry(struct zonefile *m)
 {
-        struct master_token token;
+        struct zonefile_token token;
 
-        if (master_token(m, &token))
-                master_fail(m, &token, "one field too many");
+        if (zonefile_token(m, &token))
+                zonefile_fail(m, &token, "one field too many");
         if (m->error[0] != '\0')
                 return false;
         next_line(m);
         return true;
 }
 
-bool master_token_is(struct master_token token, const char *upper)
+bool zonefile_token_is(struct zonefile_token token, const char *upper)
 {
         for (size_t i = 0; i < token.length; i++)
                 if (upper[i] == '\0' ||
@@ -121,12 +121,12 @@ bool master_token_is(struct master_token token, const char *upper)
         return upper[token.length] == '\0' && !token.is_quoted;
 }
 
-bool master_token_is_class(struct master_token token)
+bool zonefile_token_is_class(struct zonefile_token token)
 {
-        return master_token_is(token, "IN") || master_token_is(token, "CLASS1");
+        return zonefile_token_is(token, "IN") || zonefile_token_is(token, "CLASS1");
 }
 
-bool master_number(struct master_token token, uint32_t max, uint32_t *out)
+bool zonefile_number(struct zonefile_token token, uint32_t max, uint32_t *out)
 {
         uint64_t value = 0;
 
@@ -141,7 +141,7 @@ bool master_number(struct master_token token, uint32_t max, uint32_t *out)
         return token.length > 0;
 }
 
-int master_take_byte(struct master_token *token)
+int zonefile_take_byte(struct zonefile_token *token)
 {
         const char *text = token->text;
         uint32_t value = (uint8_t)text[0];
@@ -152,8 +152,8 @@ int master_take_byte(struct master_token *token)
                 if (token->length < used)
                         return -1;
                 value = (uint8_t)text[1];
-                if (used == 4 &&
-                    !master_number((struct master_token){text + 1, 3, false}, UINT8_MAX, &value))
+                if (used == 4 && !zonefile_number((struct zonefile_token){text + 1, 3, false},
+                                                  UINT8_MAX, &value))
                         return -1;
         }
         token->text += used;
@@ -161,7 +161,7 @@ int master_take_byte(struct master_token *token)
         return (int)value;
 }
 
-bool master_period(struct master *m, struct master_token token, uint32_t *out_s)
+bool zonefile_period(struct zonefile *m, struct zonefile_token token, uint32_t *out_s)
 {
         static const char units[5] = {'s', 'm', 'h', 'd', 'w'};
         static const uint32_t unit_s[] = {1, 60, 3600, 86400, 604800};
@@ -169,7 +169,7 @@ bool master_period(struct master *m, struct master_token token, uint32_t *out_s)
         size_t at = 0;
 
         do {
-                struct master_token digits = {.text = token.text + at};
+                struct zonefile_token digits = {.text = token.text + at};
                 const char *unit = units;
                 uint32_t count;
 
@@ -178,11 +178,11 @@ bool master_period(struct master *m, struct master_token token, uint32_t *out_s)
                 if (at < token.length)
                         unit = memchr(units, text_lower_byte((uint8_t)token.text[at++]),
                                       sizeof(units));
-                if (unit == NULL || !master_number(digits, UINT32_MAX, &count))
-                        return master_fail(m, &token, "not a time such as 300 or 1h30m");
+                if (unit == NULL || !zonefile_number(digits, UINT32_MAX, &count))
+                        return zonefile_fail(m, &token, "not a time such as 300 or 1h30m");
                 sum_s += (uint64_t)count * unit_s[unit - units];
                 if (sum_s > INT32_MAX)
-                        return master_fail(m, &token, "more than 2147483647 seconds");
+                        return zonefile_fail(m, &token, "more than 2147483647 seconds");
         } while (at < token.length);
         *out_s = (uint32_t)sum_s;
         return true;
@@ -190,12 +190,12 @@ bool master_period(struct master *m, struct master_token token, uint32_t *out_s)
 
 static const char too_long[] = "a name has at most 255 bytes, a label 63";
 
-static const char *take_label(struct master_token *token, struct dns_name *name)
+static const char *take_label(struct zonefile_token *token, struct dns_name *name)
 {
         uint8_t *length = &name->wire[name->length++];
 
         for (*length = 0; token->length > 0 && *token->text != '.'; ++*length) {
-                const int byte = master_take_byte(token);
+                const int byte = zonefile_take_byte(token);
 
                 if (byte < 0)
                         return "bad escape";
@@ -206,19 +206,19 @@ static const char *take_label(struct master_token *token, struct dns_name *name)
         return *length == 0 ? "a name has an empty label" : NULL;
 }
 
-const char *master_name(struct master_token token, const struct dns_name *origin,
-                        struct dns_name *out)
+const char *zonefile_name(struct zonefile_token token, const struct dns_name *origin,
+                          struct dns_name *out)
 {
         bool is_absolute = token.length == 1 && *token.text == '.';
 
         out->length = 0;
-        if (!is_absolute && !master_token_is(token, "@")) {
+        if (!is_absolute && !zonefile_token_is(token, "@")) {
                 do {
                         const char *fault = take_label(&token, out);
 
                         if (fault != NULL)
                                 return fault;
-                        is_absolute = token.length > 0 && master_take_byte(&token) == '.';
+                        is_absolute = token.length > 0 && zonefile_take_byte(&token) == '.';
                 } while (token.length > 0);
         }
         if (!is_absolute)
@@ -228,9 +228,9 @@ const char *master_name(struct master_token token, const struct dns_name *origin
         return NULL;
 }
 
-bool master_read_name(struct master *m, struct master_token token, struct dns_name *out)
+bool zonefile_read_name(struct zonefile *m, struct zonefile_token token, struct dns_name *out)
 {
-        const char *fault = master_name(token, &m->origin, out);
+        const char *fault = zonefile_name(token, &m->origin, out);
 
-        return fault == NULL || master_fail(m, &token, fault);
+        return fault == NULL || zonefile_fail(m, &token, fault);
 }

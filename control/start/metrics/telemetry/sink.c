@@ -19,7 +19,7 @@ struct sink {
         struct sockaddr_un path; // without a family when there is a host
         char host[256];
         uint16_t port;
-        struct name_lookup *lookup;
+        struct host_lookup *lookup;
         unsigned address_index; // among the host's; the next one after a failure
         bool has_given_up;
         int fd;
@@ -99,10 +99,10 @@ static void connect_to(struct sink *sink, const struct sockaddr *address, sockle
                 drain(sink);
 }
 
-static void on_found(void *arg, const struct name_answer *answer)
+static void on_found(void *arg, const struct host_answer *answer)
 {
         struct sink *sink = arg;
-        char error[NAMES_FAILURE_MAX];
+        char error[HOSTS_FAILURE_MAX];
 
         sink->lookup = NULL;
         if (answer->error == 0 && answer->count > 0) {
@@ -110,7 +110,7 @@ static void on_found(void *arg, const struct name_answer *answer)
                            sizeof(union name_address));
         } else if (sink->fd < 0) {
                 sink->has_given_up = !sink->options.retries_lookup && sink->connected_ms == 0;
-                fail(sink, names_failure(sink->host, answer->error, error));
+                fail(sink, hosts_failure(sink->host, answer->error, error));
         }
 }
 
@@ -136,7 +136,7 @@ void sink_send(struct sink *sink, const struct byte_buffer *lines)
                 connect_to(sink, (const struct sockaddr *)&sink->path, sizeof(sink->path));
         else
                 sink->lookup =
-                    names_find(sink->options.names, sink->host, sink->port, 0, on_found, sink);
+                    hosts_find(sink->options.hosts, sink->host, sink->port, 0, on_found, sink);
 }
 
 static bool read_address(struct sink *sink, const char *address)
@@ -178,7 +178,7 @@ void sink_destroy(struct sink *take_sink)
 {
         if (take_sink == NULL)
                 return;
-        names_cancel(take_sink->lookup);
+        hosts_cancel(take_sink->lookup);
         disconnect(take_sink);
         byte_buffer_fini(&take_sink->backlog);
         free(take_sink);

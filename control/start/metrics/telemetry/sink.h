@@ -15,7 +15,7 @@ struct sink;
 /* All is borrowed for the sink's life. */
 struct sink_options {
         uv_loop_t *loop;
-        struct names *names;
+        struct hosts *hosts;
         const struct log *log;
         const char *address; /* "host:port" or "unix:///path" */
         int socket_type;     /* SOCK_DGRAM or SOCK_STREAM */

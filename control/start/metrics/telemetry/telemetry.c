@@ -35,7 +35,7 @@ struct telemetry {
         bool has_sinks;
         struct metric_reading sent;
         struct dns_work dns; // at the last tick
-        struct telemetry_figures figures;
+        struct telemetry_metrics figures;
         json_t *usage; // NULL, or as of the next two
         uint64_t usage_index, usage_restores;
         char hostname[HOST_NAME_MAX + 1];
@@ -52,7 +52,7 @@ static void sample_followers(struct telemetry *t)
         raft_node_options_init(&timing, t->agent->config->cluster.raft_multiplier);
         for (unsigned i = 0; i < count; i++)
                 if (!peers[i].leader && peers[i].last_contact_ms != UINT64_MAX)
-                        summary_add(&t->figures.follower_contact,
+                        summary_add(&t->figures.feed_client_contact,
                                     fmax(0, (double)peers[i].last_contact_ms - timing.heartbeat_ms),
                                     time(NULL));
 }
@@ -122,7 +122,7 @@ static void configure(struct telemetry *t, json_t *settings)
         for (size_t i = 0; i < ARRAY_LEN(kinds); i++) {
                 const struct sink_options options = {
                     .loop = t->timer.loop,
-                    .names = t->agent->names,
+                    .hosts = t->agent->hosts,
                     .log = t->agent->log,
                     .address = setting_string(settings, kinds[i].key, ""),
                     .socket_type = kinds[i].socket_type,
@@ -201,20 +201,20 @@ json_t *telemetry_usage(const struct agent *agent)
         struct telemetry *t = agent->telemetry;
 
         if (t == NULL)
-                return census_usage(store);
+                return usage_count(store);
         if (t->usage == NULL || t->usage_index != index ||
             t->usage_restores != store_restore_count(store)) {
                 json_decref(t->usage);
-                t->usage = census_usage(store);
+                t->usage = usage_count(store);
                 t->usage_index = index;
                 t->usage_restores = store_restore_count(store);
         }
         return json_incref(t->usage);
 }
 
-const struct telemetry_figures *telemetry_figures(const struct agent *agent)
+const struct telemetry_metrics *telemetry_metrics(const struct agent *agent)
 {
-        static const struct telemetry_figures none;
+        static const struct telemetry_metrics none;
 
         return agent->telemetry != NULL ? &agent->telemetry->figures : &none;
 }

@@ -13,9 +13,9 @@
 
 struct agent;
 
-struct telemetry_figures {
-        struct summary follower_contact; /* on the leader: how overdue each follower is */
-        struct summary dns_answer;       /* workers' busy time per answer, a mean for each tick */
+struct telemetry_metrics {
+        struct summary feed_client_contact; /* on the leader: how overdue each follower is */
+        struct summary dns_answer; /* workers' busy time per answer, a mean for each tick */
         double dns_busy_ms;
         uint64_t sink_failures;
 };
@@ -27,9 +27,9 @@ int telemetry_start(struct agent *agent, char *error, size_t error_size);
 void telemetry_stop(struct agent *agent);
 
 /** All zero while it does not run. */
-const struct telemetry_figures *telemetry_figures(const struct agent *agent);
+const struct telemetry_metrics *telemetry_metrics(const struct agent *agent);
 
-/** As census_usage(), but instances are counted again only after a change of the catalog. */
+/** As usage_count(), but instances are counted again only after a change of the catalog. */
 json_t *telemetry_usage(const struct agent *agent);
 
 #endif

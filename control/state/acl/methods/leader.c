@@ -35,7 +35,7 @@ static enum acl_outcome initialize(struct acl_request *r)
 // Global tokens are reaped in secondary datacenters, too: they are not replicated again.
 static enum acl_outcome reap(struct acl_request *r)
 {
-        const struct deadlines *expiries = acl_model_expiries(r->model);
+        const struct timer_heap *expiries = acl_model_expiries(r->model);
 
         // The heap's first slots hold the earliest ones.
         for (size_t i = 0; i < expiries->count && i < ACL_BATCH_MAX; i++) {

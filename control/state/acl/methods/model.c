@@ -21,7 +21,7 @@ struct acl_model {
         void (*changed)(void *arg);
         void *arg;
         struct id_table ids, keys;
-        struct deadlines expiries;
+        struct timer_heap expiries;
         uint64_t restores, rules_version;
         struct change changes[ACL_CHANGES_KEPT]; // a ring, complete for indexes above `forgotten`
         uint64_t change_count, change_index, forgotten;
@@ -88,7 +88,7 @@ static void add_entry(struct acl_model *model, enum acl_kind kind,
         id_table_add(&model->keys, &entry->by_key);
         entry->expiry.owner = entry;
         if (expiry_ms != 0)
-                deadlines_set(&model->expiries, &entry->expiry, expiry_ms);
+                timer_heap_set(&model->expiries, &entry->expiry, expiry_ms);
         json_decref(value);
 }
 
@@ -96,7 +96,7 @@ static void drop_entry(struct acl_model *model, struct acl_entry *take_entry)
 {
         id_table_remove(&model->ids, &take_entry->by_id);
         id_table_remove(&model->keys, &take_entry->by_key);
-        deadlines_clear(&model->expiries, &take_entry->expiry);
+        timer_heap_clear(&model->expiries, &take_entry->expiry);
         acl_identity_release(take_entry->identity);
         record_release(&take_entry->row->head);
         free(take_entry);
@@ -221,7 +221,7 @@ void acl_model_destroy(struct acl_model *take_model)
         drop_entries(take_model, false);
         id_table_fini(&take_model->ids);
         id_table_fini(&take_model->keys);
-        deadlines_fini(&take_model->expiries);
+        timer_heap_fini(&take_model->expiries);
         free(take_model);
 }
 
@@ -252,7 +252,7 @@ uint64_t acl_model_rules_version(struct acl_model *model)
         return model->rules_version;
 }
 
-const struct deadlines *acl_model_expiries(struct acl_model *model)
+const struct timer_heap *acl_model_expiries(struct acl_model *model)
 {
         catch_up(model);
         return &model->expiries;

@@ -37,7 +37,7 @@ struct acl_kind_info {
         const char *id;                            /* the member that is the document's name */
         const char *key;                           /* the member for acl_model_find() */
         const char *one, *many, *id_arg, *ids_arg; /* members of the RPC's arguments and answers */
-        const char *const *fields;                 /* see acl_shape() */
+        const char *const *fields;                 /* see acl_render() */
 };
 
 extern const struct acl_kind_info acl_kinds[ACL_KIND_COUNT];
@@ -76,7 +76,7 @@ struct acl_entry *acl_model_find(struct acl_model *model, enum acl_kind kind, co
 uint64_t acl_model_rules_version(struct acl_model *model);
 
 /** The tokens that expire; a deadline's owner is its entry. */
-const struct deadlines *acl_model_expiries(struct acl_model *model);
+const struct timer_heap *acl_model_expiries(struct acl_model *model);
 
 /** The index of the last change that outdates resolved tokens; a new token outdates none. */
 uint64_t acl_model_change_index(struct acl_model *model);
@@ -98,9 +98,9 @@ static inline bool acl_has_expired(const struct acl_entry *token, uint64_t unix_
 /** A stored document, parsed. */
 json_t *acl_parse(const struct document_record *row);
 /** The members of a kind in the API's order, with those left out that the API omits when empty. */
-json_t *acl_shape(enum acl_kind kind, const json_t *value);
+json_t *acl_render(enum acl_kind kind, const json_t *value);
 /** Likewise for an item of a list, which lacks rules and configuration. */
-json_t *acl_shape_item(enum acl_kind kind, const json_t *value);
+json_t *acl_render_item(enum acl_kind kind, const json_t *value);
 /** An entry as the API shows it: with indexes, names in links, and no dead links. NULL for NULL. */
 json_t *acl_show(struct acl_model *model, const struct acl_entry *entry);
 /** The text to store for a value in the API's form; to be freed. NULL without memory. */

@@ -48,7 +48,7 @@ static void expand(struct acl_request *r, const struct acl_entry *token)
         json_array_foreach(all, i, policy)
         {
                 if (acl_list_find(policies, "ID", json_text(policy, "ID")) == NULL)
-                        json_array_append_new(policies, acl_shape(ACL_POLICIES, policy));
+                        json_array_append_new(policies, acl_render(ACL_POLICIES, policy));
         }
         json_object_update_new(
             r->answer,

@@ -56,7 +56,7 @@ static bool is_empty(const json_t *value)
                json_string_length(value) + json_array_size(value) + json_object_size(value) == 0;
 }
 
-json_t *acl_shape(enum acl_kind kind, const json_t *value)
+json_t *acl_render(enum acl_kind kind, const json_t *value)
 {
         json_t *out = json_object(), *identity;
         size_t i;
@@ -80,9 +80,9 @@ json_t *acl_shape(enum acl_kind kind, const json_t *value)
         return out;
 }
 
-json_t *acl_shape_item(enum acl_kind kind, const json_t *value)
+json_t *acl_render_item(enum acl_kind kind, const json_t *value)
 {
-        json_t *item = acl_shape(kind, value);
+        json_t *item = acl_render(kind, value);
 
         json_object_del(item, "Rules");
         json_object_del(item, "Config");
@@ -126,7 +126,7 @@ json_t *acl_show(struct acl_model *model, const struct acl_entry *entry)
 
 char *acl_document_text(enum acl_kind kind, const json_t *value)
 {
-        json_t *stored = acl_shape(kind, value), *link;
+        json_t *stored = acl_render(kind, value), *link;
         char *text;
         size_t i;
 

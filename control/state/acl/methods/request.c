@@ -170,5 +170,5 @@ enum acl_outcome acl_store_answer(struct acl_request *r, enum acl_kind kind)
             r->answer, "CreateIndex",
             json_integer(old != NULL ? (json_int_t)old->row->head.create_index : 0));
         json_object_set_new(r->answer, "ModifyIndex", json_integer(0));
-        return acl_answer(r, acl_put(r, kind, r->answer) ? acl_shape(kind, r->answer) : NULL);
+        return acl_answer(r, acl_put(r, kind, r->answer) ? acl_render(kind, r->answer) : NULL);
 }

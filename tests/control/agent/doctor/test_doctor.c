@@ -18,7 +18,7 @@
 #define DPDK(...) FACTS(.driver = RUNTIME_DPDK, .device_count = 1, __VA_ARGS__)
 
 static const struct {
-        const char *rung, *trouble, *fix; // the topic of the only warning or failure
+        const char *io_mode, *trouble, *fix; // the topic of the only warning or failure
         struct doctor_facts facts;
 } cases[] = {
     {"sockets", "", "", FACTS(.driver = RUNTIME_SOCKET)},
@@ -61,7 +61,7 @@ static const struct {
 Test(doctor, each_trouble_is_one_finding_with_a_command)
 {
         for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
-                json_t *report = doctor_judge(&cases[i].facts), *finding, *trouble = NULL;
+                json_t *report = doctor_apply_rules(&cases[i].facts), *finding, *trouble = NULL;
                 size_t n;
 
                 json_array_foreach(json_object_get(report, "Findings"), n, finding)
@@ -74,7 +74,7 @@ Test(doctor, each_trouble_is_one_finding_with_a_command)
                         cr_expect_null(trouble, "case %zu", i);
                         trouble = finding;
                 }
-                cr_expect_str_eq(json_text(report, "Rung"), cases[i].rung, "case %zu", i);
+                cr_expect_str_eq(json_text(report, "Rung"), cases[i].io_mode, "case %zu", i);
                 cr_expect_str_eq(json_text(trouble, "Topic"), cases[i].trouble, "case %zu", i);
                 cr_expect_not_null(strstr(json_text(trouble, "Fix"), cases[i].fix), "case %zu", i);
                 json_decref(report);
@@ -86,7 +86,7 @@ Test(doctor, a_port_in_use_on_one_address_is_not_called_free)
         static const struct doctor_facts facts =
             FACTS(.listener_count = 2,
                   .listeners = {{.name = "dns"}, {.name = "dns", .error = EADDRINUSE}});
-        json_t *report = doctor_judge(&facts), *finding;
+        json_t *report = doctor_apply_rules(&facts), *finding;
         size_t n;
 
         json_array_foreach(json_object_get(report, "Findings"), n, finding)

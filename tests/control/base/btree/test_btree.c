@@ -73,42 +73,42 @@ static struct item *model_remove(struct model *m, const uint8_t *key, size_t len
         return old;
 }
 
-static void compare_prefix(const struct ordered_index *ix, const struct model *m,
-                           const uint8_t *prefix, size_t len, uint64_t seed)
+static void compare_prefix(const struct btree *ix, const struct model *m, const uint8_t *prefix,
+                           size_t len, uint64_t seed)
 {
-        struct ordered_cursor c;
+        struct btree_cursor c;
         const uint8_t *key;
         size_t key_len;
         void *value;
 
-        ordered_index_seek_prefix(ix, prefix, len, &c);
+        btree_seek_prefix(ix, prefix, len, &c);
         for (size_t i = 0; i < m->count; i++) {
                 const struct item *it = m->items[i];
 
                 if (it->len < len || (len > 0 && memcmp(it->key, prefix, len) != 0))
                         continue;
-                value = ordered_cursor_next(&c, &key, &key_len);
+                value = btree_cursor_next(&c, &key, &key_len);
                 cr_assert_eq(value, it, "seed %llu", (unsigned long long)seed);
                 cr_assert_eq(key, it->key);
                 cr_assert_eq(key_len, it->len);
         }
-        cr_assert_null(ordered_cursor_next(&c, NULL, NULL), "seed %llu", (unsigned long long)seed);
-        cr_assert_null(ordered_cursor_next(&c, NULL, NULL));
+        cr_assert_null(btree_cursor_next(&c, NULL, NULL), "seed %llu", (unsigned long long)seed);
+        cr_assert_null(btree_cursor_next(&c, NULL, NULL));
 }
 
-static void compare_seek(const struct ordered_index *ix, const struct model *m, const uint8_t *key,
+static void compare_seek(const struct btree *ix, const struct model *m, const uint8_t *key,
                          size_t len, uint64_t seed)
 {
-        struct ordered_cursor c;
+        struct btree_cursor c;
 
-        ordered_index_seek(ix, key, len, &c);
+        btree_seek(ix, key, len, &c);
         for (size_t i = model_slot(m, key, len); i < m->count; i++)
-                cr_assert_eq(ordered_cursor_next(&c, NULL, NULL), m->items[i], "seed %llu",
+                cr_assert_eq(btree_cursor_next(&c, NULL, NULL), m->items[i], "seed %llu",
                              (unsigned long long)seed);
-        cr_assert_null(ordered_cursor_next(&c, NULL, NULL));
+        cr_assert_null(btree_cursor_next(&c, NULL, NULL));
 }
 
-static void step(struct ordered_index *ix, struct model *m, uint64_t *state, unsigned set_percent,
+static void step(struct btree *ix, struct model *m, uint64_t *state, unsigned set_percent,
                  uint64_t seed)
 {
         struct item *it = item_create(state);
@@ -116,7 +116,7 @@ static void step(struct ordered_index *ix, struct model *m, uint64_t *state, uns
         if (random_next(state) % 100 < set_percent && m->count < ARRAY_LEN(m->items) - 1) {
                 struct item *old = model_set(m, it);
 
-                cr_assert_eq(ordered_index_set(ix, it->key, it->len, it), old, "seed %llu",
+                cr_assert_eq(btree_set(ix, it->key, it->len, it), old, "seed %llu",
                              (unsigned long long)seed);
                 free(old);
                 return;
@@ -126,24 +126,24 @@ static void step(struct ordered_index *ix, struct model *m, uint64_t *state, uns
                 *it = *m->items[random_next(state) % m->count];
         struct item *old = model_remove(m, it->key, it->len);
 
-        cr_assert_eq(ordered_index_get(ix, it->key, it->len), old);
-        cr_assert_eq(ordered_index_remove(ix, it->key, it->len), old, "seed %llu",
+        cr_assert_eq(btree_get(ix, it->key, it->len), old);
+        cr_assert_eq(btree_remove(ix, it->key, it->len), old, "seed %llu",
                      (unsigned long long)seed);
-        cr_assert_null(ordered_index_get(ix, it->key, it->len));
+        cr_assert_null(btree_get(ix, it->key, it->len));
         free(old);
         free(it);
 }
 
 static void run(uint64_t seed, unsigned steps)
 {
-        struct ordered_index *ix = ordered_index_create();
+        struct btree *ix = btree_create();
         struct model *m = calloc(1, sizeof(*m));
         uint64_t state = seed;
 
         for (unsigned i = 0; i < steps; i++) {
                 // Growing first, shrinking later, so that nodes split and merge at every level.
                 step(ix, m, &state, i < steps / 2 ? 80 : 25, seed);
-                cr_assert_eq(ordered_index_count(ix), m->count);
+                cr_assert_eq(btree_count(ix), m->count);
                 if (i % 256 == 0) {
                         struct item *it = item_create(&state);
 
@@ -157,15 +157,15 @@ static void run(uint64_t seed, unsigned steps)
                 struct item *old = m->items[m->count / 2];
 
                 model_remove(m, old->key, old->len);
-                cr_assert_eq(ordered_index_remove(ix, old->key, old->len), old);
+                cr_assert_eq(btree_remove(ix, old->key, old->len), old);
                 free(old);
         }
         compare_prefix(ix, m, NULL, 0, seed);
-        ordered_index_destroy(ix);
+        btree_destroy(ix);
         free(m);
 }
 
-Test(ordered_index, random_operations_give_what_a_sorted_array_gives)
+Test(btree, random_operations_give_what_a_sorted_array_gives)
 {
         for (uint64_t seed = 1; seed <= 12; seed++)
                 run(seed, 6000);
@@ -175,33 +175,33 @@ Test(ordered_index, random_operations_give_what_a_sorted_array_gives)
 
 // Frozen states and what the model was when they were made. Values are compared, not looked into.
 struct held {
-        struct ordered_frozen *frozen;
+        struct btree_frozen *frozen;
         size_t count;
         const void *items[8192];
 };
 
-static void hold(struct held *h, struct ordered_index *ix, const struct model *m)
+static void hold(struct held *h, struct btree *ix, const struct model *m)
 {
-        h->frozen = ordered_index_freeze(ix);
+        h->frozen = btree_freeze(ix);
         h->count = m->count;
         memcpy(h->items, m->items, m->count * sizeof(m->items[0]));
 }
 
 static void compare_held(const struct held *h, uint64_t seed)
 {
-        struct ordered_frozen_cursor c = {0};
+        struct btree_frozen_cursor c = {0};
 
-        cr_assert_eq(ordered_frozen_count(h->frozen), h->count);
+        cr_assert_eq(btree_frozen_count(h->frozen), h->count);
         for (size_t i = 0; i < h->count; i++)
-                cr_assert_eq(ordered_frozen_next(h->frozen, &c), h->items[i], "seed %llu",
+                cr_assert_eq(btree_frozen_next(h->frozen, &c), h->items[i], "seed %llu",
                              (unsigned long long)seed);
-        cr_assert_null(ordered_frozen_next(h->frozen, &c));
+        cr_assert_null(btree_frozen_next(h->frozen, &c));
 }
 
 static void run_frozen(uint64_t seed, unsigned steps)
 {
         struct held *held = calloc(HELD_MAX, sizeof(*held));
-        struct ordered_index *ix = ordered_index_create();
+        struct btree *ix = btree_create();
         struct model *m = calloc(1, sizeof(*m));
         uint64_t state = seed;
 
@@ -212,7 +212,7 @@ static void run_frozen(uint64_t seed, unsigned steps)
 
                         if (h->frozen) {
                                 compare_held(h, seed);
-                                ordered_frozen_release(h->frozen);
+                                btree_frozen_release(h->frozen);
                                 h->frozen = NULL;
                         } else {
                                 hold(h, ix, m);
@@ -223,16 +223,16 @@ static void run_frozen(uint64_t seed, unsigned steps)
         for (size_t i = 0; i < HELD_MAX; i++) {
                 if (held[i].frozen)
                         compare_held(&held[i], seed);
-                ordered_frozen_release(held[i].frozen);
+                btree_frozen_release(held[i].frozen);
         }
-        ordered_index_destroy(ix);
+        btree_destroy(ix);
         for (size_t i = 0; i < m->count; i++)
                 free(m->items[i]);
         free(m);
         free(held);
 }
 
-Test(ordered_index, frozen_states_stay_as_they_were_whatever_is_done_afterwards)
+Test(btree, frozen_states_stay_as_they_were_whatever_is_done_afterwards)
 {
         for (uint64_t seed = 1; seed <= 12; seed++)
                 run_frozen(seed, 8000);
@@ -240,18 +240,18 @@ Test(ordered_index, frozen_states_stay_as_they_were_whatever_is_done_afterwards)
 
 static int order_entries(const void *a, const void *b)
 {
-        return ordered_entry_compare(a, b);
+        return btree_entry_compare(a, b);
 }
 
-Test(ordered_index, sorting_gives_the_order_of_memcmp)
+Test(btree, sorting_gives_the_order_of_memcmp)
 {
         static const size_t counts[] = {0, 1, 2, 12, 13, 64, 1000, 5000};
 
         for (uint64_t seed = 1; seed <= 24; seed++) {
                 uint64_t state = seed;
                 size_t count = counts[seed % ARRAY_LEN(counts)];
-                struct ordered_entry *entries = calloc(count + 1, sizeof(*entries));
-                struct ordered_entry *want = calloc(count + 1, sizeof(*want));
+                struct btree_entry *entries = calloc(count + 1, sizeof(*entries));
+                struct btree_entry *want = calloc(count + 1, sizeof(*want));
 
                 for (size_t i = 0; i < count; i++) {
                         struct item *it = item_create(&state);
@@ -259,13 +259,13 @@ Test(ordered_index, sorting_gives_the_order_of_memcmp)
                         // Few keys, and NULs: equal ones, and ones that end where others go on.
                         for (size_t k = 0; k < it->len; k++)
                                 it->key[k] = seed % 3 ? it->key[k] : it->key[k] == 'a';
-                        entries[i] = (struct ordered_entry){it->key, it, (uint32_t)it->len};
+                        entries[i] = (struct btree_entry){it->key, it, (uint32_t)it->len};
                 }
                 memcpy(want, entries, count * sizeof(*want));
                 qsort(want, count, sizeof(*want), order_entries);
-                ordered_entries_sort(entries, count);
+                btree_entries_sort(entries, count);
                 for (size_t i = 0; i < count; i++)
-                        cr_assert_eq(ordered_entry_compare(&entries[i], &want[i]), 0, "seed %llu",
+                        cr_assert_eq(btree_entry_compare(&entries[i], &want[i]), 0, "seed %llu",
                                      (unsigned long long)seed);
                 for (size_t i = 0; i < count; i++)
                         free(entries[i].value);
@@ -274,77 +274,77 @@ Test(ordered_index, sorting_gives_the_order_of_memcmp)
         }
 }
 
-Test(ordered_index, an_index_built_at_once_is_as_one_that_grew)
+Test(btree, an_index_built_at_once_is_as_one_that_grew)
 {
         static const size_t counts[] = {0, 1, 59, 60, 61, 120, 121, 3600, 3601, 4000, 8000};
 
         for (size_t n = 0; n < ARRAY_LEN(counts); n++) {
                 struct model *m = calloc(1, sizeof(*m));
-                struct ordered_entry *entries = calloc(counts[n] + 1, sizeof(*entries));
+                struct btree_entry *entries = calloc(counts[n] + 1, sizeof(*entries));
                 uint64_t state = n + 1;
-                struct ordered_index *ix;
+                struct btree *ix;
 
                 while (m->count < counts[n])
                         free(model_set(m, item_create(&state)));
                 for (size_t i = 0; i < m->count; i++)
-                        entries[i] = (struct ordered_entry){m->items[i]->key, m->items[i],
-                                                            (uint32_t)m->items[i]->len};
-                ix = ordered_index_build(entries, m->count);
+                        entries[i] = (struct btree_entry){m->items[i]->key, m->items[i],
+                                                          (uint32_t)m->items[i]->len};
+                ix = btree_build(entries, m->count);
                 free(entries);
-                cr_assert_eq(ordered_index_count(ix), counts[n]);
+                cr_assert_eq(btree_count(ix), counts[n]);
                 compare_prefix(ix, m, NULL, 0, n);
                 for (unsigned i = 0; i < 4000; i++)
                         step(ix, m, &state, i % 1000 < 500 ? 80 : 15, n);
                 compare_prefix(ix, m, NULL, 0, n);
-                ordered_index_destroy(ix);
+                btree_destroy(ix);
                 for (size_t i = 0; i < m->count; i++)
                         free(m->items[i]);
                 free(m);
         }
 }
 
-Test(ordered_index, an_empty_index_finds_nothing)
+Test(btree, an_empty_index_finds_nothing)
 {
-        struct ordered_index *ix = ordered_index_create();
-        struct ordered_cursor c;
+        struct btree *ix = btree_create();
+        struct btree_cursor c;
 
-        cr_expect_null(ordered_index_get(ix, (const uint8_t *)"a", 1));
-        cr_expect_null(ordered_index_remove(ix, (const uint8_t *)"a", 1));
-        ordered_index_seek_prefix(ix, NULL, 0, &c);
-        cr_expect_null(ordered_cursor_next(&c, NULL, NULL));
-        ordered_index_destroy(ix);
+        cr_expect_null(btree_get(ix, (const uint8_t *)"a", 1));
+        cr_expect_null(btree_remove(ix, (const uint8_t *)"a", 1));
+        btree_seek_prefix(ix, NULL, 0, &c);
+        cr_expect_null(btree_cursor_next(&c, NULL, NULL));
+        btree_destroy(ix);
 }
 
-static void fill(struct ordered_index *ix, uint8_t (*keys)[4], uint32_t count, bool ascending)
+static void fill(struct btree *ix, uint8_t (*keys)[4], uint32_t count, bool ascending)
 {
         for (uint32_t i = 0; i < count; i++) {
                 uint32_t n = ascending ? i : count - 1 - i;
 
                 store_be32(keys[n], n);
-                cr_assert_null(ordered_index_set(ix, keys[n], 4, keys[n]));
+                cr_assert_null(btree_set(ix, keys[n], 4, keys[n]));
         }
 }
 
-Test(ordered_index, ascending_and_descending_insertions_keep_order_and_memory_in_bounds)
+Test(btree, ascending_and_descending_insertions_keep_order_and_memory_in_bounds)
 {
         enum { COUNT = 200000 };
         uint8_t(*keys)[4] = calloc(COUNT, sizeof(*keys));
 
         for (int ascending = 0; ascending < 2; ascending++) {
-                struct ordered_index *ix = ordered_index_create();
-                struct ordered_cursor c;
+                struct btree *ix = btree_create();
+                struct btree_cursor c;
 
                 fill(ix, keys, COUNT, ascending);
-                ordered_index_seek(ix, NULL, 0, &c);
+                btree_seek(ix, NULL, 0, &c);
                 for (uint32_t i = 0; i < COUNT; i++)
-                        cr_assert_eq(ordered_cursor_next(&c, NULL, NULL), keys[i]);
+                        cr_assert_eq(btree_cursor_next(&c, NULL, NULL), keys[i]);
                 // 24 bytes an entry: full leaves when ascending, half-full ones otherwise.
-                cr_expect_lt(ordered_index_memory(ix) / COUNT, ascending ? 28u : 56u);
+                cr_expect_lt(btree_memory(ix) / COUNT, ascending ? 28u : 56u);
                 for (uint32_t i = 0; i < COUNT; i++)
-                        cr_assert_eq(ordered_index_remove(ix, keys[i], 4), keys[i]);
-                cr_expect_eq(ordered_index_count(ix), 0);
-                cr_expect_lt(ordered_index_memory(ix), 4096u);
-                ordered_index_destroy(ix);
+                        cr_assert_eq(btree_remove(ix, keys[i], 4), keys[i]);
+                cr_expect_eq(btree_count(ix), 0);
+                cr_expect_lt(btree_memory(ix), 4096u);
+                btree_destroy(ix);
         }
         free(keys);
 }
@@ -354,46 +354,46 @@ static void count_value(void *value)
         ++*(uint32_t *)value;
 }
 
-Test(ordered_index, stripping_hears_of_every_value_once_and_leaves_an_empty_index)
+Test(btree, stripping_hears_of_every_value_once_and_leaves_an_empty_index)
 {
         static uint8_t keys[20000][4];
         static uint32_t heard[20000];
 
         for (uint32_t count = 0; count <= 20000; count = count * 7 + 1) {
-                struct ordered_index *ix = ordered_index_create();
-                struct ordered_frozen *frozen;
+                struct btree *ix = btree_create();
+                struct btree_frozen *frozen;
                 unsigned pieces = 1;
 
                 memset(heard, 0, sizeof(heard));
                 for (uint32_t i = 0; i < count; i++) {
                         store_be32(keys[i], i);
-                        ordered_index_set(ix, keys[i], 4, &heard[i]);
+                        btree_set(ix, keys[i], 4, &heard[i]);
                 }
                 // Leaves that only a frozen state had are garbage, and go as well.
-                frozen = ordered_index_freeze(ix);
+                frozen = btree_freeze(ix);
                 for (uint32_t i = 0; i < count; i += 50)
-                        ordered_index_set(ix, keys[i], 4, &heard[i]);
-                ordered_frozen_release(frozen);
-                while (ordered_index_strip(ix, count_value, 100) == 0)
+                        btree_set(ix, keys[i], 4, &heard[i]);
+                btree_frozen_release(frozen);
+                while (btree_strip(ix, count_value, 100) == 0)
                         pieces++;
                 cr_expect_geq(pieces, count / 170);
                 for (uint32_t i = 0; i < count; i++)
                         cr_assert_eq(heard[i], 1);
-                cr_expect_eq(ordered_index_count(ix), 0);
-                cr_expect_null(ordered_index_get(ix, keys[0], 4));
-                ordered_index_set(ix, keys[0], 4, &heard[0]);
-                cr_expect_eq(ordered_index_get(ix, keys[0], 4), &heard[0]);
-                ordered_index_destroy(ix);
+                cr_expect_eq(btree_count(ix), 0);
+                cr_expect_null(btree_get(ix, keys[0], 4));
+                btree_set(ix, keys[0], 4, &heard[0]);
+                cr_expect_eq(btree_get(ix, keys[0], 4), &heard[0]);
+                btree_destroy(ix);
         }
 }
 
-Test(ordered_index, destroying_a_full_index_frees_every_node)
+Test(btree, destroying_a_full_index_frees_every_node)
 {
         enum { COUNT = 50000 };
         uint8_t(*keys)[4] = calloc(COUNT, sizeof(*keys));
-        struct ordered_index *ix = ordered_index_create();
+        struct btree *ix = btree_create();
 
         fill(ix, keys, COUNT, true);
-        ordered_index_destroy(ix);
+        btree_destroy(ix);
         free(keys);
 }

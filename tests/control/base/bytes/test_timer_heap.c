@@ -24,22 +24,22 @@ Test(deadlines, the_heap_agrees_with_a_plain_array)
         const char *given = getenv("LICTOR_SEED");
         uint64_t seed = given != NULL ? strtoull(given, NULL, 0) : 0x5eed, state = seed;
         static struct deadline all[ENTRY_COUNT];
-        struct deadlines heap = {0};
+        struct timer_heap heap = {0};
 
         for (size_t step = 0; step < STEP_COUNT; step++) {
                 struct deadline *entry = &all[random_next(&state) % ENTRY_COUNT];
                 const struct deadline *want;
 
                 if (random_next(&state) % 3 == 0)
-                        deadlines_clear(&heap, entry);
+                        timer_heap_clear(&heap, entry);
                 else
-                        deadlines_set(&heap, entry, random_next(&state) % 1000);
+                        timer_heap_set(&heap, entry, random_next(&state) % 1000);
                 want = soonest(all);
-                cr_assert_eq(want == NULL, deadlines_first(&heap) == NULL,
+                cr_assert_eq(want == NULL, timer_heap_first(&heap) == NULL,
                              "LICTOR_SEED=%#llx step %zu", (unsigned long long)seed, step);
                 if (want != NULL)
-                        cr_assert_eq(deadlines_first(&heap)->at_ms, want->at_ms,
+                        cr_assert_eq(timer_heap_first(&heap)->at_ms, want->at_ms,
                                      "LICTOR_SEED=%#llx step %zu", (unsigned long long)seed, step);
         }
-        deadlines_fini(&heap);
+        timer_heap_fini(&heap);
 }

@@ -7,22 +7,22 @@
 
 Test(late, a_function_of_a_library_is_found)
 {
-        struct late_library library = {"libm.so.6", "libc6", NULL, false};
-        void *found = late_find(&library, "cos");
+        struct dlopen_library library = {"libm.so.6", "libc6", NULL, false};
+        void *found = dlopen_find(&library, "cos");
 
         cr_assert_not_null(found);
-        cr_expect_eq(late_find(&library, "cos"), found);
+        cr_expect_eq(dlopen_find(&library, "cos"), found);
 }
 
 Test(late, a_missing_library_or_function_is_told_and_gives_nothing, .init = cr_redirect_stderr)
 {
-        struct late_library none = {"libnone-such.so.1", "none-such", NULL, false};
-        struct late_library known = {"libm.so.6", "libc6", NULL, false};
+        struct dlopen_library none = {"libnone-such.so.1", "none-such", NULL, false};
+        struct dlopen_library known = {"libm.so.6", "libc6", NULL, false};
         char told[1024] = "";
         FILE *file;
 
-        cr_expect_null(late_find(&none, "anything"));
-        cr_expect_null(late_find(&known, "no_such_function"));
+        cr_expect_null(dlopen_find(&none, "anything"));
+        cr_expect_null(dlopen_find(&known, "no_such_function"));
         file = cr_get_redirected_stderr();
         cr_assert_gt(fread(told, 1, sizeof(told) - 1, file), 0);
         cr_expect_not_null(strstr(told, "cannot load libnone-such.so.1; install none-such"));
@@ -31,13 +31,13 @@ Test(late, a_missing_library_or_function_is_told_and_gives_nothing, .init = cr_r
 
 Test(late, what_is_missing_is_told_once, .init = cr_redirect_stderr)
 {
-        struct late_library none = {"libnone-such.so.1", "none-such", NULL, false};
+        struct dlopen_library none = {"libnone-such.so.1", "none-such", NULL, false};
         char told[1024] = "";
         const char *line;
         FILE *file;
 
         for (int i = 0; i < 3; i++)
-                cr_expect_null(late_find(&none, "anything"));
+                cr_expect_null(dlopen_find(&none, "anything"));
         file = cr_get_redirected_stderr();
         cr_assert_gt(fread(told, 1, sizeof(told) - 1, file), 0);
         line = strstr(told, "lictor: cannot load");

@@ -8,14 +8,14 @@
 #define ADDRESSES_MAX 8
 
 union room {
-        struct name_answer answer;
-        uint8_t bytes[sizeof(struct name_answer) + ADDRESSES_MAX * sizeof(union name_address)];
+        struct host_answer answer;
+        uint8_t bytes[sizeof(struct host_answer) + ADDRESSES_MAX * sizeof(union name_address)];
 };
 
 // One address for each digit of families, 4 or 6; its last byte is its place.
-static struct name_answer *make_answer(union room *room, const char *families)
+static struct host_answer *make_answer(union room *room, const char *families)
 {
-        struct name_answer *answer = &room->answer;
+        struct host_answer *answer = &room->answer;
 
         memset(room, 0, sizeof(*room));
         answer->count = (uint32_t)strlen(families);
@@ -39,7 +39,7 @@ static char place_of(const union name_address *address)
         return (char)('0' + place);
 }
 
-Test(name_answer, families_take_turns)
+Test(host_answer, families_take_turns)
 {
         static const char *const cases[][2] = {
             {"", ""},           {"4", "0"},           {"44", "01"},
@@ -49,10 +49,10 @@ Test(name_answer, families_take_turns)
 
         for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
                 union room room;
-                struct name_answer *answer = make_answer(&room, cases[i][0]);
+                struct host_answer *answer = make_answer(&room, cases[i][0]);
                 char order[ADDRESSES_MAX + 1] = "";
 
-                name_answer_alternate(answer);
+                host_answer_alternate(answer);
                 for (uint32_t j = 0; j < answer->count; j++)
                         order[j] = place_of(&answer->addresses[j]);
                 cr_expect(strncmp(order, cases[i][1], strlen(cases[i][1])) == 0, "%s: %s",
@@ -60,10 +60,10 @@ Test(name_answer, families_take_turns)
         }
 }
 
-Test(name_answer, a_copy_has_the_port_in_each_address)
+Test(host_answer, a_copy_has_the_port_in_each_address)
 {
         union room room;
-        struct name_answer *copy = name_answer_copy(make_answer(&room, "46"), 8500);
+        struct host_answer *copy = host_answer_copy(make_answer(&room, "46"), 8500);
 
         cr_assert_eq(copy->count, 2);
         cr_expect_eq(copy->addresses[0].four.sin_port, htons(8500));
@@ -72,29 +72,29 @@ Test(name_answer, a_copy_has_the_port_in_each_address)
         free(copy);
 }
 
-Test(names_cache, an_answer_lasts_until_it_expires_or_is_replaced)
+Test(hosts_cache, an_answer_lasts_until_it_expires_or_is_replaced)
 {
-        struct names_cache cache = {0};
+        struct hosts_cache cache = {0};
         union room room;
 
-        cr_expect_null(names_cache_find(&cache, "a", 0));
-        names_cache_put(&cache, "a", make_answer(&room, "4"), 100);
-        cr_assert_not_null(names_cache_find(&cache, "a", 99));
-        cr_expect_eq(names_cache_find(&cache, "a", 99)->count, 1);
-        cr_expect_null(names_cache_find(&cache, "a", 100));
-        cr_expect_null(names_cache_find(&cache, "b", 0));
-        names_cache_put(&cache, "a", make_answer(&room, "46"), 50);
-        cr_expect_eq(names_cache_find(&cache, "a", 49)->count, 2);
-        cr_expect_null(names_cache_find(&cache, "a", 50));
-        names_cache_clear(&cache);
-        cr_expect_null(names_cache_find(&cache, "a", 0));
+        cr_expect_null(hosts_cache_find(&cache, "a", 0));
+        hosts_cache_put(&cache, "a", make_answer(&room, "4"), 100);
+        cr_assert_not_null(hosts_cache_find(&cache, "a", 99));
+        cr_expect_eq(hosts_cache_find(&cache, "a", 99)->count, 1);
+        cr_expect_null(hosts_cache_find(&cache, "a", 100));
+        cr_expect_null(hosts_cache_find(&cache, "b", 0));
+        hosts_cache_put(&cache, "a", make_answer(&room, "46"), 50);
+        cr_expect_eq(hosts_cache_find(&cache, "a", 49)->count, 2);
+        cr_expect_null(hosts_cache_find(&cache, "a", 50));
+        hosts_cache_clear(&cache);
+        cr_expect_null(hosts_cache_find(&cache, "a", 0));
 }
 
 // What is kept is the newest answer of its name; of too many names those that expire first go.
-Test(names_cache, a_full_cache_keeps_what_lasts_longest)
+Test(hosts_cache, a_full_cache_keeps_what_lasts_longest)
 {
-        enum { NAMES = 4 * NAMES_CACHE_SETS * NAMES_CACHE_WAYS };
-        struct names_cache cache = {0};
+        enum { NAMES = 4 * HOSTS_CACHE_SETS * HOSTS_CACHE_WAYS };
+        struct hosts_cache cache = {0};
         union room room;
         unsigned kept[2] = {0};
         char name[16];
@@ -102,13 +102,13 @@ Test(names_cache, a_full_cache_keeps_what_lasts_longest)
         for (uint32_t i = 0; i < NAMES; i++) {
                 snprintf(name, sizeof(name), "n%u", i);
                 make_answer(&room, "")->error = -(int)i;
-                names_cache_put(&cache, name, &room.answer, i < NAMES / 2 ? 1000 : 10);
+                hosts_cache_put(&cache, name, &room.answer, i < NAMES / 2 ? 1000 : 10);
         }
         for (uint32_t i = 0; i < NAMES; i++) {
-                const struct name_answer *found;
+                const struct host_answer *found;
 
                 snprintf(name, sizeof(name), "n%u", i);
-                found = names_cache_find(&cache, name, 0);
+                found = hosts_cache_find(&cache, name, 0);
                 if (found == NULL)
                         continue;
                 cr_expect_eq(found->error, -(int)i);
@@ -116,6 +116,6 @@ Test(names_cache, a_full_cache_keeps_what_lasts_longest)
         }
         // A set that is full of lasting answers gives one place to a passing one.
         cr_expect_gt(kept[0], kept[1] * 2, "%u lasting, %u passing", kept[0], kept[1]);
-        cr_expect_leq(kept[0] + kept[1], NAMES_CACHE_SETS * NAMES_CACHE_WAYS);
-        names_cache_clear(&cache);
+        cr_expect_leq(kept[0] + kept[1], HOSTS_CACHE_SETS * HOSTS_CACHE_WAYS);
+        hosts_cache_clear(&cache);
 }

@@ -10,14 +10,14 @@
 #define LOOKUPS 4
 
 struct told {
-        struct names *names;
-        struct name_lookup *lookups[LOOKUPS], *victim; // the victim is cancelled by the first told
+        struct hosts *hosts;
+        struct host_lookup *lookups[LOOKUPS], *victim; // the victim is cancelled by the first told
         char order[LOOKUPS + 1];
         int error;
         union name_address first;
 };
 
-static void on_found(void *arg, const struct name_answer *answer)
+static void on_found(void *arg, const struct host_answer *answer)
 {
         struct told *told = arg;
 
@@ -25,7 +25,7 @@ static void on_found(void *arg, const struct name_answer *answer)
         if (answer->count > 0)
                 told->first = answer->addresses[0];
         told->order[strlen(told->order)] = 'x';
-        names_cancel(told->victim);
+        hosts_cancel(told->victim);
         told->victim = NULL;
 }
 
@@ -33,17 +33,17 @@ static void start(uv_loop_t *loop, struct told *told)
 {
         *told = (struct told){0};
         uv_loop_init(loop);
-        cr_assert_eq(names_create(loop, &told->names), 0);
+        cr_assert_eq(hosts_create(loop, &told->hosts), 0);
 }
 
 static void stop(uv_loop_t *loop, struct told *told)
 {
-        names_destroy(told->names);
+        hosts_destroy(told->hosts);
         uv_run(loop, UV_RUN_DEFAULT);
         cr_expect_eq(uv_loop_close(loop), 0, "handles are left");
 }
 
-Test(names, what_needs_no_name_server_is_found_after_return)
+Test(hosts, what_needs_no_name_server_is_found_after_return)
 {
         static const struct {
                 const char *host, *address;
@@ -64,7 +64,7 @@ Test(names, what_needs_no_name_server_is_found_after_return)
                 char address[INET6_ADDRSTRLEN] = "";
 
                 told.order[0] = '\0';
-                cr_assert_not_null(names_find(told.names, cases[i].host, 53, 0, on_found, &told));
+                cr_assert_not_null(hosts_find(told.hosts, cases[i].host, 53, 0, on_found, &told));
                 cr_expect_str_empty(told.order, "%s was told too early", cases[i].host);
                 uv_run(&loop, UV_RUN_DEFAULT);
                 cr_expect_str_eq(told.order, "x");
@@ -79,21 +79,21 @@ Test(names, what_needs_no_name_server_is_found_after_return)
         }
         memset(long_name, 'n', sizeof(long_name) - 1);
         long_name[sizeof(long_name) - 1] = '\0';
-        names_find(told.names, long_name, 0, 0, on_found, &told);
+        hosts_find(told.hosts, long_name, 0, 0, on_found, &told);
         uv_run(&loop, UV_RUN_DEFAULT);
         cr_expect_eq(told.error, -ENOENT);
         stop(&loop, &told);
 }
 
-Test(names, a_cancelled_lookup_is_not_told)
+Test(hosts, a_cancelled_lookup_is_not_told)
 {
         struct told told;
         uv_loop_t loop;
 
         start(&loop, &told);
         for (int i = 0; i < LOOKUPS; i++)
-                told.lookups[i] = names_find(told.names, "127.0.0.1", 0, 0, on_found, &told);
-        names_cancel(told.lookups[2]);
+                told.lookups[i] = hosts_find(told.hosts, "127.0.0.1", 0, 0, on_found, &told);
+        hosts_cancel(told.lookups[2]);
         // Whichever is told first, it ends one that is still to be told.
         told.victim = told.lookups[0];
         uv_run(&loop, UV_RUN_DEFAULT);
@@ -101,18 +101,18 @@ Test(names, a_cancelled_lookup_is_not_told)
         stop(&loop, &told);
 }
 
-Test(names, those_who_wait_are_told_when_all_ends)
+Test(hosts, those_who_wait_are_told_when_all_ends)
 {
         struct told told;
         uv_loop_t loop;
 
         start(&loop, &told);
-        names_find(told.names, "127.0.0.1", 0, 0, on_found, &told);
+        hosts_find(told.hosts, "127.0.0.1", 0, 0, on_found, &told);
         stop(&loop, &told);
         cr_expect_str_eq(told.order, "x");
 }
 
-Test(names, failures_are_worded_as_by_go)
+Test(hosts, failures_are_worded_as_by_go)
 {
         static const struct {
                 int error;
@@ -122,8 +122,8 @@ Test(names, failures_are_worded_as_by_go)
             {-ETIMEDOUT, "lookup db.test: i/o timeout"},
             {-EIO, "lookup db.test: server misbehaving"},
         };
-        char text[NAMES_FAILURE_MAX];
+        char text[HOSTS_FAILURE_MAX];
 
         for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++)
-                cr_expect_str_eq(names_failure("db.test", cases[i].error, text), cases[i].text);
+                cr_expect_str_eq(hosts_failure("db.test", cases[i].error, text), cases[i].text);
 }

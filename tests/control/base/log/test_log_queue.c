@@ -46,54 +46,54 @@ static struct timespec in_seconds(time_t seconds)
         return time;
 }
 
-static void put_numbered(struct log_outlet *outlet, unsigned from, unsigned count)
+static void put_numbered(struct log_queue *queue, unsigned from, unsigned count)
 {
         char text[16];
         const struct log_entry entry = {.module = "test", .message = text};
 
         for (unsigned i = from; i < from + count; i++) {
                 snprintf(text, sizeof(text), "%u", i);
-                log_outlet_put(outlet, &entry);
+                log_queue_put(queue, &entry);
         }
 }
 
-Test(log_outlet, entries_are_written_in_order)
+Test(log_queue, entries_are_written_in_order)
 {
         const struct timespec late = in_seconds(60);
         struct reader *reader = make_reader();
-        struct log_outlet *outlet;
+        struct log_queue *queue;
 
         for (int i = 0; i < 5; i++)
                 sem_post(&reader->may_take);
-        cr_assert_eq(log_outlet_create(take, reader, 1 << 20, &outlet), 0);
-        put_numbered(outlet, 0, 5);
-        log_outlet_flush(outlet, &late);
+        cr_assert_eq(log_queue_create(take, reader, 1 << 20, &queue), 0);
+        put_numbered(queue, 0, 5);
+        log_queue_flush(queue, &late);
         cr_expect_str_eq(reader->taken, "0|1|2|3|4|");
-        cr_expect_eq(log_outlet_dropped(outlet), 0);
-        cr_expect(log_outlet_end(outlet, &late));
+        cr_expect_eq(log_queue_dropped(queue), 0);
+        cr_expect(log_queue_end(queue, &late));
         free(reader);
 }
 
-Test(log_outlet, a_reader_that_stopped_is_told_how_many_it_missed)
+Test(log_queue, a_reader_that_stopped_is_told_how_many_it_missed)
 {
         const struct timespec late = in_seconds(60);
         struct reader *reader = make_reader();
-        struct log_outlet *outlet;
+        struct log_queue *queue;
         char expected[128] = "";
         uint64_t dropped;
 
-        cr_assert_eq(log_outlet_create(take, reader, 1000, &outlet), 0);
-        put_numbered(outlet, 0, 1);
+        cr_assert_eq(log_queue_create(take, reader, 1000, &queue), 0);
+        put_numbered(queue, 0, 1);
         sem_wait(&reader->asked);
-        put_numbered(outlet, 1, 99);
-        dropped = log_outlet_dropped(outlet);
+        put_numbered(queue, 1, 99);
+        dropped = log_queue_dropped(queue);
         cr_assert_gt(dropped, 50);
         cr_assert_lt(dropped, 99);
         for (unsigned i = 0; i < 200; i++)
                 sem_post(&reader->may_take);
-        log_outlet_flush(outlet, &late);
-        put_numbered(outlet, 100, 1);
-        cr_expect(log_outlet_end(outlet, &late));
+        log_queue_flush(queue, &late);
+        put_numbered(queue, 100, 1);
+        cr_expect(log_queue_end(queue, &late));
         snprintf(expected, sizeof(expected),
                  "|%llu|Log lines were dropped, as they were not taken: lines=%llu|100|",
                  99ull - (unsigned long long)dropped, (unsigned long long)dropped);
@@ -102,17 +102,17 @@ Test(log_outlet, a_reader_that_stopped_is_told_how_many_it_missed)
         free(reader);
 }
 
-Test(log_outlet, the_end_does_not_wait_for_a_reader_that_stopped)
+Test(log_queue, the_end_does_not_wait_for_a_reader_that_stopped)
 {
         const struct timespec now = in_seconds(0), late = in_seconds(60);
         struct reader *reader = make_reader();
-        struct log_outlet *outlet;
+        struct log_queue *queue;
 
-        cr_assert_eq(log_outlet_create(take, reader, 1 << 20, &outlet), 0);
-        put_numbered(outlet, 0, 3);
+        cr_assert_eq(log_queue_create(take, reader, 1 << 20, &queue), 0);
+        put_numbered(queue, 0, 3);
         sem_wait(&reader->asked);
-        log_outlet_flush(outlet, &now);
-        cr_expect_not(log_outlet_end(outlet, &now));
+        log_queue_flush(queue, &now);
+        cr_expect_not(log_queue_end(queue, &now));
         // The thread still has the reader, and goes on when it takes lines again.
         for (int i = 0; i < 3; i++)
                 sem_post(&reader->may_take);

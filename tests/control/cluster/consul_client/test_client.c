@@ -27,7 +27,7 @@ struct group {
         struct log log;
         struct server servers[SERVERS_MAX];
         unsigned count;
-        struct upstream *upstream;
+        struct consul_client *client;
 };
 
 /* What came of a call. */
@@ -141,14 +141,14 @@ static struct group *start(unsigned count)
         group->count = count;
         for (unsigned i = 0; i < count; i++)
                 start_server(group, &group->servers[i]);
-        group->upstream = upstream_create(&options, "dc1");
-        cr_assert_not_null(group->upstream);
+        group->client = consul_client_create(&options, "dc1");
+        cr_assert_not_null(group->client);
         return group;
 }
 
 static void stop(struct group *group)
 {
-        upstream_close(group->upstream);
+        consul_client_close(group->client);
         for (unsigned i = 0; i < group->count; i++)
                 stop_server(&group->servers[i]);
         uv_run(&group->loop, UV_RUN_DEFAULT);
@@ -189,21 +189,21 @@ static void on_done(void *arg, const char *error, struct pack_slice body)
                 byte_buffer_append(&outcome->body, body.bytes, body.length);
 }
 
-static struct upstream_call *ask(struct group *group, const char *method, const char *text,
-                                 bool repeatable, uint64_t timeout_ms, struct outcome *outcome)
+static struct consul_client_call *ask(struct group *group, const char *method, const char *text,
+                                      bool repeatable, uint64_t timeout_ms, struct outcome *outcome)
 {
-        struct upstream_question question = {.method = method,
-                                             .repeatable = repeatable,
-                                             .timeout_ms = timeout_ms,
-                                             .done = on_done,
-                                             .arg = outcome};
+        struct consul_client_question question = {.method = method,
+                                                  .repeatable = repeatable,
+                                                  .timeout_ms = timeout_ms,
+                                                  .done = on_done,
+                                                  .arg = outcome};
         struct byte_buffer args = BYTE_BUFFER_INIT;
-        struct upstream_call *call;
+        struct consul_client_call *call;
 
         *outcome = (struct outcome){.times = 0};
         pack_put_text(&args, text);
         question.args = (struct pack_slice){args.bytes, (uint32_t)args.len};
-        call = upstream_start(group->upstream, &question);
+        call = consul_client_start(group->client, &question);
         cr_assert_not_null(call);
         cr_expect_eq(outcome->times, 0, "never before upstream_start returns");
         byte_buffer_fini(&args);
@@ -219,7 +219,7 @@ static unsigned kept_of(const struct group *group)
         return count;
 }
 
-Test(upstream, a_call_gets_the_answer_of_the_server)
+Test(client, a_call_gets_the_answer_of_the_server)
 {
         struct group *group = start(1);
         struct outcome outcome;
@@ -233,7 +233,7 @@ Test(upstream, a_call_gets_the_answer_of_the_server)
         stop(group);
 }
 
-Test(upstream, a_refusal_is_told_as_agents_pass_it_on)
+Test(client, a_refusal_is_told_as_agents_pass_it_on)
 {
         struct group *group = start(1);
         struct outcome outcome, next;
@@ -251,7 +251,7 @@ Test(upstream, a_refusal_is_told_as_agents_pass_it_on)
         stop(group);
 }
 
-Test(upstream, an_answer_longer_than_a_stream_s_window_arrives_whole)
+Test(client, an_answer_longer_than_a_stream_s_window_arrives_whole)
 {
         struct group *group = start(1);
         struct outcome outcome;
@@ -264,7 +264,7 @@ Test(upstream, an_answer_longer_than_a_stream_s_window_arrives_whole)
         stop(group);
 }
 
-Test(upstream, a_thousand_calls_wait_at_once_and_others_are_answered_meanwhile)
+Test(client, a_thousand_calls_wait_at_once_and_others_are_answered_meanwhile)
 {
         static struct outcome waiting[1000], other;
         struct group *group = start(1);
@@ -294,23 +294,23 @@ Test(upstream, a_thousand_calls_wait_at_once_and_others_are_answered_meanwhile)
         stop(group);
 }
 
-Test(upstream, a_cancelled_call_ends_at_the_server)
+Test(client, a_cancelled_call_ends_at_the_server)
 {
         struct group *group = start(1);
         struct outcome outcome;
-        struct upstream_call *call = ask(group, "Test.Keep", "", true, 0, &outcome);
+        struct consul_client_call *call = ask(group, "Test.Keep", "", true, 0, &outcome);
 
         TURN_UNTIL(group, group->servers[0].kept_count == 1);
-        upstream_cancel(call);
+        consul_client_cancel(call);
         TURN_UNTIL(group, group->servers[0].cancelled == 1);
         cr_expect_eq(outcome.times, 0);
         stop(group);
 }
 
 // More than a server may have yet to accept: what comes then is put by.
-Test(upstream, a_call_goes_out_once_those_before_it_are_cancelled)
+Test(client, a_call_goes_out_once_those_before_it_are_cancelled)
 {
-        static struct upstream_call *calls[300];
+        static struct consul_client_call *calls[300];
         static struct outcome cancelled[ARRAY_LEN(calls)];
         struct group *group = start(1);
         struct outcome outcome;
@@ -322,14 +322,14 @@ Test(upstream, a_call_goes_out_once_those_before_it_are_cancelled)
                 calls[i] = ask(group, "Test.Keep", "", true, 0, &cancelled[i]);
         ask(group, "Test.Echo", "x", true, 0, &outcome);
         for (size_t i = 0; i < ARRAY_LEN(calls); i++)
-                upstream_cancel(calls[i]);
+                consul_client_cancel(calls[i]);
         TURN_UNTIL(group, outcome.times == 1);
         cr_expect_str_eq(outcome.error, "");
         byte_buffer_fini(&outcome.body);
         stop(group);
 }
 
-Test(upstream, a_call_is_given_up_when_its_time_is_over)
+Test(client, a_call_is_given_up_when_its_time_is_over)
 {
         struct group *group = start(1);
         struct outcome outcome;
@@ -341,7 +341,7 @@ Test(upstream, a_call_is_given_up_when_its_time_is_over)
         stop(group);
 }
 
-Test(upstream, a_read_goes_on_at_another_server_and_a_change_does_not)
+Test(client, a_read_goes_on_at_another_server_and_a_change_does_not)
 {
         struct group *group = start(3);
         struct outcome reading, changing;
@@ -368,13 +368,13 @@ static void on_proposed(void *arg, const struct fsm_result *result)
         snprintf(outcome->error, sizeof(outcome->error), "%s", result->error.text);
 }
 
-Test(upstream, a_registration_is_a_call_and_its_refusal_comes_back)
+Test(client, a_registration_is_a_call_and_its_refusal_comes_back)
 {
         struct group *group = start(1);
         struct command reg = {.type = COMMAND_REGISTER}, dereg = {.type = COMMAND_DEREGISTER},
                        reap = {.type = COMMAND_TOMBSTONE_REAP};
         struct outcome registered = {0}, refused = {0}, unknown = {0};
-        struct log_proposer *proposer = upstream_proposer(group->upstream);
+        struct log_proposer *proposer = consul_client_proposer(group->client);
 
         reg.reg.node = (struct catalog_node)CATALOG_NODE_INIT;
         reg.reg.node.name = "n1";
@@ -393,7 +393,7 @@ Test(upstream, a_registration_is_a_call_and_its_refusal_comes_back)
         stop(group);
 }
 
-Test(upstream, without_servers_a_call_fails_at_once)
+Test(client, without_servers_a_call_fails_at_once)
 {
         struct group *group = start(0);
         struct outcome outcome;

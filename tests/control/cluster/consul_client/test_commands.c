@@ -35,7 +35,7 @@ Test(upstream_change, commands_are_consul_s_calls)
         };
         static const struct {
                 const char *method;
-                enum upstream_answer answer;
+                enum consul_command_reply answer;
         } want[] = {
             {"Catalog.Deregister", UPSTREAM_NOTHING},
             {"KVS.Apply", UPSTREAM_NOTHING},
@@ -57,8 +57,8 @@ Test(upstream_change, commands_are_consul_s_calls)
         cr_assert_eq(ARRAY_LEN(rows), ARRAY_LEN(want));
         for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
                 struct byte_buffer args = BYTE_BUFFER_INIT;
-                enum upstream_answer answer;
-                const char *method = upstream_change_put(&args, "dc2", &rows[i], &answer);
+                enum consul_command_reply answer;
+                const char *method = consul_command_put(&args, "dc2", &rows[i], &answer);
                 struct arena arena = ARENA_INIT;
                 const char *datacenter;
 
@@ -80,7 +80,7 @@ Test(upstream_change, an_operation_on_a_key_is_read_as_it_was_put)
         struct command in = {.type = COMMAND_KV}, out;
         struct byte_buffer args = BYTE_BUFFER_INIT;
         struct arena arena = ARENA_INIT;
-        enum upstream_answer answer;
+        enum consul_command_reply answer;
         const char *op;
 
         in.kv = (struct txn_op){.kind = TXN_KV, .verb = TXN_CAS, .index = 7, .kv = KV_ENTRY_INIT};
@@ -89,7 +89,7 @@ Test(upstream_change, an_operation_on_a_key_is_read_as_it_was_put)
         in.kv.kv.value_len = 2;
         in.kv.kv.flags = UINT64_MAX;
         in.kv.kv.session = "s";
-        upstream_change_put(&args, "dc1", &in, &answer);
+        consul_command_put(&args, "dc1", &in, &answer);
         cr_assert_eq(consul_kvs_get(slice_of(&args), &arena, &out, &op), 0);
         cr_expect_str_eq(op, "cas");
         cr_expect_eq(out.kv.verb, TXN_CAS);
@@ -111,10 +111,10 @@ Test(upstream_change, a_place_is_read_as_it_was_put)
         struct byte_buffer args = BYTE_BUFFER_INIT;
         struct arena arena = ARENA_INIT;
         struct catalog_coordinate out;
-        enum upstream_answer answer;
+        enum consul_command_reply answer;
         bool has;
 
-        upstream_change_put(&args, "dc1", &command, &answer);
+        consul_command_put(&args, "dc1", &command, &answer);
         cr_assert_eq(consul_coordinate_update_get(slice_of(&args), &arena, &out, &has), 0);
         cr_expect(has && catalog_coordinate_equal(&in, &out));
         byte_buffer_fini(&args);
@@ -131,7 +131,7 @@ Test(upstream_change, a_transaction_is_read_as_it_was_put)
         struct command in = {.type = COMMAND_TXN, .txn = {ops, 5}}, out;
         struct byte_buffer args = BYTE_BUFFER_INIT;
         struct arena arena = ARENA_INIT;
-        enum upstream_answer answer;
+        enum consul_command_reply answer;
 
         ops[0].kv.key = "k";
         ops[1].node = (struct catalog_node)CATALOG_NODE_INIT;
@@ -143,7 +143,7 @@ Test(upstream_change, a_transaction_is_read_as_it_was_put)
         ops[3].check = (struct catalog_check)CATALOG_CHECK_INIT;
         ops[3].check.node = "n1";
         ops[3].check.id = "c1";
-        upstream_change_put(&args, "dc1", &in, &answer);
+        consul_command_put(&args, "dc1", &in, &answer);
         cr_assert_eq(consul_txn_get(slice_of(&args), "dc1", &arena, &out), 0);
         cr_assert_eq(out.txn.op_count, 5);
         for (size_t i = 0; i < 5; i++) {
@@ -178,7 +178,7 @@ Test(upstream_change, what_a_transaction_answers_is_taken)
         in.txn_row_count = 1;
         consul_put_txn(&body, &in, NULL);
         fsm_result_init(&out);
-        cr_assert_eq(upstream_change_get(UPSTREAM_TXN, slice_of(&body), &out), 0);
+        cr_assert_eq(consul_command_get(UPSTREAM_TXN, slice_of(&body), &out), 0);
         cr_assert_eq(out.txn_row_count, 1);
         cr_expect(kv_record_equals(out.txn_rows[0].row.kv, &entry));
         cr_expect_eq(out.txn_rows[0].row.record->create_index, 10);
@@ -191,7 +191,7 @@ Test(upstream_change, what_a_transaction_answers_is_taken)
         body.len = 0;
         consul_put_txn(&body, &in, NULL);
         fsm_result_init(&out);
-        cr_assert_eq(upstream_change_get(UPSTREAM_TXN, slice_of(&body), &out), 0);
+        cr_assert_eq(consul_command_get(UPSTREAM_TXN, slice_of(&body), &out), 0);
         cr_assert_eq(out.txn_error_count, 1);
         cr_expect_eq(out.txn_errors[0].op_index, 3);
         cr_expect_str_eq(out.txn_errors[0].error.text, "no such key");
@@ -203,7 +203,7 @@ Test(upstream_change, what_a_transaction_answers_is_taken)
 Test(upstream_change, answers_that_are_none_are_refused)
 {
         static const struct {
-                enum upstream_answer answer;
+                enum consul_command_reply answer;
                 const char *bytes;
                 size_t len;
                 int want;
@@ -230,10 +230,10 @@ Test(upstream_change, answers_that_are_none_are_refused)
                 struct fsm_result result;
 
                 fsm_result_init(&result);
-                cr_expect_eq(upstream_change_get(rows[i].answer,
-                                                 (struct pack_slice){(const uint8_t *)rows[i].bytes,
-                                                                     (uint32_t)rows[i].len},
-                                                 &result),
+                cr_expect_eq(consul_command_get(rows[i].answer,
+                                                (struct pack_slice){(const uint8_t *)rows[i].bytes,
+                                                                    (uint32_t)rows[i].len},
+                                                &result),
                              rows[i].want, "row %zu", i);
                 cr_expect_eq(result.refused, rows[i].refused, "row %zu", i);
                 cr_expect_str_eq(result.given_id, rows[i].id, "row %zu", i);
@@ -254,7 +254,7 @@ static int apply_queries(struct store *store, struct pack_slice body, uint64_t *
 {
         struct arena arena = ARENA_INIT;
         struct mirror_answer answer;
-        int ret = upstream_part_get(MIRROR_QUERIES, body, &arena, &answer);
+        int ret = consul_part_get(MIRROR_QUERIES, body, &arena, &answer);
 
         if (ret == 0)
                 mirror_rows_set_queries(store, answer.queries);

@@ -152,7 +152,7 @@ static void take(struct copy *copy, const char *part, struct byte_buffer take_by
         struct mirror_answer answer;
 
         cr_assert_eq(
-            upstream_part_get(part != NULL ? MIRROR_SERVICE : MIRROR_NODES, body, &arena, &answer),
+            consul_part_get(part != NULL ? MIRROR_SERVICE : MIRROR_NODES, body, &arena, &answer),
             0);
         if (part != NULL)
                 mirror_rows_set_service(&copy->rows, part, &answer);
@@ -311,21 +311,21 @@ Test(mirror_rows, a_check_that_begins_or_ends_to_fail_points_at_its_services)
         copy_fini(&copy);
 }
 
-Test(upstream_dump, an_answer_that_is_cut_is_refused)
+Test(consul_dump, an_answer_that_is_cut_is_refused)
 {
         struct catalog_service service = service_of("n1", "one", "s1", 80);
         struct catalog_node node = node_of("n1");
         struct store *servers = store_create();
         struct arena arena = ARENA_INIT;
         struct mirror_answer answer;
-        struct upstream_dump dump;
+        struct consul_dump dump;
         struct byte_buffer b;
 
         set(servers, &node, &service, NULL);
         b = answer_of(servers, "s1");
         for (uint32_t len = 1; len < b.len; len++)
-                cr_expect_eq(upstream_part_get(MIRROR_SERVICE, (struct pack_slice){b.bytes, len},
-                                               &arena, &answer),
+                cr_expect_eq(consul_part_get(MIRROR_SERVICE, (struct pack_slice){b.bytes, len},
+                                             &arena, &answer),
                              -EBADMSG);
         b.len = 0;
         pack_put_map(&b, 1);
@@ -334,7 +334,7 @@ Test(upstream_dump, an_answer_that_is_cut_is_refused)
         consul_put_node_info(&b, servers, store_node_get(servers, "n1"), NULL);
         for (uint32_t len = 1; len <= b.len; len++)
                 cr_expect_eq(
-                    upstream_dump_get((struct pack_slice){b.bytes, len}, "dc1", &arena, &dump),
+                    consul_dump_get((struct pack_slice){b.bytes, len}, "dc1", &arena, &dump),
                     len < b.len ? -EBADMSG : 0);
         cr_expect_str_eq(dump.nodes[0].services[0].id, "one");
         arena_fini(&arena);

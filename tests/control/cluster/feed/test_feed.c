@@ -50,7 +50,7 @@ static struct byte_buffer dump(const struct store *store)
                 put_head(&out, &query->head);
                 catalog_query_encode(&query->query, &out);
         }
-        msgpack_put_uint(&out, follow_catalog_index(store));
+        msgpack_put_uint(&out, feed_catalog_index(store));
         return out;
 }
 
@@ -75,9 +75,9 @@ static void on_changes(void *arg, uint64_t index, const struct store_change chan
         struct byte_buffer rows = BYTE_BUFFER_INIT;
         struct copy *copy = arg;
 
-        if (follow_rows_encode(changes, count, &rows) > 0) {
+        if (feed_rows_encode(changes, count, &rows) > 0) {
                 copy->applied++;
-                copy->refused += follow_rows_apply(copy->store, index, rows.bytes, rows.len) < 0;
+                copy->refused += feed_rows_apply(copy->store, index, rows.bytes, rows.len) < 0;
         }
         byte_buffer_fini(&rows);
 }
@@ -127,7 +127,7 @@ Test(follow, a_copy_is_the_same_rows_with_the_same_indexes_whatever_is_applied)
 static void keep_rows(void *arg, uint64_t index, const struct store_change changes[], size_t count)
 {
         (void)index;
-        follow_rows_encode(changes, count, arg);
+        feed_rows_encode(changes, count, arg);
 }
 
 Test(follow, changes_that_do_not_fit_leave_the_copy_as_it_was)
@@ -144,13 +144,13 @@ Test(follow, changes_that_do_not_fit_leave_the_copy_as_it_was)
         machine_service(&m, "a", "web", "web", NULL, "", 80);
         cr_assert_gt(rows.len, 0);
         for (size_t len = 1; len < rows.len; len++) {
-                cr_expect_eq(follow_rows_apply(copy, 100, rows.bytes, len), -EBADMSG, "%zu", len);
+                cr_expect_eq(feed_rows_apply(copy, 100, rows.bytes, len), -EBADMSG, "%zu", len);
                 cr_expect(is_same(copy, same), "%zu", len);
         }
-        cr_expect_eq(follow_rows_apply(copy, store_applied_index(copy), rows.bytes, rows.len),
+        cr_expect_eq(feed_rows_apply(copy, store_applied_index(copy), rows.bytes, rows.len),
                      -EBADMSG, "an index that was applied before");
         take_snapshot(same, copy);
-        cr_expect_eq(follow_rows_apply(copy, m.change_index, rows.bytes, rows.len), 0);
+        cr_expect_eq(feed_rows_apply(copy, m.change_index, rows.bytes, rows.len), 0);
         cr_expect(is_same(copy, m.store));
         byte_buffer_fini(&rows);
         machine_fini(&m);
@@ -160,49 +160,49 @@ Test(follow, changes_that_do_not_fit_leave_the_copy_as_it_was)
 
 Test(follow, items_survive_the_wire_and_strange_ones_are_refused)
 {
-        const struct follow_item items[] = {
-            {.kind = FOLLOW_SNAPSHOT, .cluster_id = 7, .index = 9},
-            {.kind = FOLLOW_DELTA, .before = 7, .index = 9},
-            {.kind = FOLLOW_BEAT, .index = 7, .contact_ms = 9, .known_leader = true},
+        const struct feed_item items[] = {
+            {.kind = FEED_SNAPSHOT, .cluster_id = 7, .index = 9},
+            {.kind = FEED_DELTA, .before = 7, .index = 9},
+            {.kind = FEED_BEAT, .index = 7, .contact_ms = 9, .known_leader = true},
         };
 
         for (size_t i = 0; i < 3; i++) {
                 struct byte_buffer bytes = BYTE_BUFFER_INIT;
-                struct follow_item got;
+                struct feed_item got;
 
-                follow_item_encode(&items[i], &bytes);
-                cr_assert_eq(follow_item_decode(bytes.bytes, bytes.len, &got), 0, "%zu", i);
+                feed_item_encode(&items[i], &bytes);
+                cr_assert_eq(feed_item_decode(bytes.bytes, bytes.len, &got), 0, "%zu", i);
                 cr_expect_eq(got.kind, items[i].kind);
                 cr_expect_eq(got.index, items[i].index);
                 cr_expect_eq(got.contact_ms, items[i].contact_ms);
                 cr_expect_eq(got.known_leader, items[i].known_leader);
-                cr_expect_eq(follow_item_decode(bytes.bytes, FOLLOW_ITEM_HEAD - 1, &got), -EBADMSG);
+                cr_expect_eq(feed_item_decode(bytes.bytes, FEED_ITEM_HEAD - 1, &got), -EBADMSG);
                 bytes.bytes[0] = 4;
-                cr_expect_eq(follow_item_decode(bytes.bytes, bytes.len, &got), -EBADMSG);
+                cr_expect_eq(feed_item_decode(bytes.bytes, bytes.len, &got), -EBADMSG);
                 byte_buffer_fini(&bytes);
         }
 }
 
 Test(follow, requests_survive_the_wire)
 {
-        struct follow_request in = {UINT64_MAX, 5, ""};
+        struct feed_request in = {UINT64_MAX, 5, ""};
         struct byte_buffer bytes = BYTE_BUFFER_INIT;
-        struct follow_request out;
+        struct feed_request out;
 
-        follow_request_encode(&in, &bytes);
-        cr_expect_eq(follow_request_decode(bytes.bytes, bytes.len, &out), 0);
+        feed_request_encode(&in, &bytes);
+        cr_expect_eq(feed_request_decode(bytes.bytes, bytes.len, &out), 0);
         cr_expect_eq(out.cluster_id, UINT64_MAX);
         cr_expect_eq(out.index, 5);
         cr_expect_str_eq(out.datacenter, "");
-        cr_expect_eq(follow_request_decode(bytes.bytes, bytes.len - 1, &out), -EBADMSG);
+        cr_expect_eq(feed_request_decode(bytes.bytes, bytes.len - 1, &out), -EBADMSG);
         bytes.len = 0;
         memset(in.datacenter, 'd', sizeof(in.datacenter) - 1);
-        follow_request_encode(&in, &bytes);
-        cr_expect_eq(follow_request_decode(bytes.bytes, bytes.len, &out), 0);
+        feed_request_encode(&in, &bytes);
+        cr_expect_eq(feed_request_decode(bytes.bytes, bytes.len, &out), 0);
         cr_expect_str_eq(out.datacenter, in.datacenter);
         byte_buffer_append(&bytes, "d", 1);
-        cr_expect_eq(follow_request_decode(bytes.bytes, bytes.len, &out), -EBADMSG);
-        cr_expect_eq(follow_request_decode((const uint8_t *)"1234567890123456d\0c", 19, &out),
+        cr_expect_eq(feed_request_decode(bytes.bytes, bytes.len, &out), -EBADMSG);
+        cr_expect_eq(feed_request_decode((const uint8_t *)"1234567890123456d\0c", 19, &out),
                      -EBADMSG);
         byte_buffer_fini(&bytes);
 }
@@ -220,7 +220,7 @@ Test(follow, rows_without_a_name_are_refused)
         for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
                 struct store *store = store_create();
 
-                cr_expect_eq(follow_rows_apply(store, 7, cases[i].bytes, 3), -EBADMSG, "%s",
+                cr_expect_eq(feed_rows_apply(store, 7, cases[i].bytes, 3), -EBADMSG, "%s",
                              cases[i].name);
                 store_destroy(store);
         }

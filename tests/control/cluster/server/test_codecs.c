@@ -60,9 +60,9 @@ Test(server_codecs, a_head_that_no_server_sends_is_refused)
         }
 }
 
-static struct introduction *sample(void)
+static struct hello *sample(void)
 {
-        static struct introduction said;
+        static struct hello said;
 
         memset(&said, 0, sizeof(said));
         snprintf(said.own.name, sizeof(said.own.name), "%s", "node1");
@@ -87,15 +87,14 @@ static struct introduction *sample(void)
 Test(server_codecs, an_introduction_comes_out_as_it_went_in)
 {
         struct byte_buffer bytes = BYTE_BUFFER_INIT;
-        const struct introduction *in = sample();
-        static struct introduction out;
+        const struct hello *in = sample();
+        static struct hello out;
 
-        introduction_encode(in, &bytes);
-        cr_assert_eq(introduction_decode(bytes.bytes, bytes.len, &out), 0);
+        hello_encode(in, &bytes);
+        cr_assert_eq(hello_decode(bytes.bytes, bytes.len, &out), 0);
         cr_expect_eq(memcmp(in, &out, sizeof(out)), 0);
         for (size_t len = 0; len < bytes.len; len++)
-                cr_expect_eq(introduction_decode(bytes.bytes, len, &out), -EBADMSG, "cut to %zu",
-                             len);
+                cr_expect_eq(hello_decode(bytes.bytes, len, &out), -EBADMSG, "cut to %zu", len);
         byte_buffer_fini(&bytes);
 }
 
@@ -105,20 +104,19 @@ Test(server_codecs, an_introduction_with_impossible_texts_is_refused)
                                           "11111111222233334444555555555555----"};
         static const char *const addresses[] = {
             "", "host:8300", "127.0.0.1", "127.0.0.1:0", "127.0.0.1:99999", "[::1]"};
-        static struct introduction out;
+        static struct hello out;
 
         for (size_t i = 0; i < ARRAY_LEN(ids) + ARRAY_LEN(addresses); i++) {
                 struct byte_buffer bytes = BYTE_BUFFER_INIT;
-                struct introduction *in = sample();
+                struct hello *in = sample();
 
                 if (i < ARRAY_LEN(ids))
                         snprintf(in->own.node_id, sizeof(in->own.node_id), "%s", ids[i]);
                 else
                         snprintf(in->own.address, sizeof(in->own.address), "%s",
                                  addresses[i - ARRAY_LEN(ids)]);
-                introduction_encode(in, &bytes);
-                cr_expect_eq(introduction_decode(bytes.bytes, bytes.len, &out), -EBADMSG, "row %zu",
-                             i);
+                hello_encode(in, &bytes);
+                cr_expect_eq(hello_decode(bytes.bytes, bytes.len, &out), -EBADMSG, "row %zu", i);
                 byte_buffer_fini(&bytes);
         }
 }
@@ -131,15 +129,15 @@ Test(server_codecs, addresses_get_one_spelling)
             {"[::1]:9", "[::1]:9"},
             {"[2001:db8:0:0:0:0:0:1]:8300", "[2001:db8::1]:8300"},
         };
-        static struct introduction out;
+        static struct hello out;
 
         for (size_t i = 0; i < ARRAY_LEN(addresses); i++) {
                 struct byte_buffer bytes = BYTE_BUFFER_INIT;
-                struct introduction *in = sample();
+                struct hello *in = sample();
 
                 snprintf(in->own.address, sizeof(in->own.address), "%s", addresses[i][0]);
-                introduction_encode(in, &bytes);
-                cr_assert_eq(introduction_decode(bytes.bytes, bytes.len, &out), 0, "row %zu", i);
+                hello_encode(in, &bytes);
+                cr_assert_eq(hello_decode(bytes.bytes, bytes.len, &out), 0, "row %zu", i);
                 cr_expect_str_eq(out.own.address, addresses[i][1]);
                 byte_buffer_fini(&bytes);
         }

@@ -11,7 +11,7 @@
 struct line {
         char *key;
         char *text;
-        const struct dns_roster *owner; // NULL for what was set whole
+        const struct dns_paged_entry *owner; // NULL for what was set whole
 };
 
 struct lictor_dataplane {
@@ -160,15 +160,15 @@ int lictor_service_set(struct lictor_dataplane *dp, const struct lictor_service 
 }
 
 // Publishes its members as lictor_service_set would, in the order of their ids.
-struct dns_roster {
+struct dns_paged_entry {
         struct lictor_service service;
         struct lictor_dataplane *dp;
         struct dns_member *members[4096];
         size_t count;
 };
 
-int plane_roster_create(struct lictor_dataplane *dp, const struct lictor_service *service,
-                        struct dns_roster **out)
+int plane_paged_entry_create(struct lictor_dataplane *dp, const struct lictor_service *service,
+                             struct dns_paged_entry **out)
 {
         if (strchr(service->name, '.') && service->kind == LICTOR_SERVICE)
                 return -EINVAL;
@@ -188,57 +188,58 @@ static int order_members(const void *a, const void *b)
         return order != 0 ? order : (x->id_length > y->id_length) - (x->id_length < y->id_length);
 }
 
-int plane_roster_add(struct lictor_dataplane *dp, struct dns_roster *roster,
-                     struct dns_member *member)
+int plane_paged_entry_add(struct lictor_dataplane *dp, struct dns_paged_entry *paged_entry,
+                          struct dns_member *member)
 {
         (void)dp;
-        if (roster->count == sizeof(roster->members) / sizeof(roster->members[0]))
+        if (paged_entry->count == sizeof(paged_entry->members) / sizeof(paged_entry->members[0]))
                 abort();
-        roster->members[roster->count++] = member;
+        paged_entry->members[paged_entry->count++] = member;
         return 0;
 }
 
-void plane_roster_remove(struct dns_roster *roster, struct dns_member *member)
+void plane_paged_entry_remove(struct dns_paged_entry *paged_entry, struct dns_member *member)
 {
         size_t i = 0;
 
-        while (roster->members[i] != member)
+        while (paged_entry->members[i] != member)
                 i++;
-        roster->members[i] = roster->members[--roster->count];
+        paged_entry->members[i] = paged_entry->members[--paged_entry->count];
 }
 
-int plane_roster_publish(struct lictor_dataplane *dp, struct dns_roster *roster)
+int plane_paged_entry_publish(struct lictor_dataplane *dp, struct dns_paged_entry *paged_entry)
 {
         struct lictor_instance instances[256];
-        struct lictor_service set = roster->service;
+        struct lictor_service set = paged_entry->service;
         char key[512];
         int ret;
 
-        if (roster->count > sizeof(instances) / sizeof(instances[0]))
+        if (paged_entry->count > sizeof(instances) / sizeof(instances[0]))
                 abort();
-        qsort(roster->members, roster->count, sizeof(roster->members[0]), order_members);
-        for (size_t i = 0; i < roster->count; i++)
-                instances[i] = roster->members[i]->instance->record;
+        qsort(paged_entry->members, paged_entry->count, sizeof(paged_entry->members[0]),
+              order_members);
+        for (size_t i = 0; i < paged_entry->count; i++)
+                instances[i] = paged_entry->members[i]->instance->record;
         set.instances = instances;
-        set.instance_count = roster->count;
+        set.instance_count = paged_entry->count;
         ret = lictor_service_set(dp, &set);
         service_key(key, sizeof(key), set.kind, set.name, set.tag);
         lower(key);
-        dp->lines[find(dp, key)].owner = roster;
+        dp->lines[find(dp, key)].owner = paged_entry;
         return ret;
 }
 
-void plane_roster_destroy(struct dns_roster *take_roster)
+void plane_paged_entry_destroy(struct dns_paged_entry *take_paged_entry)
 {
-        for (size_t i = 0; take_roster != NULL && i < take_roster->dp->count; i++) {
+        for (size_t i = 0; take_paged_entry != NULL && i < take_paged_entry->dp->count; i++) {
                 char key[512];
 
-                if (take_roster->dp->lines[i].owner != take_roster)
+                if (take_paged_entry->dp->lines[i].owner != take_paged_entry)
                         continue;
-                snprintf(key, sizeof(key), "%s", take_roster->dp->lines[i].key);
-                drop(take_roster->dp, key);
+                snprintf(key, sizeof(key), "%s", take_paged_entry->dp->lines[i].key);
+                drop(take_paged_entry->dp, key);
         }
-        free(take_roster);
+        free(take_paged_entry);
 }
 
 static void put_node(struct text *t, const struct lictor_node *node)

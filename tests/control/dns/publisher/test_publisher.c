@@ -610,7 +610,7 @@ Test(publisher, a_state_that_replaces_another_gives_what_publishing_everything_g
                         random_command(&b, &state);
                 adopt(b.m.store, &other);
                 while (store_is_settling(b.m.store))
-                        store_settle(b.m.store);
+                        store_background_step(b.m.store);
                 compare_with_fresh(&b, seed, 240);
                 byte_buffer_fini(&other);
                 bench_fini(&b);
@@ -635,7 +635,7 @@ Test(publisher, what_was_published_is_answered_until_it_is_replaced_some_at_a_ti
         expect_entry(&b, "node n000", "ttl=0 a=10.0.0.1 any=10.0.0.1");
         cr_expect_null(store_node_get(b.m.store, "n000"), "the store has the new state at once");
         for (; store_is_settling(b.m.store); turns++)
-                store_settle(b.m.store);
+                store_background_step(b.m.store);
         cr_expect_gt(turns, 10);
         expect_entry(&b, "node n000", NULL);
         expect_entry(&b, "service n699", NULL);

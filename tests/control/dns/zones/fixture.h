@@ -86,7 +86,7 @@ static inline struct fixture_answer fixture_ask(const struct zone_set *set,
 }
 
 /* The owner of an item of a record_list. */
-static inline struct dns_name fixture_owner(const struct ordered_entry *item)
+static inline struct dns_name fixture_owner(const struct btree_entry *item)
 {
         struct dns_name name = {0};
 

@@ -44,12 +44,12 @@ Test(zones, the_last_record_of_a_text_is_read)
             {"$GENERATE 8-8 a TXT \"x \\\"y ${0,0,o}\\\"\"", "\1a\4test", 7, BYTES("\1x\4y 10")},
             {"a TXT x\n$GENERATE 1-2 b$ TXT x\n TXT y", "\1a\4test", 7, BYTES("\1y")},
         };
-        static struct master m;
+        static struct zonefile m;
 
         for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
-                master_open(&m, cases[i].text, strlen(cases[i].text),
-                            &(struct dns_name){6, "\4test"}, 7);
-                while (master_next(&m) == MASTER_RECORD)
+                zonefile_open(&m, cases[i].text, strlen(cases[i].text),
+                              &(struct dns_name){6, "\4test"}, 7);
+                while (zonefile_next(&m) == ZONEFILE_RECORD)
                         continue;
                 cr_assert_str_eq(m.error, "", "%s: %s", cases[i].text, m.error);
                 cr_assert_str_eq((const char *)m.owner.wire, cases[i].owner, "%s", cases[i].text);

@@ -64,9 +64,9 @@ void local_fixture_start(struct local_fixture *f, const char *settings)
         f->real = local_log_create(f->fsm, 0);
         f->proposer = (struct log_proposer){.propose = pass_on};
         f->config = build(f, settings);
-        cr_assert_eq(names_create(&f->loop, &f->names), 0);
+        cr_assert_eq(hosts_create(&f->loop, &f->hosts), 0);
         options = (struct local_options){.loop = &f->loop,
-                                         .names = f->names,
+                                         .hosts = f->hosts,
                                          .proposer = &f->proposer,
                                          .log = &f->log,
                                          .node_id = "11111111-2222-3333-4444-555555555555"};
@@ -92,7 +92,7 @@ int local_fixture_reload(struct local_fixture *f, const char *settings)
 void local_fixture_stop(struct local_fixture *f)
 {
         local_destroy(f->local);
-        names_destroy(f->names);
+        hosts_destroy(f->hosts);
         uv_run(&f->loop, UV_RUN_DEFAULT);
         cr_expect_eq(uv_loop_close(&f->loop), 0, "handles are left");
         local_log_destroy(f->real);
@@ -118,7 +118,7 @@ void local_fixture_done(void *fixture, const struct local_result *result)
 
 void local_fixture_save(struct local_fixture *f)
 {
-        while (local_durable_is_busy(f->local))
+        while (local_disk_is_busy(f->local))
                 uv_run(&f->loop, UV_RUN_ONCE);
 }
 

@@ -21,7 +21,7 @@ struct local_fixture {
                 propose_done_fn done;
                 void *arg;
         } kept;
-        struct names *names;
+        struct hosts *hosts;
         bool with_catalog; // compare with the store
         struct local_store_catalog catalog;
         struct config *config;

@@ -79,10 +79,10 @@ Test(local, many_expiries_at_once_are_spread_over_turns)
                 local_fixture_check(&f, definition);
         }
         pass_time(&f, 1000);
-        cr_expect_not_null(deadlines_first(&f.local->deadlines));
-        cr_expect_leq(deadlines_first(&f.local->deadlines)->at_ms, f.local->now_ms);
+        cr_expect_not_null(timer_heap_first(&f.local->deadlines));
+        cr_expect_leq(timer_heap_first(&f.local->deadlines)->at_ms, f.local->now_ms);
         pass_time(&f, 0);
-        cr_expect_null(deadlines_first(&f.local->deadlines));
+        cr_expect_null(timer_heap_first(&f.local->deadlines));
         local_fixture_stop(&f);
 }
 

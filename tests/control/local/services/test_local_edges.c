@@ -90,11 +90,11 @@ static unsigned critical(void)
         return count;
 }
 
-static struct local_edge_figures figures(void)
+static struct local_edge_metrics figures(void)
 {
-        struct local_edge_figures out;
+        struct local_edge_metrics out;
 
-        local_edge_figures(f.local, &out);
+        local_edge_metrics(f.local, &out);
         return out;
 }
 
@@ -125,7 +125,7 @@ Test(edges, the_owner_keeps_the_deadline_and_hears_of_every_change)
         cr_expect_str_eq(told, "renewed 1 warning");
         local_fixture_check(&f, "{\"Name\":\"c1\",\"TTL\":\"300ms\"}");
         cr_expect_str_eq(told, "redefined 1 300");
-        cr_expect_null(deadlines_first(&f.local->deadlines));
+        cr_expect_null(timer_heap_first(&f.local->deadlines));
         local_fixture_check(&f, "{\"Name\":\"c1\",\"AliasService\":\"w0\"}");
         cr_expect_str_eq(told, "removed 1");
         local_deregister_service(f.local, "w2", NULL, NULL);
@@ -176,7 +176,7 @@ Test(edges, ordinary_ttls_beyond_one_burst_share_commands_and_are_never_held)
         for (unsigned i = 0; i < MANY; i++)
                 add(i, "web");
         index = store_applied_index(f.store);
-        while (deadlines_first(&f.local->deadlines) != NULL)
+        while (timer_heap_first(&f.local->deadlines) != NULL)
                 local_run_deadlines(f.local, uv_now(&f.loop) + HOUR_MS);
         settle();
         cr_expect_eq(critical(), MANY);

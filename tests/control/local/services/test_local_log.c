@@ -35,7 +35,7 @@ static void set_status(struct local_fixture *f, const char *status)
 Test(local_report, a_check_that_flaps_is_named_a_few_times)
 {
         struct local_fixture f = {0};
-        struct local_figures figures;
+        struct local_metrics figures;
         struct lines lines;
 
         local_fixture_start(&f, "{}");
@@ -52,7 +52,7 @@ Test(local_report, a_check_that_flaps_is_named_a_few_times)
         cr_expect_not_null(strstr(lines.text, "[WARN]  agent: Check is now critical: check=web "
                                               "output=\"no answer\""),
                            "%s", lines.text);
-        local_figures(f.local, &figures);
+        local_metrics(f.local, &figures);
         cr_expect_eq(figures.check_changes, 51);
         local_run_deadlines(f.local, f.local->now_ms + 50000);
         cr_expect_eq(lines.count, 5, "%s", lines.text);
@@ -83,7 +83,7 @@ Test(local_report, a_check_that_never_passed_says_why_at_once)
 Test(local_report, services_that_cannot_be_registered_share_a_line)
 {
         struct local_fixture f = {0};
-        struct local_figures figures;
+        struct local_metrics figures;
         struct lines lines;
         char service[64];
 
@@ -95,7 +95,7 @@ Test(local_report, services_that_cannot_be_registered_share_a_line)
                 local_fixture_service(&f, service);
         }
         cr_expect_lt(lines.count, 10, "%s", lines.text);
-        local_figures(f.local, &figures);
+        local_metrics(f.local, &figures);
         cr_expect_geq(figures.sync_failures, 100);
         log_remove_sink(&f.log, &lines.sink);
         local_fixture_stop(&f);

@@ -155,7 +155,7 @@ static void follow(void *needs_snapshot, uint64_t index, const struct store_chan
         if (!feed_filter_rows(limited, store, changes, count, &rows))
                 *(bool *)needs_snapshot = true;
         else if (rows.len > 0)
-                cr_assert_eq(follow_rows_apply(copy, index, rows.bytes, rows.len), 0);
+                cr_assert_eq(feed_rows_apply(copy, index, rows.bytes, rows.len), 0);
         byte_buffer_fini(&rows);
 }
 

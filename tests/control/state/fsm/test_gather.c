@@ -64,7 +64,7 @@ static void restore_in_pieces(struct machine *m, const struct held *h, unsigned 
         cr_assert_eq(store_state_decode(h->want.bytes, h->want.len, &state), 0);
         store_adopt(m->store, state);
         while (pieces-- > 0)
-                store_settle(m->store);
+                store_background_step(m->store);
         local_log_destroy(m->log);
         m->log = local_log_create(m->fsm, store_applied_index(m->store));
 }

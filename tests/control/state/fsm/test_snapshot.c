@@ -200,9 +200,9 @@ Test(snapshot, a_state_is_there_at_once_and_told_of_some_rows_at_a_time)
         cr_expect_eq(store_count(m.store, STORE_KV), 0);
         cr_expect(store_is_settling(m.store));
         for (; store_is_settling(m.store); steps++)
-                store_settle(m.store);
+                store_background_step(m.store);
         cr_expect_geq(steps, 4);
-        while (store_settle(m.store))
+        while (store_background_step(m.store))
                 continue;
         again = snapshot_of(&m);
         expect_same(&bytes, &again, 0);

@@ -121,7 +121,7 @@ Test(census, nodes_and_instances_count_by_the_worst_of_their_own_checks)
                 cr_assert_eq(store_set_check(store, &check, &error), 0);
         }
         store_commit(store);
-        health = census_health(store);
+        health = usage_count_health(store);
         for (size_t i = 0; i < 3; i++) {
                 cr_expect_eq(figure(health, rows[i].list, "Total"), 4);
                 cr_expect_eq(figure(health, rows[i].list, "Passing"), rows[i].passing);

@@ -255,18 +255,18 @@ Test(http_connections, clients_are_refused_at_once_when_descriptors_ran_out)
         stop(f);
 }
 
-static int take(struct http_peers *peers, const char *text, struct http_peer **out)
+static int take(struct http_client_counts *peers, const char *text, struct http_client_count **out)
 {
         struct sockaddr_in6 v6 = {.sin6_family = AF_INET6};
         struct sockaddr_in v4 = {.sin_family = AF_INET};
 
         if (inet_pton(AF_INET, text, &v4.sin_addr) == 1)
-                return http_peers_take(peers, (const struct sockaddr *)&v4, 2, out);
+                return http_client_counts_take(peers, (const struct sockaddr *)&v4, 2, out);
         cr_assert_eq(inet_pton(AF_INET6, text, &v6.sin6_addr), 1);
-        return http_peers_take(peers, (const struct sockaddr *)&v6, 2, out);
+        return http_client_counts_take(peers, (const struct sockaddr *)&v6, 2, out);
 }
 
-Test(http_peers, each_address_is_counted_for_itself)
+Test(http_client_counts, each_address_is_counted_for_itself)
 {
         static const struct {
                 const char *address;
@@ -276,23 +276,23 @@ Test(http_peers, each_address_is_counted_for_itself)
             {"::ffff:10.0.0.2", 0}, {"10.0.0.2", -EUSERS}, {"fd00::1", 0},        {"fd00::1", 0},
             {"fd00::1", -EUSERS},   {"fd00::1:0:0:1", 0},
         };
-        struct http_peer *taken[sizeof(cases) / sizeof(cases[0])];
+        struct http_client_count *taken[sizeof(cases) / sizeof(cases[0])];
         const struct sockaddr unix_socket = {.sa_family = AF_UNIX};
-        struct http_peers peers = {0};
-        struct http_peer *again;
+        struct http_client_counts peers = {0};
+        struct http_client_count *again;
 
         for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++)
                 cr_expect_eq(take(&peers, cases[i].address, &taken[i]), cases[i].want, "%zu", i);
-        http_peers_release(&peers, taken[0]);
+        http_client_counts_release(&peers, taken[0]);
         cr_expect_eq(take(&peers, "10.0.0.1", &again), 0);
         cr_expect_eq(take(&peers, "10.0.0.1", &taken[0]), -EUSERS);
         cr_expect_null(taken[0]);
-        http_peers_release(&peers, again);
+        http_client_counts_release(&peers, again);
         for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++)
-                http_peers_release(&peers, taken[i]);
+                http_client_counts_release(&peers, taken[i]);
         cr_expect_null(peers.root, "somebody is left");
         for (unsigned i = 0; i < 3; i++) {
-                cr_expect_eq(http_peers_take(&peers, &unix_socket, 2, &again), 0);
+                cr_expect_eq(http_client_counts_take(&peers, &unix_socket, 2, &again), 0);
                 cr_expect_null(again);
         }
 }

@@ -4,7 +4,7 @@
 
 #include "control/wire/http_client/proxy.h"
 
-static void init(struct route_proxies *proxies, const char *http, const char *https,
+static void init(struct proxy_settings *proxies, const char *http, const char *https,
                  const char *exceptions)
 {
         unsetenv("all_proxy");
@@ -13,7 +13,7 @@ static void init(struct route_proxies *proxies, const char *http, const char *ht
         setenv("http_proxy", http, 1);
         setenv("https_proxy", https, 1);
         setenv("no_proxy", exceptions, 1);
-        cr_assert_eq(route_proxies_init(proxies), 0);
+        cr_assert_eq(proxy_settings_init(proxies), 0);
 }
 
 Test(route, without_proxies_a_urls_own_server_is_reached)
@@ -30,12 +30,12 @@ Test(route, without_proxies_a_urls_own_server_is_reached)
             {"https://[fd00::1]:82/", "fd00::1", "82", true, true},
             {"web.test:83/x", "web.test", "83", false, false},
         };
-        struct route_proxies proxies;
-        struct route route;
+        struct proxy_settings proxies;
+        struct proxy_route route;
 
         init(&proxies, "", "", "");
         for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-                cr_assert_eq(route_find(&proxies, cases[i].url, false, &route), 0, "%s",
+                cr_assert_eq(proxy_route_find(&proxies, cases[i].url, false, &route), 0, "%s",
                              cases[i].url);
                 cr_expect_str_eq(route.host, cases[i].host);
                 cr_expect_str_eq(route.port, cases[i].port);
@@ -43,8 +43,8 @@ Test(route, without_proxies_a_urls_own_server_is_reached)
                 cr_expect_eq(route.is_https, cases[i].is_https, "%s", cases[i].url);
                 cr_expect_null(route.proxy);
         }
-        cr_expect_eq(route_find(&proxies, "http://a b/", false, &route), -EINVAL);
-        route_proxies_fini(&proxies);
+        cr_expect_eq(proxy_route_find(&proxies, "http://a b/", false, &route), -EINVAL);
+        proxy_settings_fini(&proxies);
 }
 
 Test(route, a_proxy_is_used_but_for_this_host_and_exceptions)
@@ -69,26 +69,26 @@ Test(route, a_proxy_is_used_but_for_this_host_and_exceptions)
             {"http://[fd00:1::5]/", "fd00:1::5", "80"},
             {"http://[fd00:2::5]/", "proxy.test", "3128"},
         };
-        struct route_proxies proxies;
-        struct route route;
+        struct proxy_settings proxies;
+        struct proxy_route route;
 
         init(&proxies, "http://proxy.test:3128", "socks5://10.9.9.9",
              "inside.test, .below.test,*.starred.test,10.1.0.0/16 "
              "192.168.7.7,fd00:1::/32,,/9,10.2.0.0/200");
         for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-                cr_assert_eq(route_find(&proxies, cases[i].url, false, &route), 0, "%s",
+                cr_assert_eq(proxy_route_find(&proxies, cases[i].url, false, &route), 0, "%s",
                              cases[i].url);
                 cr_expect_str_eq(route.host, cases[i].host, "%s: %s", cases[i].url, route.host);
                 cr_expect_str_eq(route.port, cases[i].port, "%s: %s", cases[i].url, route.port);
         }
         cr_expect_str_eq(proxies.https, "socks5h://10.9.9.9");
-        cr_assert_eq(route_find(&proxies, "http://web.test/", true, &route), 0);
+        cr_assert_eq(proxy_route_find(&proxies, "http://web.test/", true, &route), 0);
         cr_expect_str_eq(route.host, "10.9.9.9");
         cr_expect(!route.is_https);
-        route_proxies_fini(&proxies);
+        proxy_settings_fini(&proxies);
 
         init(&proxies, "http://proxy.test:3128", "", "*");
-        cr_assert_eq(route_find(&proxies, "http://web.test/", false, &route), 0);
+        cr_assert_eq(proxy_route_find(&proxies, "http://web.test/", false, &route), 0);
         cr_expect_str_eq(route.host, "web.test");
-        route_proxies_fini(&proxies);
+        proxy_settings_fini(&proxies);
 }

@@ -10,7 +10,7 @@
 
 struct told {
         uv_loop_t loop;
-        struct trust *trust;
+        struct system_ca *trust;
         struct trust_store *store; // held
         unsigned count;
         char folder[64], file[80];
@@ -20,7 +20,7 @@ static void on_ready(void *arg, struct trust_store *store)
 {
         struct told *told = arg;
 
-        trust_release(told->store);
+        trust_store_release(told->store);
         told->store = store;
         told->count++;
 }
@@ -43,15 +43,15 @@ static void start(struct told *told)
         setenv("SSL_CERT_FILE", told->file, 1);
         setenv("SSL_CERT_DIR", told->folder, 1);
         uv_loop_init(&told->loop);
-        cr_assert_eq(trust_create(&told->loop, &told->trust), 0);
+        cr_assert_eq(system_ca_create(&told->loop, &told->trust), 0);
 }
 
 static void stop(struct told *told)
 {
-        trust_destroy(told->trust);
+        system_ca_destroy(told->trust);
         uv_run(&told->loop, UV_RUN_DEFAULT);
         cr_expect_eq(uv_loop_close(&told->loop), 0, "handles are left");
-        trust_release(told->store);
+        trust_store_release(told->store);
         unlink(told->file);
         rmdir(told->folder);
 }
@@ -62,15 +62,15 @@ Test(trust, files_are_read_once_and_when_they_have_changed)
         struct told told;
 
         start(&told);
-        trust_await(told.trust, on_ready, &told);
-        trust_await(told.trust, on_ready, &told);
+        system_ca_await(told.trust, on_ready, &told);
+        system_ca_await(told.trust, on_ready, &told);
         cr_expect_eq(told.count, 0, "told before return");
         uv_run(&told.loop, UV_RUN_DEFAULT);
         cr_expect_eq(told.count, 2);
         cr_assert_not_null(told.store);
         first = told.store;
 
-        trust_await(told.trust, on_ready, &told);
+        system_ca_await(told.trust, on_ready, &told);
         cr_expect_eq(told.count, 2, "told before return");
         uv_run(&told.loop, UV_RUN_DEFAULT);
         cr_expect_eq(told.store, first);
@@ -79,24 +79,24 @@ Test(trust, files_are_read_once_and_when_they_have_changed)
         unlink(told.file);
         write_file(&told, "# none\n");
         first->holders++;
-        trust_await(told.trust, on_ready, &told);
+        system_ca_await(told.trust, on_ready, &told);
         uv_run(&told.loop, UV_RUN_DEFAULT);
         cr_expect_eq(told.count, 4);
         cr_expect_neq(told.store, first);
-        trust_release(first);
+        trust_store_release(first);
         stop(&told);
 }
 
 Test(trust, whoever_gives_up_is_not_told)
 {
-        struct trust_wait *waits[3];
+        struct system_ca_wait *waits[3];
         struct told told;
 
         start(&told);
         for (int i = 0; i < 3; i++)
-                waits[i] = trust_await(told.trust, on_ready, &told);
-        trust_cancel(waits[1]);
-        trust_cancel(waits[2]);
+                waits[i] = system_ca_await(told.trust, on_ready, &told);
+        system_ca_cancel(waits[1]);
+        system_ca_cancel(waits[2]);
         uv_run(&told.loop, UV_RUN_DEFAULT);
         cr_expect_eq(told.count, 1);
         stop(&told);
@@ -107,7 +107,7 @@ Test(trust, it_may_end_while_it_reads)
         struct told told;
 
         start(&told);
-        trust_cancel(trust_await(told.trust, on_ready, &told));
+        system_ca_cancel(system_ca_await(told.trust, on_ready, &told));
         stop(&told);
         cr_expect_eq(told.count, 0);
 }

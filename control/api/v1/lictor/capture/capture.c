@@ -6,7 +6,7 @@
 #define ONE_IN_MAX      1000000000u
 
 struct capturing {
-        struct traffic_stream stream;
+        struct capture_stream stream;
         uint64_t lost_told;
         unsigned quiet_ticks;
 };
@@ -25,7 +25,7 @@ static void put_loss(struct capturing *c, uint64_t count)
 static void on_tick(uv_timer_t *timer)
 {
         struct capturing *c = timer->data;
-        struct traffic_stream *stream = &c->stream;
+        struct capture_stream *stream = &c->stream;
         const uint64_t lost = capture_lost(stream->capture) - c->lost_told;
         size_t length;
 
@@ -43,7 +43,7 @@ static void on_tick(uv_timer_t *timer)
         http_reply_stream_continue(stream->request);
 }
 
-static void put_preamble(struct traffic_stream *stream, const struct agent *agent)
+static void put_preamble(struct capture_stream *stream, const struct agent *agent)
 {
         struct json_writer w;
         const char *name;
@@ -58,15 +58,15 @@ static void put_preamble(struct traffic_stream *stream, const struct agent *agen
                 json_writer_string(&w, name);
         json_writer_end_array(&w);
         json_writer_end_object(&w);
-        traffic_stream_put(stream, &w);
+        capture_stream_put(stream, &w);
 }
 
-void api_traffic_capture(struct http_request *request, void *app)
+void api_capture(struct http_request *request, void *app)
 {
         const char *filter = http_request_param(request, "filter");
         struct capture_options options = {.one_in = 1};
         struct capture_filter_error error;
-        struct traffic_stream *stream;
+        struct capture_stream *stream;
         const struct api *api = app;
 
         if (filter != NULL && capture_filter_compile(filter, &options.filter, &error) < 0) {
@@ -74,13 +74,13 @@ void api_traffic_capture(struct http_request *request, void *app)
                                 error.message);
                 return;
         }
-        if (!traffic_read_number(request, "sample", ONE_IN_MAX, &options.one_in))
+        if (!capture_read_number(request, "sample", ONE_IN_MAX, &options.one_in))
                 return;
-        stream = traffic_stream_create(api, request, &options, sizeof(struct capturing));
+        stream = capture_stream_create(api, request, &options, sizeof(struct capturing));
         if (stream == NULL)
                 return;
         log_info(api->agent->log, "agent.dns", "Capturing DNS traffic: filter=\"%.200s\"",
                  filter != NULL ? filter : "");
         put_preamble(stream, api->agent);
-        traffic_stream_start(stream, "application/octet-stream", on_tick, TICK_MS);
+        capture_stream_start(stream, "application/octet-stream", on_tick, TICK_MS);
 }

@@ -6,9 +6,9 @@
 #include "control/wire/http/http.h"
 
 /** GET /v1/lictor/capture: a line of JSON, then records as in dataplane/capture/record.h. */
-void api_traffic_capture(struct http_request *request, void *app);
+void api_capture(struct http_request *request, void *app);
 
 /** GET /v1/lictor/top: the most frequent names and clients of the next ?duration. */
-void api_traffic_top(struct http_request *request, void *app);
+void api_capture_top(struct http_request *request, void *app);
 
 #endif

@@ -5,7 +5,7 @@
 #include "control/api/request/acl/admit.h"
 #include "control/base/text/strconv.h"
 
-bool traffic_read_number(struct http_request *request, const char *name, uint32_t max,
+bool capture_read_number(struct http_request *request, const char *name, uint32_t max,
                          uint32_t *out)
 {
         const char *text = http_request_param(request, name);
@@ -19,10 +19,10 @@ bool traffic_read_number(struct http_request *request, const char *name, uint32_
         return true;
 }
 
-void *traffic_stream_create(const struct api *api, struct http_request *request,
+void *capture_stream_create(const struct api *api, struct http_request *request,
                             const struct capture_options *options, size_t size)
 {
-        struct traffic_stream *stream;
+        struct capture_stream *stream;
         int ret;
 
         if (api->agent->runtime == NULL) {
@@ -47,7 +47,7 @@ void *traffic_stream_create(const struct api *api, struct http_request *request,
         return stream;
 }
 
-void traffic_stream_put(struct traffic_stream *stream, struct json_writer *take_writer)
+void capture_stream_put(struct capture_stream *stream, struct json_writer *take_writer)
 {
         if (take_writer->failed) {
                 stream->is_complete = true;
@@ -60,7 +60,7 @@ void traffic_stream_put(struct traffic_stream *stream, struct json_writer *take_
 
 static long read_body(void *arg, char *out, size_t size)
 {
-        struct traffic_stream *stream = arg;
+        struct capture_stream *stream = arg;
 
         if (stream->body.len == 0)
                 return stream->is_complete ? 0 : HTTP_STREAM_WAIT;
@@ -80,14 +80,14 @@ static void on_closed(uv_handle_t *timer)
 
 static void end(void *take_stream)
 {
-        struct traffic_stream *stream = take_stream;
+        struct capture_stream *stream = take_stream;
 
         capture_close(stream->capture);
         byte_buffer_fini(&stream->body);
         uv_close((uv_handle_t *)&stream->timer, on_closed);
 }
 
-void traffic_stream_start(struct traffic_stream *take_stream, const char *content_type,
+void capture_stream_start(struct capture_stream *take_stream, const char *content_type,
                           uv_timer_cb tick, uint64_t interval_ms)
 {
         uv_timer_start(&take_stream->timer, tick, interval_ms, interval_ms);

@@ -8,7 +8,7 @@
 #include "dataplane/runtime/runtime_capture.h"
 
 /* First in the handler's own state. */
-struct traffic_stream {
+struct capture_stream {
         uv_timer_t timer;
         struct http_request *request;
         struct capture *capture;
@@ -19,18 +19,18 @@ struct traffic_stream {
 };
 
 /** Read a parameter from 1 to @max, if it is given. returns  false after answering 400. */
-bool traffic_read_number(struct http_request *request, const char *name, uint32_t max,
+bool capture_read_number(struct http_request *request, const char *name, uint32_t max,
                          uint32_t *out);
 
 /** Open a capture. returns  zeroed state of @size bytes; NULL after refusing the request. */
-void *traffic_stream_create(const struct api *api, struct http_request *request,
+void *capture_stream_create(const struct api *api, struct http_request *request,
                             const struct capture_options *options, size_t size);
 
 /** Append a JSON document and a line feed to the body. */
-void traffic_stream_put(struct traffic_stream *stream, struct json_writer *take_writer);
+void capture_stream_put(struct capture_stream *stream, struct json_writer *take_writer);
 
 /** Begin the answer, with whose end the state is freed. @tick  finds it in timer->data. */
-void traffic_stream_start(struct traffic_stream *take_stream, const char *content_type,
+void capture_stream_start(struct capture_stream *take_stream, const char *content_type,
                           uv_timer_cb tick, uint64_t interval_ms);
 
 #endif

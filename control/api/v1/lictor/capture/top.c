@@ -14,7 +14,7 @@
 static_assert(DISSECT_NAME_SIZE <= RANKING_KEY_SIZE, "names are ranked whole");
 
 struct survey {
-        struct traffic_stream stream;
+        struct capture_stream stream;
         uint64_t begun_ms, duration_ms;
         uint64_t samples, queries;
         uint32_t limit;
@@ -51,7 +51,7 @@ static void write_ranking(struct json_writer *w, const char *key, struct ranking
 
 static void finish(struct survey *survey, uint64_t elapsed_ms)
 {
-        struct traffic_stream *stream = &survey->stream;
+        struct capture_stream *stream = &survey->stream;
         struct json_writer w;
 
         json_writer_init(&w, http_request_pretty(stream->request));
@@ -62,7 +62,7 @@ static void finish(struct survey *survey, uint64_t elapsed_ms)
         write_ranking(&w, "Names", &survey->names, survey->limit);
         write_ranking(&w, "Clients", &survey->clients, survey->limit);
         json_writer_end_object(&w);
-        traffic_stream_put(stream, &w);
+        capture_stream_put(stream, &w);
         stream->is_complete = true;
         uv_timer_stop(&stream->timer);
         http_reply_stream_continue(stream->request);
@@ -71,7 +71,7 @@ static void finish(struct survey *survey, uint64_t elapsed_ms)
 static void on_tick(uv_timer_t *timer)
 {
         struct survey *survey = timer->data;
-        struct traffic_stream *stream = &survey->stream;
+        struct capture_stream *stream = &survey->stream;
         const size_t length =
             capture_read(stream->capture, stream->records, sizeof(stream->records));
         const uint64_t elapsed_ms = uv_now(timer->loop) - survey->begun_ms;
@@ -87,7 +87,7 @@ static void on_tick(uv_timer_t *timer)
                 finish(survey, elapsed_ms);
 }
 
-void api_traffic_top(struct http_request *request, void *app)
+void api_capture_top(struct http_request *request, void *app)
 {
         const struct capture_options options = {.one_in = 1, .is_survey = true};
         const char *duration = http_request_param(request, "duration");
@@ -100,13 +100,13 @@ void api_traffic_top(struct http_request *request, void *app)
                 http_reply_text(request, 400, "Invalid duration: expected 100ms to 1m");
                 return;
         }
-        if (!traffic_read_number(request, "limit", LIMIT_MAX, &limit))
+        if (!capture_read_number(request, "limit", LIMIT_MAX, &limit))
                 return;
-        survey = traffic_stream_create(app, request, &options, sizeof(*survey));
+        survey = capture_stream_create(app, request, &options, sizeof(*survey));
         if (survey == NULL)
                 return;
         survey->begun_ms = uv_now(survey->stream.timer.loop);
         survey->duration_ms = (uint64_t)(duration_ns / NS_PER_MS);
         survey->limit = limit;
-        traffic_stream_start(&survey->stream, "application/json", on_tick, TICK_MS);
+        capture_stream_start(&survey->stream, "application/json", on_tick, TICK_MS);
 }

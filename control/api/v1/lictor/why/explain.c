@@ -75,8 +75,8 @@ static uint64_t age_of_peer_ms(const struct agent *agent, const char *datacenter
 static void put_age(struct why_report *report)
 {
         const struct agent *agent = report->agent;
-        struct follower_state copy = {.following = true,
-                                      .index = store_applied_index(agent->store)};
+        struct feed_client_state copy = {.following = true,
+                                         .index = store_applied_index(agent->store)};
         struct server_contact contact;
         char datacenter[64];
 
@@ -85,11 +85,11 @@ static void put_age(struct why_report *report)
                 copy.known_leader = contact.known_leader;
                 copy.age_ms = contact.last_contact_ms;
         } else {
-                remote_copy_state(agent, &copy);
+                rpc_client_copy_state(agent, &copy);
         }
         if (dns_question_datacenter(&report->why->job.query, datacenter)) {
                 copy.age_ms = age_of_peer_ms(agent, datacenter);
-                if (agent->front == NULL && !agent_asks_consul(agent, datacenter) &&
+                if (agent->follow == NULL && !agent_asks_consul(agent, datacenter) &&
                     is_of_known_datacenter(report) && report->why->job.query.datacenter_at > 0)
                         why_note(report, "For its instances, ask with -datacenter=%s.", datacenter);
         } else if (why_is_foreign(report->why)) {
@@ -99,7 +99,7 @@ static void put_age(struct why_report *report)
         }
         if (copy.age_ms != UINT64_MAX)
                 json_writer_put_uint(report->w, "AgeMilliseconds", copy.age_ms);
-        if (own_rights_is_copy_refused(agent))
+        if (agent_identity_is_copy_refused(agent))
                 why_note(report, "The servers send no changes until the token of DNS is valid.");
         else if (!copy.following || !copy.known_leader)
                 why_note(report, "This agent has no %s, so its answers do not follow changes.",
@@ -251,14 +251,13 @@ static void note_dns_token(struct why_report *report)
         const bool is_node = subject->kind == PUBLISHER_NODE;
 
         if (reader == acl_nobody())
-                why_note(
-                    report,
-                    "The token of DNS is not valid. To give it another: " OWN_RIGHTS_DNS_ADVICE);
+                why_note(report, "The token of DNS is not valid. To give it "
+                                 "another: " AGENT_IDENTITY_DNS_ADVICE);
         else if (report->why->has_subject && subject->kind != PUBLISHER_QUERY &&
                  !why_reads_subject(report->why, reader))
                 why_note(report,
                          "The token of DNS lacks %s:read for \"%s\". To give it "
-                         "another: " OWN_RIGHTS_DNS_ADVICE,
+                         "another: " AGENT_IDENTITY_DNS_ADVICE,
                          is_node ? "node" : "service", report->why->typed_name);
         else if (report->agent->server == NULL && !acl_allows_all(reader, ACL_NODE, ACL_READ, ""))
                 why_note(
@@ -313,8 +312,8 @@ static void put_question(const struct why *why, struct json_writer *w)
         for (char *at = text; *at != '\0'; at++)
                 *at = (char)toupper((unsigned char)*at);
         json_writer_put_string(w, "Rcode", text);
-        json_writer_put_uint(w, "Now", insight_unix_ms());
-        insight_put_dns_settings(why->api->agent->config, w);
+        json_writer_put_uint(w, "Now", api_lictor_unix_ms());
+        api_lictor_put_dns_settings(why->api->agent->config, w);
 }
 
 bool why_explain(const struct why *why, struct json_writer *w)

@@ -200,7 +200,7 @@ static void judge(const struct selection *s, const struct service_record *record
         struct why_report *report = s->report;
         struct lictor_instance instance;
         const char *reason =
-            reasons[publisher_judge(report->agent->publisher, s->query, record, &instance)];
+            reasons[publisher_exclusion(report->agent->publisher, s->query, record, &instance)];
 
         if (*s->tag != '\0' && !text_list_has(&record->service.tags, s->tag))
                 reason = "it lacks the tag in the name";
@@ -229,7 +229,7 @@ static bool serves_tag(const struct why_report *report, const char *tag)
         store_instances(report->agent->store, report->service, &it);
         while ((record = store_next_service(&it)) != NULL) {
                 if (text_list_has(&record->service.tags, tag) &&
-                    publisher_judge(report->agent->publisher, NULL, record, &instance) ==
+                    publisher_exclusion(report->agent->publisher, NULL, record, &instance) ==
                         PUBLISHER_SERVED)
                         return true;
         }
@@ -295,7 +295,7 @@ static void judge_query(struct why_report *report)
             query_plan_find(report->agent->store, report->why->subject.name, &record, &plan, error);
 
         if (record == NULL && report->agent->server == NULL &&
-            (report->why->identity != NULL || report->agent->front != NULL)) {
+            (report->why->identity != NULL || report->agent->follow != NULL)) {
                 report->is_query_remote = true;
                 why_note(report, "This agent has no copy of such a query and leaves it to the "
                                  "servers: ask one of them for its instances.");

@@ -244,7 +244,7 @@ static void on_cancelled(void *arg)
         why->request = NULL;
 }
 
-void api_insight_why(struct http_request *request, void *app)
+void api_lictor_why(struct http_request *request, void *app)
 {
         struct why *why = calloc(1, sizeof(*why));
 

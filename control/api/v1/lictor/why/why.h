@@ -2,8 +2,8 @@
 #define LICTOR_WHY_H
 
 /**
- * GET /v1/lictor/why/NAME. ask.c puts the question to the data plane, instances.c holds the answer
- * against the catalog, and explain.c says what else decided it.
+ * GET /v1/lictor/why/NAME. query.c puts the question to the data plane, instances.c holds the
+ * answer against the catalog, and explain.c says what else decided it.
  */
 
 #include "control/api/request/context.h"

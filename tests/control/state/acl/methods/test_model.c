@@ -206,7 +206,7 @@ Test(tokens, a_restored_state_counts_before_listeners_have_heard_of_it)
         do {
                 cr_assert_not_null(acl_model_find(model, ACL_TOKENS, "root"));
                 cr_assert_null(acl_model_find(model, ACL_TOKENS, SECRET));
-        } while (store_settle(store));
+        } while (store_background_step(store));
         byte_buffer_fini(&bytes);
 }
 
