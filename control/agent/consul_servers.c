@@ -208,7 +208,7 @@ static void read_node_as(struct local_catalog *self, const char *token, const ch
         if (reading != NULL) {
                 *reading = (struct reading){done, arg, consul_client_datacenter(servers->upstream)};
                 question.arg = reading;
-                query.datacenter = reading->datacenter;
+                query.options.datacenter = reading->datacenter;
                 query.node = node;
                 query.token = token;
                 if (rpc_client_read(servers->agent, &query, &question) != NULL)

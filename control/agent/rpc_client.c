@@ -187,7 +187,7 @@ struct consul_client_call *rpc_client_read(const struct agent *agent,
 
         consul_query_put(&args, query);
         asked.args = (struct pack_slice){args.bytes, (uint32_t)args.len};
-        call = rpc_client_call(agent, query->datacenter, &asked);
+        call = rpc_client_call(agent, query->options.datacenter, &asked);
         byte_buffer_fini(&args);
         return call;
 }

@@ -319,23 +319,21 @@ static void on_readable(void *arg, const char *error)
 }
 
 // A grant is cached, so that it is read fresh while there is a leader, and stale without one.
-static enum server_consistency consistency_of(const struct acl_call *call)
+static enum server_consistency call_consistency(const struct acl_call *call)
 {
-        json_int_t limit_ms = json_schema_int(call->args, "MaxStaleDuration") / NS_PER_MS;
+        struct query_options options = {
+            .consistent = json_schema_bool(call->args, "RequireConsistent"),
+            .max_stale_ns = json_schema_int(call->args, "MaxStaleDuration")};
         struct server_contact contact;
 
         server_contact(call->resolver->agent->server, &contact);
-        if (json_schema_bool(call->args, "RequireConsistent"))
-                return SERVER_READ_CONSISTENT;
-        if (!call->method->reads || !json_schema_bool(call->args, "AllowStale") ||
-            (json_schema_bool(call->args, "Grant") && contact.known_leader) ||
-            (limit_ms > 0 && contact.last_contact_ms > (uint64_t)limit_ms))
-                return SERVER_READ_DEFAULT;
-        return SERVER_READ_STALE;
+        options.stale = call->method->reads && json_schema_bool(call->args, "AllowStale") &&
+                        !(json_schema_bool(call->args, "Grant") && contact.known_leader);
+        return consistency_of(&options, contact.last_contact_ms);
 }
 
 void acl_call_serve(struct acl_call *call)
 {
         call->is_held = true;
-        server_read(call->resolver->agent->server, consistency_of(call), on_readable, call);
+        server_read(call->resolver->agent->server, call_consistency(call), on_readable, call);
 }

@@ -103,9 +103,9 @@ static bool fetch(struct dns_via_consul *lookup)
         struct consul_query query = CONSUL_QUERY_INIT;
         const char *tag = lookup->name.tag;
 
-        query.datacenter = lookup->datacenter;
+        query.options.datacenter = lookup->datacenter;
         query.token = lookup->question.token;
-        query.stale = lookup->stale;
+        query.options.stale = lookup->stale;
         if (!lookup->has_rows) {
                 // The name needs no rows, but its datacenter has to be there.
                 question.method = "Status.Leader";
@@ -119,9 +119,9 @@ static bool fetch(struct dns_via_consul *lookup)
         } else {
                 question.method = "Health.ServiceNodes";
                 query.service_name = lookup->name.name;
-                query.connect = lookup->name.kind == PUBLISHER_MESH;
-                query.tag_filter = *tag != '\0';
-                query.tags = (struct text_list){&tag, query.tag_filter};
+                query.options.connect = lookup->name.kind == PUBLISHER_MESH;
+                query.options.tag_filter = *tag != '\0';
+                query.options.tags = (struct text_list){&tag, query.options.tag_filter};
         }
         lookup->call = rpc_client_read(lookup->agent, &query, &question);
         return lookup->call != NULL;

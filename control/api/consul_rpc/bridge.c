@@ -159,12 +159,12 @@ static bool ask(struct bridge *bridge)
                                                         .arg = bridge};
         struct consul_query query = CONSUL_QUERY_INIT;
 
-        query.datacenter = bridge->request->datacenter;
+        query.options.datacenter = bridge->request->datacenter;
         query.service_name = bridge->request->key;
         query.token = bridge->request->token;
-        query.connect = bridge->request->topic == SUBSCRIBE_SERVICE_HEALTH_CONNECT;
-        query.min_index = bridge->index;
-        query.stale = true;
+        query.options.connect = bridge->request->topic == SUBSCRIBE_SERVICE_HEALTH_CONNECT;
+        query.options.min_index = bridge->index;
+        query.options.stale = true;
         bridge->call = rpc_client_read(bridge->agent, &query, &question);
         return bridge->call != NULL;
 }

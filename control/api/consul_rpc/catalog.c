@@ -13,13 +13,14 @@
 // With connect any service may be a proxy of the one asked for, so all of the catalog counts.
 uint64_t consul_service_index(const struct consul_read *read)
 {
-        return read->query.connect ? consul_tables_index(read, CONSUL_CATALOG)
-                                   : store_service_index(read->store, read->query.service_name);
+        return read->query.options.connect
+                   ? consul_tables_index(read, CONSUL_CATALOG)
+                   : store_service_index(read->store, read->query.service_name);
 }
 
 void consul_watch_service(const struct consul_read *read)
 {
-        if (read->query.connect)
+        if (read->query.options.connect)
                 consul_watch_tables(read, CONSUL_CATALOG);
         else
                 store_watch_name(read->store, consul_next_watch(read), STORE_WATCH_SERVICE,
@@ -28,7 +29,7 @@ void consul_watch_service(const struct consul_read *read)
 
 void consul_walk_service(const struct consul_read *read, struct store_iter *it)
 {
-        if (read->query.connect)
+        if (read->query.options.connect)
                 store_mesh_instances(read->store, read->query.service_name, it);
         else
                 store_instances(read->store, read->query.service_name, it);
@@ -139,7 +140,7 @@ static void write_services(const struct consul_read *read, struct byte_buffer *b
 
 static const char *needs_no_peer(const struct consul_query *query)
 {
-        return query->peer[0] != '\0'
+        return query->options.peer[0] != '\0'
                    ? "listing service names imported from a peer is not supported"
                    : NULL;
 }
@@ -184,8 +185,8 @@ static void put_service_node(const struct consul_items *items, const void *recor
 
 static bool has_tags(const struct consul_query *query, const struct catalog_service *service)
 {
-        for (uint32_t i = 0; query->tag_filter && i < query->tags.count; i++) {
-                if (!text_list_has(&service->tags, query->tags.items[i]))
+        for (uint32_t i = 0; query->options.tag_filter && i < query->options.tags.count; i++) {
+                if (!text_list_has(&service->tags, query->options.tags.items[i]))
                         return false;
         }
         return true;
@@ -195,7 +196,7 @@ bool consul_is_wanted(const struct consul_read *read, const struct service_recor
 {
         const struct consul_query *query = &read->query;
 
-        return (!query->connect || query_is_mesh_of(service, query->service_name)) &&
+        return (!query->options.connect || query_is_mesh_of(service, query->service_name)) &&
                consul_sees(read, &service->head) && has_tags(query, &service->service) &&
                consul_node_matches(read, service->service.node);
 }
@@ -205,9 +206,9 @@ static void walk_instances(const struct consul_read *read, struct store_iter *it
         uint8_t key[ADDRESS_KEY_MAX];
         struct lictor_address address;
 
-        if (read->query.service_address[0] == '\0')
+        if (read->query.options.service_address[0] == '\0')
                 consul_walk_service(read, it);
-        else if (address_parse(read->query.service_address, &address))
+        else if (address_parse(read->query.options.service_address, &address))
                 store_services_by_address(read->store, key, address_key_make(&address, key), it);
         else
                 store_instances(read->store, "", it);
@@ -217,7 +218,7 @@ static void write_service_nodes(const struct consul_read *read, struct byte_buff
 {
         // Proxies tell where their destination is.
         const bool is_permitted =
-            !read->query.connect ||
+            !read->query.options.connect ||
             acl_allows(read->identity, ACL_SERVICE, ACL_READ, read->query.service_name);
         const struct service_record *service;
         struct consul_items items;
@@ -233,28 +234,29 @@ static void write_service_nodes(const struct consul_read *read, struct byte_buff
         }
         consul_items_end(&items);
         if (read->query.service_name[0] != '\0')
-                service_counts_add_rpc(
-                    api_query_counts(read->service->agent->api)->services, &read->query,
-                    read->query.connect ? ENDPOINT_CATALOG_CONNECT : ENDPOINT_CATALOG_SERVICE,
-                    items.count == 0);
+                service_counts_add_rpc(api_query_counts(read->service->agent->api)->services,
+                                       &read->query,
+                                       read->query.options.connect ? ENDPOINT_CATALOG_CONNECT
+                                                                   : ENDPOINT_CATALOG_SERVICE,
+                                       items.count == 0);
 }
 
 static const char *needs_service(const struct consul_query *query)
 {
-        return query->service_name[0] == '\0' && query->service_address[0] == '\0'
+        return query->service_name[0] == '\0' && query->options.service_address[0] == '\0'
                    ? "Must provide service name"
                    : NULL;
 }
 
 static uint64_t instances_index(const struct consul_read *read)
 {
-        return read->query.service_address[0] == '\0' ? consul_service_index(read)
-                                                      : consul_tables_index(read, NAMES);
+        return read->query.options.service_address[0] == '\0' ? consul_service_index(read)
+                                                              : consul_tables_index(read, NAMES);
 }
 
 static void watch_instances(const struct consul_read *read)
 {
-        if (read->query.service_address[0] == '\0')
+        if (read->query.options.service_address[0] == '\0')
                 consul_watch_service(read);
         else
                 consul_watch_tables(read, NAMES);
@@ -273,8 +275,9 @@ const struct node_record *consul_readable_node(const struct consul_read *read)
         const struct node_record *node = store_node_get(read->store, read->query.node);
 
         // No node is imported from a peer.
-        return node != NULL && *read->query.peer == '\0' && consul_sees(read, &node->head) ? node
-                                                                                           : NULL;
+        return node != NULL && *read->query.options.peer == '\0' && consul_sees(read, &node->head)
+                   ? node
+                   : NULL;
 }
 
 static void write_node_services(const struct consul_read *read, struct byte_buffer *b)

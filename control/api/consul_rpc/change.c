@@ -286,7 +286,8 @@ static void read_txn(struct consul_call *call)
                 struct fsm_result visible;
                 void *rows = acl_filter_result(call->identity, &result, &visible);
 
-                consul_meta_now(agent, query.stale, store_applied_index(agent->store), &meta);
+                consul_meta_now(agent, query.options.stale, store_applied_index(agent->store),
+                                &meta);
                 meta.is_filtered =
                     visible.txn_row_count < result.txn_row_count && *query.token != '\0';
                 consul_put_txn(&body, &visible, &meta);

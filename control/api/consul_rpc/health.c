@@ -65,7 +65,7 @@ static void write_service_checks(const struct consul_read *read, struct byte_buf
 
 static const char *takes_no_tags(const struct consul_query *query)
 {
-        return query->tag_filter ? "Tag filtering is not supported" : NULL;
+        return query->options.tag_filter ? "Tag filtering is not supported" : NULL;
 }
 
 const struct consul_read_kind consul_service_checks = {.check = takes_no_tags,
@@ -90,16 +90,16 @@ static void write_instances(const struct consul_read *read, struct byte_buffer *
         consul_items_begin_instances(&items, read, b, "Nodes", api_write_instance, put_instance);
         consul_walk_service(read, &it);
         // There are no ingress gateways.
-        while (consul_items_want_more(&items) && !read->query.ingress &&
+        while (consul_items_want_more(&items) && !read->query.options.ingress &&
                (service = store_next_service(&it)) != NULL) {
                 if (consul_is_wanted(read, service))
                         consul_items_add(&items, service->service.node, service);
         }
         consul_items_end(&items);
-        if (!read->query.ingress)
+        if (!read->query.options.ingress)
                 service_counts_add_rpc(
                     api_query_counts(read->service->agent->api)->services, &read->query,
-                    read->query.connect ? ENDPOINT_HEALTH_CONNECT : ENDPOINT_HEALTH_SERVICE,
+                    read->query.options.connect ? ENDPOINT_HEALTH_CONNECT : ENDPOINT_HEALTH_SERVICE,
                     items.count == 0);
 }
 
@@ -111,7 +111,7 @@ static const char *needs_service(const struct consul_query *query)
 // Proxies and gateways tell where their destination is.
 static void refuse_destination(const struct consul_read *read, struct store_error *error)
 {
-        if ((read->query.connect || read->query.ingress) &&
+        if ((read->query.options.connect || read->query.options.ingress) &&
             !acl_allows(read->identity, ACL_SERVICE, ACL_READ, read->query.service_name))
                 store_error_set(error, ACL_DENIED_TEXT);
 }
@@ -147,7 +147,7 @@ static void write_node_dump(const struct consul_read *read, struct byte_buffer *
         uint32_t count = 0;
 
         store_nodes(read->store, &it);
-        while (!consul_list_is_settled(read, is_barred) && *read->query.peer == '\0' &&
+        while (!consul_list_is_settled(read, is_barred) && *read->query.options.peer == '\0' &&
                (node.record = store_next_node(&it)) != NULL) {
                 if (!consul_sees(read, &node.record->head) ||
                     !api_filter_keeps(read->service->agent->api, read->filter, ui_write_node,
@@ -174,8 +174,8 @@ static void write_service_dump(const struct consul_read *read, struct byte_buffe
         store_services(read->store, &it);
         while (consul_items_want_more(&items) && (service = store_next_service(&it)) != NULL) {
                 if (consul_sees(read, &service->head) &&
-                    (!query->use_service_kind ||
-                     strcmp(service->service.kind, query->service_kind) == 0))
+                    (!query->options.use_service_kind ||
+                     strcmp(service->service.kind, query->options.service_kind) == 0))
                         consul_items_add(&items, service->service.node, service);
         }
         consul_items_end(&items);

@@ -106,7 +106,7 @@ static void write_keys(const struct consul_read *read, struct byte_buffer *b)
         while (!consul_list_is_settled(read, is_barred) && (row = store_next_kv(&it)) != NULL) {
                 const struct pack_slice key = {
                     (const uint8_t *)kv_record_key(row),
-                    (uint32_t)shown_len(row, prefix_len, read->query.separator)};
+                    (uint32_t)shown_len(row, prefix_len, read->query.options.separator)};
 
                 if (!consul_sees(read, &row->head) || (count > 0 && pack_slice_equal(key, last)))
                         continue;

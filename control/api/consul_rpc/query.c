@@ -167,11 +167,11 @@ static void put_meta(const struct consul_call *call, const struct consul_query *
                      struct byte_buffer *b)
 {
         const struct agent *agent = call->service->agent;
-        bool stale = query->stale && !query->consistent;
+        bool stale = query->options.stale && !query->options.consistent;
         struct consul_meta meta;
 
         consul_meta_now(agent, stale, store_table_index(agent->store, STORE_QUERIES), &meta);
-        meta.consistency = query->consistent ? "consistent" : stale ? "stale" : "leader";
+        meta.consistency = query_consistency_name(&query->options);
         meta.is_filtered = call->is_filtered && *query->token != '\0';
         consul_put_meta(b, &meta);
 }
@@ -235,7 +235,7 @@ static void execute(struct consul_call *call)
         plan.identity = call->identity;
         origin = query.agent.node[0] != '\0' ? query.agent.node : agent->config->node_name;
         limit = query.limit > 0 ? (size_t)query.limit : SIZE_MAX;
-        plan.connect = plan.connect || query.connect;
+        plan.connect = plan.connect || query.options.connect;
         if (query.source.node[0] != '\0')
                 plan.query.near = query.source.node;
         call->is_filtered =
@@ -269,7 +269,7 @@ static void execute_remote(struct consul_call *call)
         plan.definition = sent.query;
         json_object_del(json_object_get(plan.definition, "Service"), "Failover");
         plan.connect =
-            query.connect ||
+            query.options.connect ||
             json_is_true(json_object_get(json_object_get(sent.query, "Service"), "Connect"));
         query_definition_read(plan.definition, &plan.arena, &plan.query);
         if (!consul_assume_token(call, plan.query.token, execute_remote)) {

@@ -14,7 +14,6 @@
 // The part of MaxQueryTime that is added at random: watchers that were woken
 // together do not time out together.
 #define WAIT_JITTER_DIVISOR 16
-#define NS_PER_MS           1000000
 // Limits consul_service.kept.
 #define ARGS_KEPT_MAX  ((size_t)64 << 20)
 #define ARGS_KEPT_TEXT "too many calls with long arguments are waiting"
@@ -98,7 +97,7 @@ static uint64_t current_index(const struct consul_read *read)
         uint64_t index =
             kind->index != NULL ? kind->index(read) : consul_tables_index(read, kind->tables);
 
-        if (read->query.merge_central && central_index(read->store) > index)
+        if (read->query.options.merge_central && central_index(read->store) > index)
                 index = central_index(read->store);
         // A client that sends zero back would not block.
         return index > 0 ? index : 1;
@@ -110,15 +109,16 @@ static void answer(struct consul_call *take_call, const struct consul_read *read
         struct byte_buffer body = BYTE_BUFFER_INIT;
         struct consul_meta meta;
 
-        consul_meta_now(read->service->agent, read->query.stale, current_index(read), &meta);
+        consul_meta_now(read->service->agent, read->query.options.stale, current_index(read),
+                        &meta);
         if (kind->answer != NULL) {
                 consul_call_on_cancel(take_call, NULL, NULL);
                 kind->answer(take_call, read, &meta);
                 return;
         }
         meta.not_modified = kind->pair != NULL && kind->write != NULL &&
-                            read->query.allow_not_modified && read->query.min_index > 0 &&
-                            read->query.min_index == meta.index;
+                            read->query.allow_not_modified && read->query.options.min_index > 0 &&
+                            read->query.options.min_index == meta.index;
         pack_put_map(&body, (kind->pair_count > 0 ? kind->pair_count : 1) + CONSUL_META_PAIRS);
         if (kind->write != NULL && !meta.not_modified) {
                 kind->write(read, &body);
@@ -167,7 +167,8 @@ static struct consul_waiting *begin_waiting(struct consul_call *call,
                                             const struct consul_read *read)
 {
         struct consul_waiting *waiting = calloc(1, sizeof(*waiting));
-        uint64_t wait_ms = query_time_ms(read->service->agent->config, read->query.max_wait_ns);
+        uint64_t wait_ms =
+            query_time_ms(read->service->agent->config, read->query.options.max_wait_ns);
 
         if (waiting == NULL)
                 return NULL;
@@ -197,7 +198,7 @@ static void wait_for_change(struct consul_call *call, struct consul_read *read)
         for (size_t i = 0; i < CONSUL_WATCHES_MAX; i++)
                 read->waiting->watches[i] =
                     (struct watch){.fire = on_touched, .arg = read->waiting};
-        if (read->query.merge_central)
+        if (read->query.options.merge_central)
                 consul_watch_tables(read, CONSUL_TABLE(STORE_DOCUMENTS));
         if (kind->watch != NULL)
                 kind->watch(read);
@@ -209,7 +210,8 @@ static void wait_for_change(struct consul_call *call, struct consul_read *read)
 static bool is_up_to_date(const struct consul_read *read)
 {
         // A restored snapshot may have smaller indexes: callers get an answer and begin anew.
-        return read->query.min_index > 0 && current_index(read) <= read->query.min_index &&
+        return read->query.options.min_index > 0 &&
+               current_index(read) <= read->query.options.min_index &&
                (read->waiting == NULL ||
                 read->waiting->restores == store_restore_count(read->store));
 }
@@ -224,9 +226,9 @@ static void begin_read(const struct consul_call *call, struct consul_read *read,
         error->text[0] = '\0';
         if (consul_query_get(call->args, arena, &read->query) < 0)
                 store_error_set(error, CONSUL_UNREADABLE_TEXT);
-        else if (read->query.filter[0] != '\0' && kind->selectors != NULL &&
+        else if (read->query.options.filter[0] != '\0' && kind->selectors != NULL &&
                  (acl_sees_any_of_catalog(read->identity) ? filter_compile : filter_compile_barred)(
-                     read->query.filter, kind->selectors, &read->filter, text) < 0)
+                     read->query.options.filter, kind->selectors, &read->filter, text) < 0)
                 store_error_set(error, "Failed to create boolean expression evaluator: %s", text);
         else if (kind->refuse != NULL)
                 kind->refuse(read, error);
@@ -274,21 +276,13 @@ static void begin(struct consul_call *call)
         consul_admit(call, begin_admitted);
 }
 
-// A copy older than MaxStaleDuration is not good enough: the leader is asked then.
-static enum server_consistency consistency_of(const struct agent *agent,
-                                              const struct consul_query *query)
+static void when_fresh(struct consul_call *call, const struct query_options *options,
+                       void (*go_on)(struct consul_call *call))
 {
         struct server_contact contact;
 
-        if (query->consistent)
-                return SERVER_READ_CONSISTENT;
-        if (!query->stale)
-                return SERVER_READ_DEFAULT;
-        server_contact(agent->server, &contact);
-        if (query->max_stale_ns > 0 &&
-            contact.last_contact_ms > (uint64_t)query->max_stale_ns / NS_PER_MS)
-                return SERVER_READ_DEFAULT;
-        return SERVER_READ_STALE;
+        server_contact(call->service->agent->server, &contact);
+        consul_call_when_readable(call, consistency_of(options, contact.last_contact_ms), go_on);
 }
 
 void consul_call_when_fresh(struct consul_call *call, void (*go_on)(struct consul_call *call))
@@ -296,8 +290,7 @@ void consul_call_when_fresh(struct consul_call *call, void (*go_on)(struct consu
         struct consul_query query;
 
         if (consul_call_query(call, &query))
-                consul_call_when_readable(call, consistency_of(call->service->agent, &query),
-                                          go_on);
+                when_fresh(call, &query.options, go_on);
 }
 
 void consul_read_serve(struct consul_call *call)
@@ -315,13 +308,12 @@ void consul_read_serve(struct consul_call *call)
         if (wrong != NULL)
                 consul_call_refuse(call, "%s", wrong);
         else
-                consul_call_when_readable(call, consistency_of(call->service->agent, &query),
-                                          begin);
+                when_fresh(call, &query.options, begin);
 }
 
 bool consul_node_matches(const struct consul_read *read, const char *node_name)
 {
-        const struct text_map *wanted = &read->query.node_meta;
+        const struct text_map *wanted = &read->query.options.node_meta;
         const struct node_record *node;
 
         if (wanted->count == 0)
@@ -361,7 +353,7 @@ bool consul_list_is_settled(const struct consul_read *read, bool is_barred)
 bool consul_items_want_more(const struct consul_items *items)
 {
         // Nothing is imported from a peer.
-        return items->read->query.peer[0] == '\0' &&
+        return items->read->query.options.peer[0] == '\0' &&
                !consul_list_is_settled(items->read, items->is_barred);
 }
 
@@ -389,8 +381,8 @@ void consul_items_begin_instances(struct consul_items *items, const struct consu
 static void put_item(struct consul_items *items, const void *record)
 {
         const struct consul_read *read = items->read;
-        bool merges =
-            read->query.merge_central && ((const struct record *)record)->kind == RECORD_SERVICE;
+        bool merges = read->query.options.merge_central &&
+                      ((const struct record *)record)->kind == RECORD_SERVICE;
 
         if (merges)
                 record = central_merge(read->store, record);

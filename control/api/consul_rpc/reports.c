@@ -43,7 +43,7 @@ static void answer_raft(struct consul_call *call)
         if (!consul_call_query(call, &query))
                 return;
         consul_call_hold(call);
-        report_raft(call->service->agent, query.stale, on_report, call);
+        report_raft(call->service->agent, query.options.stale, on_report, call);
 }
 
 void consul_raft_configuration(struct consul_call *call)
@@ -53,7 +53,7 @@ void consul_raft_configuration(struct consul_call *call)
 
 static const char *needs_peer(const struct consul_query *query)
 {
-        return *query->peer == '\0' ? "must provide PeerName" : NULL;
+        return *query->options.peer == '\0' ? "must provide PeerName" : NULL;
 }
 
 // There are no peerings, so nothing is exported.

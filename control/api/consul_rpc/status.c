@@ -118,7 +118,7 @@ void consul_event_fire(struct consul_call *call)
         if (!consul_call_query(call, &query) ||
             !consul_require(call, ACL_EVENT, ACL_WRITE, query.event_name) || !fire(call, &query))
                 return;
-        consul_meta_now(call->service->agent, query.stale, 0, &meta);
+        consul_meta_now(call->service->agent, query.options.stale, 0, &meta);
         pack_put_map(&body, CONSUL_META_PAIRS);
         consul_put_meta(&body, &meta);
         consul_call_answer(call, &body);

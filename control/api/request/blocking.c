@@ -11,8 +11,6 @@
 #include "control/api/request/service_counts.h"
 #include "control/api/routes.h"
 #include "control/base/filter/filter.h"
-#include "control/base/text/duration.h"
-#include "control/base/text/strconv.h"
 #include "control/config/query_time.h"
 #include "control/local/services/local.h"
 #include "control/state/mesh/central.h"
@@ -21,37 +19,26 @@
 // Up to a sixteenth is added to a wait, so that clients do not ask again all at once.
 #define WAIT_JITTER_DIVISOR 16
 
-bool api_parse_wait(struct api *api, struct http_request *request, uint64_t *min_index,
-                    uint64_t *wait_ms)
+uint64_t api_wait_ms(struct api *api, int64_t asked_ns)
 {
-        const char *wait = http_request_param(request, "wait");
-        const char *index = http_request_param(request, "index");
-        int64_t wait_ns = 0;
+        uint64_t wait_ms = query_time_ms(api->agent->config, asked_ns);
 
-        *min_index = 0;
-        if (wait != NULL && wait[0] != '\0' && duration_parse(wait, &wait_ns) < 0) {
-                http_reply_text(request, 400, "Invalid wait time");
-                return false;
-        }
-        if (index != NULL && index[0] != '\0' && go_parse_uint(index, min_index) != NULL) {
-                http_reply_text(request, 400, "Invalid index");
-                return false;
-        }
-        *wait_ms = query_time_ms(api->agent->config, wait_ns);
-        *wait_ms += random_next(&api->random) % (*wait_ms / WAIT_JITTER_DIVISOR + 1);
-        return true;
+        return wait_ms + random_next(&api->random) % (wait_ms / WAIT_JITTER_DIVISOR + 1);
 }
 
-bool api_check_wait(struct api *api, struct http_request *request)
+bool api_check_wait(struct http_request *request)
 {
-        uint64_t min_index, wait_ms;
+        const struct query_options *options = api_options(request);
 
-        return api_parse_wait(api, request, &min_index, &wait_ms);
+        if (options->bad_wait || options->bad_index)
+                http_reply_text(request, 400, "Invalid %s",
+                                options->bad_wait ? "wait time" : "index");
+        return !options->bad_wait && !options->bad_index;
 }
 
 bool api_check_read(struct api *api, struct http_request *request)
 {
-        return api_check_consistency(request) && api_check_wait(api, request) &&
+        return api_check_consistency(request) && api_check_wait(request) &&
                api_check_datacenter(api, request);
 }
 
@@ -74,7 +61,7 @@ void api_reply_index(const struct api_read *read)
         http_reply_header(request, "X-Consul-Query-Backend", "blocking-query");
         if (read->query->shows_consistency)
                 http_reply_header(request, "X-Consul-Effective-Consistency",
-                                  api_consistency(request));
+                                  query_consistency_name(api_options(request)));
         if (api_route_of(request)->rules & RENEWED)
                 api_reply_cached(read->api, request);
 }
@@ -252,28 +239,26 @@ static int block(const struct api_read *from, uint64_t wait_ms)
 void api_read(struct api *api, struct http_request *request, const struct api_query *query,
               const char *name)
 {
-        const char *hash = http_request_param(request, "hash");
-        struct api_read read = {
-            .api = api,
-            .request = request,
-            .query = query,
-            .name = name,
-            .merges =
-                query->may_merge && http_request_param(request, "merge-central-config") != NULL,
-            .hash = hash != NULL ? hash : "",
-            .hub = query->has_changed != NULL ? local_watches(api->agent->local)
-                                              : store_watches(api->agent->store),
-            .restores = store_restore_count(api->agent->store)};
-        uint64_t wait_ms;
+        const struct query_options *options = api_options(request);
+        struct api_read read = {.api = api,
+                                .request = request,
+                                .query = query,
+                                .name = name,
+                                .merges = query->may_merge && options->merge_central,
+                                .hash = options->hash,
+                                .min_index = options->min_index,
+                                .hub = query->has_changed != NULL
+                                           ? local_watches(api->agent->local)
+                                           : store_watches(api->agent->store),
+                                .restores = store_restore_count(api->agent->store)};
 
         // The agent's own state has no datacenter and is always fresh.
-        if ((is_of_store(&read) && !api_check_consistency(request)) ||
-            !api_parse_wait(api, request, &read.min_index, &wait_ms) ||
+        if ((is_of_store(&read) && !api_check_consistency(request)) || !api_check_wait(request) ||
             (is_of_store(&read) && !api_check_datacenter(api, request)) || !is_permitted(&read) ||
             !api_compile_filter(request, query->selectors, &read.filter))
                 return;
         api_query_counts(api)->begun += is_of_store(&read);
-        if (!is_behind(&read) && block(&read, wait_ms) == 0)
+        if (!is_behind(&read) && block(&read, api_wait_ms(api, options->max_wait_ns)) == 0)
                 return;
         answer(&read);
         filter_destroy(read.filter);

@@ -226,7 +226,7 @@ static uint64_t hash_question(const struct api *api, const struct http_request *
                               const char *const *params)
 {
         const char *target = http_request_target(request), *value;
-        const char *datacenter = api_wanted_datacenter(request);
+        const char *datacenter = api_options(request)->datacenter;
         uint64_t hash = XXH3_64bits_withSeed(target, strcspn(target, "?"), ~api->cache->seed);
 
         value = api_secret(api, request);
@@ -265,7 +265,7 @@ static bool was_asked(struct api_cache *cache, uint64_t hash)
 void api_reply_cache_outcome(const struct api *api, struct http_request *request, bool hit)
 {
         const char *pattern = api_route_of(request)->pattern;
-        enum outcome miss = http_request_param(request, "index") != NULL ? MISS_BLOCK : MISS_NEW;
+        enum outcome miss = api_options(request)->has_index ? MISS_BLOCK : MISS_NEW;
 
         for (size_t i = 0; i < ARRAY_LEN(types); i++) {
                 for (size_t k = 0; k < ARRAY_LEN(types[i].routes); k++) {
@@ -300,7 +300,7 @@ void api_reply_cached(const struct api *api, struct http_request *request)
         const struct api_route *route = api_route_of(request);
         bool hit;
 
-        if (http_request_param(request, "cached") == NULL || !api->agent->config->http_use_cache)
+        if (!api_options(request)->cached || !api->agent->config->http_use_cache)
                 return;
         // The agent's own store takes the place of Consul's cache; its answers are never old.
         hit = was_asked(api->cache, hash_question(api, request, route->cache_key)) &&

@@ -8,7 +8,6 @@
 #include "control/api/request/request_log.h"
 #include "control/api/request/write.h"
 #include "control/api/routes.h"
-#include "control/base/text/duration.h"
 #include "control/cluster/server/server.h"
 #include "control/local/services/local.h"
 
@@ -16,8 +15,6 @@
 #include <string.h>
 
 #include "control/api/request/limits.h"
-
-#define NS_PER_MS INT64_C(1000000)
 
 static bool reads_cluster(const struct http_request *request)
 {
@@ -37,31 +34,21 @@ static bool checks_change(const struct http_request *request)
                (api_permission_writes(route->permission) || route->permission == BY_HANDLER);
 }
 
-static bool may_be_stale(const struct api *api, const struct http_request *request)
+// A request that may change something never reads a stale state.
+static enum server_consistency request_consistency(const struct api *api,
+                                                   const struct http_request *request)
 {
         const struct api_route *route = api_route_of(request);
+        const struct query_options *options = api_options(request);
+        struct server_contact contact = {0};
 
-        return api_allows_stale(request) && (route->rules & FRESH) &&
-               (route->only_reads == NULL || route->only_reads(api, request));
-}
-
-// A state that is older than ?max_stale will not do: the leader is asked.
-static enum server_consistency consistency_of(const struct api *api,
-                                              const struct http_request *request)
-{
-        const char *max_stale = http_request_param(request, "max_stale");
-        struct server_contact contact;
-        int64_t limit_ns = 0;
-
-        if (http_request_param(request, "consistent") != NULL)
-                return SERVER_READ_CONSISTENT;
-        if (!may_be_stale(api, request))
-                return SERVER_READ_DEFAULT;
-        server_contact(api->agent->server, &contact);
-        if (max_stale != NULL && duration_parse(max_stale, &limit_ns) == 0 && limit_ns > 0 &&
-            contact.last_contact_ms > (uint64_t)(limit_ns / NS_PER_MS))
-                return SERVER_READ_DEFAULT;
-        return SERVER_READ_STALE;
+        if (options->stale && !options->consistent) {
+                if (!(route->rules & FRESH) ||
+                    (route->only_reads != NULL && !route->only_reads(api, request)))
+                        return SERVER_READ_DEFAULT;
+                server_contact(api->agent->server, &contact);
+        }
+        return consistency_of(options, contact.last_contact_ms);
 }
 
 static void on_readable(void *arg, const char *error)
@@ -136,7 +123,7 @@ static bool is_judged_by_consul(const struct api *api, const struct http_request
 
         return (route->rules & COMMANDS) &&
                (route->permission > BY_HANDLER || route->body == BODY_TXN) &&
-               api_is_elsewhere(api, api_wanted_datacenter(request)) &&
+               api_is_elsewhere(api, api_options(request)->datacenter) &&
                api_asks_consul(api, request);
 }
 
@@ -162,7 +149,8 @@ void api_dispatch(struct http_request *request, const struct http_route *route, 
         }
         pending = api_pending_create(api, request);
         if (pending != NULL)
-                server_read(api->agent->server, consistency_of(api, request), on_readable, pending);
+                server_read(api->agent->server, request_consistency(api, request), on_readable,
+                            pending);
 }
 
 void api_refuse_path(struct http_request *request, void *app)
@@ -188,7 +176,7 @@ void api_contact(const struct api *api, struct http_request *request, bool *know
         if (api->agent->server != NULL)
                 server_contact(api->agent->server, &contact);
         *known_leader = contact.known_leader;
-        *last_contact_ms = api_allows_stale(request) ? contact.last_contact_ms : 0;
+        *last_contact_ms = api_options(request)->stale ? contact.last_contact_ms : 0;
 }
 
 void api_reply_contact(const struct api *api, struct http_request *request)

@@ -329,7 +329,7 @@ bool api_is_own_datacenter(const struct api *api, struct http_request *request, 
 
 bool api_forward(struct api *api, struct http_request *request)
 {
-        const char *datacenter = api_wanted_datacenter(request);
+        const char *datacenter = api_options(request)->datacenter;
         bool is_elsewhere = api_is_elsewhere(api, datacenter);
         unsigned rules = api_route_of(request)->rules;
 
@@ -354,7 +354,7 @@ bool api_is_elsewhere(const struct api *api, const char *datacenter)
 
 const char *api_datacenter(const struct api *api, const struct http_request *request)
 {
-        const char *datacenter = api_wanted_datacenter(request);
+        const char *datacenter = api_options(request)->datacenter;
 
         return *datacenter != '\0' ? datacenter : api->agent->config->datacenter;
 }
@@ -363,7 +363,7 @@ bool api_asks_consul(const struct api *api, const struct http_request *request)
 {
         bool is_for_any = api_route_of(request)->rules & ANY_DC;
 
-        return agent_asks_consul(api->agent, is_for_any ? "" : api_wanted_datacenter(request));
+        return agent_asks_consul(api->agent, is_for_any ? "" : api_options(request)->datacenter);
 }
 
 const char *api_asking_node(const struct api *api, const struct http_request *request)

@@ -3,8 +3,8 @@
 #include <string.h>
 
 #include "control/agent/limits/request_limits.h"
+#include "control/api/request/read.h"
 #include "control/api/routes.h"
-#include "control/base/text/duration.h"
 #include "control/config/query_time.h"
 #include "control/wire/relay/relay.h"
 #include "lictor/address.h"
@@ -93,16 +93,13 @@ uint64_t api_call_timeout_ms(const struct api *api, const struct http_request *r
 {
         const struct config *config = api->agent->config;
         const uint64_t timeout_ms = config->cluster.rpc_client_timeout_ms;
-        const char *wait;
-        int64_t wait_ns = 0;
+        int64_t wait_ns = api_options(request)->max_wait_ns;
 
         if (timeout_ms == 0 || is_below(api_route_of(request), "/v1/snapshot"))
                 return 0;
-        if (http_request_param(request, "index") == NULL &&
-            http_request_param(request, "cursor") == NULL)
+        if (!api_options(request)->has_index && http_request_param(request, "cursor") == NULL)
                 return timeout_ms;
-        wait = http_request_param(request, "wait");
-        if (wait == NULL || duration_parse(wait, &wait_ns) < 0 || wait_ns <= 0)
+        if (wait_ns <= 0)
                 wait_ns = (int64_t)query_time_ms(config, INT64_MAX) * NS_PER_MS;
         return timeout_ms + (uint64_t)(wait_ns / NS_PER_MS + wait_ns / NS_PER_MS / JITTER_DIVISOR);
 }

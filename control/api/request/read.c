@@ -8,7 +8,6 @@
 #include "control/api/request/forward.h"
 #include "control/api/routes.h"
 #include "control/base/filter/filter.h"
-#include "control/base/text/duration.h"
 #include "control/state/acl/visible.h"
 #include "control/state/mesh/central.h"
 
@@ -104,16 +103,9 @@ const char *api_param(const struct http_request *request, const char *key)
         return value != NULL ? value : "";
 }
 
-const char *api_wanted_datacenter(const struct http_request *request)
-{
-        const char *datacenter = api_param(request, "datacenter");
-
-        return *datacenter != '\0' ? datacenter : api_param(request, "dc");
-}
-
 bool api_check_datacenter(const struct api *api, struct http_request *request)
 {
-        if (!api_is_elsewhere(api, api_wanted_datacenter(request)) ||
+        if (!api_is_elsewhere(api, api_options(request)->datacenter) ||
             ((api_route_of(request)->rules & COMMANDS) && api_asks_consul(api, request)))
                 return true;
         http_reply_text(request, 500, "No path to datacenter");
@@ -156,43 +148,19 @@ static bool is_cache_control(const char *header)
         return true;
 }
 
-bool api_allows_stale(const struct http_request *request)
-{
-        const char *max_stale = http_request_param(request, "max_stale");
-        int64_t max_stale_ns;
-
-        if (http_request_param(request, "stale") != NULL)
-                return true;
-        return max_stale != NULL && duration_parse(max_stale, &max_stale_ns) == 0 &&
-               max_stale_ns > 0;
-}
-
-const char *api_consistency(const struct http_request *request)
-{
-        if (http_request_param(request, "consistent") != NULL)
-                return "consistent";
-        return api_allows_stale(request) ? "stale" : "leader";
-}
-
 bool api_check_consistency(struct http_request *request)
 {
-        bool consistent = http_request_param(request, "consistent") != NULL;
-        const char *max_stale = http_request_param(request, "max_stale");
-        int64_t max_stale_ns;
+        const struct query_options *options = api_options(request);
 
-        if (max_stale != NULL && max_stale[0] != '\0' &&
-            duration_parse(max_stale, &max_stale_ns) < 0) {
-                http_reply_text(request, 400, "Invalid max_stale value \"%.60s\"", max_stale);
+        if (options->bad_max_stale != NULL) {
+                http_reply_text(request, 400, "Invalid max_stale value \"%.60s\"",
+                                options->bad_max_stale);
                 return false;
         }
-        if (consistent && api_allows_stale(request)) {
+        if (options->consistent && (options->stale || options->cached)) {
                 http_reply_text(request, 400,
-                                "Cannot specify ?stale with ?consistent, conflicting semantics.");
-                return false;
-        }
-        if (consistent && http_request_param(request, "cached") != NULL) {
-                http_reply_text(request, 400,
-                                "Cannot specify ?cached with ?consistent, conflicting semantics.");
+                                "Cannot specify ?%s with ?consistent, conflicting semantics.",
+                                options->stale ? "stale" : "cached");
                 return false;
         }
         if (!is_cache_control(http_request_header(request, "Cache-Control"))) {
@@ -205,12 +173,12 @@ bool api_check_consistency(struct http_request *request)
 bool api_compile_filter(struct http_request *request, const char *const *selectors,
                         struct filter **out)
 {
-        const char *text = http_request_param(request, "filter");
+        const char *text = api_options(request)->filter;
         bool is_barred;
         char error[FILTER_ERROR_MAX];
 
         *out = NULL;
-        if (text == NULL || text[0] == '\0' || selectors == NULL)
+        if (text[0] == '\0' || selectors == NULL)
                 return true;
         is_barred = !acl_sees_any_of_catalog(api_identity(request));
         if ((is_barred ? filter_compile_barred : filter_compile)(text, selectors, out, error) ==
@@ -313,13 +281,4 @@ bool api_matches_tags(const struct http_request *request, const struct catalog_s
                         return false;
         }
         return true;
-}
-
-bool api_wants_passing(const struct http_request *request)
-{
-        const char *passing = http_request_param(request, "passing");
-
-        return passing != NULL && strcmp(passing, "0") != 0 && strcmp(passing, "f") != 0 &&
-               strcmp(passing, "F") != 0 && strcmp(passing, "false") != 0 &&
-               strcmp(passing, "False") != 0 && strcmp(passing, "FALSE") != 0;
 }

@@ -8,6 +8,7 @@
 
 #include "control/api/request/acl/require.h"
 #include "control/api/request/render.h"
+#include "control/state/query/options.h"
 #include "control/state/store/store.h"
 
 struct http_request;
@@ -91,13 +92,12 @@ void api_write_item(const struct api_read *read, struct json_writer *w, const ch
                     api_item_fn write, const void *item);
 
 // Checks of parameters; false when the request has been refused. api_check_read() does the first
-// three, as api_read() does; api_parse_wait() also gives ?index, 0 without, and how long to wait.
+// three, as api_read() does. api_wait_ms() is how long a blocking query waits, with jitter.
 bool api_check_consistency(struct http_request *request);
-bool api_check_wait(struct api *api, struct http_request *request);
+bool api_check_wait(struct http_request *request);
 bool api_check_datacenter(const struct api *api, struct http_request *request);
 bool api_check_read(struct api *api, struct http_request *request);
-bool api_parse_wait(struct api *api, struct http_request *request, uint64_t *min_index,
-                    uint64_t *wait_ms);
+uint64_t api_wait_ms(struct api *api, int64_t asked_ns);
 bool api_compile_filter(struct http_request *request, const char *const *selectors,
                         struct filter **out);
 
@@ -107,14 +107,8 @@ bool api_check_filtered(struct http_request *request, const struct filter *filte
 
 // A parameter's first value; "" without one.
 const char *api_param(const struct http_request *request, const char *key);
-// The datacenter that is asked, "" for this one: ?datacenter, or its older name ?dc.
-const char *api_wanted_datacenter(const struct http_request *request);
-// Whether a stale state will do: ?stale, or ?max_stale with a time.
-bool api_allows_stale(const struct http_request *request);
-// "stale", "consistent" or "leader".
-const char *api_consistency(const struct http_request *request);
-// Whether ?passing leaves out instances with a check that does not pass.
-bool api_wants_passing(const struct http_request *request);
+// The request's options, parsed when it was dispatched. Borrowed until the answer.
+const struct query_options *api_options(const struct http_request *request);
 // Whether a node has all pairs of ?node-meta, and a service all of ?tag.
 bool api_matches_node_meta(const struct http_request *request, const struct catalog_node *node);
 bool api_node_matches(const struct api_read *read, const char *node_name);

@@ -170,8 +170,8 @@ void service_counts_add_rpc(struct service_counts *counts, const struct consul_q
 {
         const char *last = NULL;
 
-        for (uint32_t i = 0; i < query->tags.count; i++)
-                last = later_tag(last, query->tags.items[i]);
+        for (uint32_t i = 0; i < query->options.tags.count; i++)
+                last = later_tag(last, query->options.tags.items[i]);
         count_answer(counts, endpoint, query->service_name, last, is_empty);
 }
 

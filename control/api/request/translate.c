@@ -15,7 +15,7 @@ bool api_may_translate(const struct api *api, const struct http_request *request
         if (!api->agent->config->translate_wan_addresses || http_request_origin(request) != NULL)
                 return false;
         return (rules & WAN_ALWAYS) ||
-               ((rules & WAN) && api_is_elsewhere(api, api_wanted_datacenter(request)));
+               ((rules & WAN) && api_is_elsewhere(api, api_options(request)->datacenter));
 }
 
 void api_translate(const struct api *api, json_t *answer)

@@ -61,7 +61,7 @@ void api_event_fire(struct http_request *request, void *app)
         char id[37], error[EVENT_ERROR_MAX];
         struct api *api = app;
         // A client's own ACL settings may be laxer than those of its servers.
-        bool is_for_servers = api_is_elsewhere(api, api_wanted_datacenter(request)) ||
+        bool is_for_servers = api_is_elsewhere(api, api_options(request)->datacenter) ||
                               consul_servers_have_acls(api->agent->consul_servers);
         struct json_writer w;
 

@@ -123,7 +123,7 @@ void api_write_kept_instance(const struct api *api, struct json_writer *w, const
 static void write_entries(const struct api_read *read, struct json_writer *w, bool connect)
 {
         const struct store *store = read->api->agent->store;
-        bool only_passing = api_wants_passing(read->request);
+        bool only_passing = api_options(read->request)->passing;
         const struct service_record *record;
         struct api_near near;
         struct store_iter it;
@@ -131,7 +131,7 @@ static void write_entries(const struct api_read *read, struct json_writer *w, bo
         json_writer_begin_array(w);
         api_near_begin_instances(&near, read, w, api_write_instance);
         // Instances that a peered cluster exports are not in the catalog, and none has no name.
-        if (*api_param(read->request, "peer") != '\0')
+        if (*api_options(read->request)->peer != '\0')
                 store_instances(store, "", &it);
         else if (connect)
                 store_mesh_instances(store, read->name, &it);

@@ -156,7 +156,7 @@ static void reply_node(const struct api_read *read)
         const struct node_record *node = store_node_get(read->api->agent->store, read->name);
 
         // No node is imported from a peer.
-        if (node != NULL && *api_param(read->request, "peer") == '\0' &&
+        if (node != NULL && *api_options(read->request)->peer == '\0' &&
             api_sees(read->request, &node->head)) {
                 api_reply_read(read);
                 return;
@@ -421,7 +421,7 @@ static void write_summaries(const struct api_read *read, struct json_writer *w, 
 {
         json_writer_begin_array(w);
         // No service is imported from a peer.
-        if (*api_param(read->request, "peer") == '\0')
+        if (*api_options(read->request)->peer == '\0')
                 ui_write_summaries(&(struct ui_services){read->api->agent->store, read, edges, ""},
                                    w);
         json_writer_end_array(w);

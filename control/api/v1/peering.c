@@ -118,7 +118,7 @@ void api_peering_establish(struct http_request *request, void *app)
 
 void api_ui_exported_services(struct http_request *request, void *app)
 {
-        if (*api_param(request, "peer") == '\0')
+        if (*api_options(request)->peer == '\0')
                 http_reply_text(request, 500, "must provide PeerName");
         else
                 api_read(app, request, &none, "");

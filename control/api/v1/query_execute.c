@@ -43,7 +43,7 @@ static bool parse_limit(struct http_request *request, size_t *out)
 static void put_meta(const struct api *api, struct http_request *request, struct json_writer *w,
                      uint64_t index)
 {
-        const char *level = api_consistency(request);
+        const char *level = query_consistency_name(api_options(request));
         uint64_t last_contact_ms;
         bool known_leader;
 
@@ -197,7 +197,7 @@ void api_query_execute(struct api *api, struct http_request *request, const char
         bool connect;
         size_t limit;
 
-        if (!api_check_consistency(request) || !api_check_wait(api, request) ||
+        if (!api_check_consistency(request) || !api_check_wait(request) ||
             !parse_limit(request, &limit) || !parse_connect(request, &connect) ||
             !prepare(api, request, name, &record, &plan))
                 return;
@@ -259,7 +259,7 @@ void api_query_explain(struct api *api, struct http_request *request, const char
         struct json_writer w;
         size_t limit;
 
-        if (!api_check_consistency(request) || !api_check_wait(api, request) ||
+        if (!api_check_consistency(request) || !api_check_wait(request) ||
             !parse_limit(request, &limit) || !prepare(api, request, name, &record, &plan))
                 return;
         if (!acl_sees(api_identity(request), &record->head)) {

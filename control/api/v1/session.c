@@ -244,9 +244,8 @@ void api_session_renew(struct http_request *request, void *app)
         struct api *api = app;
         struct api_pending *pending;
 
-        if (!api_check_consistency(request) || !api_check_wait(api, request) ||
-            !check_id(request, "") || !api_check_datacenter(api, request) ||
-            !may_renew(api, request, id))
+        if (!api_check_consistency(request) || !api_check_wait(request) || !check_id(request, "") ||
+            !api_check_datacenter(api, request) || !may_renew(api, request, id))
                 return;
         if (api->agent->server == NULL || server_leads(api->agent->server) ||
             strlen(id) >= sizeof(wanted.argument)) {

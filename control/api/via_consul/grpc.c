@@ -201,22 +201,20 @@ static void start(const struct api *api, struct http_request *request,
 
 static void ask(struct api *api, struct http_request *request, const struct unary_method *method)
 {
-        bool consistent = http_request_param(request, "consistent") != NULL;
+        const struct query_options *options = api_options(request);
         struct byte_buffer message = BYTE_BUFFER_INIT;
         char index[32] = "", wait[32] = "";
         const struct grpc_metadata metadata = {
             {{"x-consul-token", api_secret(api, request)},
              {"min-query-index", index},
              {"max-query-time", wait},
-             {"require-consistent", consistent ? "true" : "false"}},
+             {"require-consistent", options->consistent ? "true" : "false"}},
             on_header};
-        uint64_t min_index = 0, wait_ms = 0;
 
-        if (!api_parse_wait(api, request, &min_index, &wait_ms) ||
-            (method->put != NULL && !method->put(request, &message)))
+        if (!api_check_wait(request) || (method->put != NULL && !method->put(request, &message)))
                 return;
-        snprintf(index, sizeof(index), "%" PRIu64, min_index);
-        snprintf(wait, sizeof(wait), "%" PRIu64 "ms", wait_ms);
+        snprintf(index, sizeof(index), "%" PRIu64, options->min_index);
+        snprintf(wait, sizeof(wait), "%" PRIu64 "ms", api_wait_ms(api, options->max_wait_ns));
         start(api, request, method, &message, &metadata);
         byte_buffer_fini(&message);
 }

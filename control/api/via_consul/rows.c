@@ -211,7 +211,7 @@ static int write_instance(struct via_consul_reply *reply, struct msgpack_reader 
 
         if (get_instance(reply, r, &packed) < 0)
                 return -EBADMSG;
-        if (api_wants_passing(reply->request) && !is_passing(reply, packed.checks))
+        if (api_options(reply->request)->passing && !is_passing(reply, packed.checks))
                 return 0;
         node = pack_reader_of(packed.node);
         service = pack_reader_of(packed.service);
@@ -390,7 +390,8 @@ static int write_executed(struct via_consul_reply *reply, struct json_writer *w)
         json_writer_put_uint(w, "Index", reply->meta->index);
         json_writer_put_uint(w, "LastContact", reply->meta->last_contact_ms * 1000000);
         json_writer_put_bool(w, "KnownLeader", reply->meta->known_leader);
-        json_writer_put_string(w, "ConsistencyLevel", api_consistency(reply->request));
+        json_writer_put_string(w, "ConsistencyLevel",
+                               query_consistency_name(api_options(reply->request)));
         json_writer_put_bool(w, "NotModified", false);
         json_writer_put_uint(w, "Backend", 0);
         json_writer_put_bool(w, "ResultsFilteredByACLs", reply->meta->is_filtered);

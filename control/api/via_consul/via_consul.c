@@ -26,7 +26,6 @@ struct asking {
         struct arena arena; // of the query's texts
         struct consul_query query;
         const char *name;
-        int64_t max_stale_ns; // 0: any
 };
 
 static void free_asking(struct asking *take_asking)
@@ -45,41 +44,6 @@ static void on_cancel(void *arg)
 
 // --- The call.
 
-// All values of a parameter.
-static struct text_list params_of(struct asking *asking, const char *key)
-{
-        const char **items = arena_get(
-            &asking->arena, (http_request_param_count(asking->request) + 1) * sizeof(*items));
-        struct text_list list = {items, 0};
-        const char *value;
-
-        while ((value = http_request_param_at(asking->request, key, list.count)) != NULL)
-                items[list.count++] = arena_text(&asking->arena, value, strlen(value));
-        return list;
-}
-
-static struct text_map pairs_of(struct asking *asking, const struct text_list *texts)
-{
-        struct text_pair *pairs =
-            arena_get(&asking->arena, (texts->count + (size_t)1) * sizeof(*pairs));
-
-        for (uint32_t i = 0; i < texts->count; i++) {
-                const char *text = texts->items[i], *colon = strchr(text, ':');
-                size_t len = colon != NULL ? (size_t)(colon - text) : strlen(text);
-
-                pairs[i].key = arena_text(&asking->arena, text, len);
-                pairs[i].value = colon != NULL ? colon + 1 : "";
-        }
-        return (struct text_map){pairs, texts->count};
-}
-
-static const char *param_of(struct asking *asking, const char *key)
-{
-        const char *value = http_request_param(asking->request, key);
-
-        return value != NULL ? arena_text(&asking->arena, value, strlen(value)) : "";
-}
-
 static void set_name(struct asking *asking)
 {
         const struct via_consul_read *read = asking->read;
@@ -95,42 +59,41 @@ static void set_name(struct asking *asking)
 static void fill_query(struct asking *asking)
 {
         const struct config *config = asking->api->agent->config;
+        const struct via_consul_read *read = asking->read;
         struct http_request *request = asking->request;
-        struct consul_query *query = &asking->query;
-        const char *near = param_of(asking, "near");
         const char *datacenter = api_datacenter(asking->api, request);
         const char *secret = api_secret(asking->api, request);
-        struct text_list meta = params_of(asking, "node-meta");
+        struct consul_query *query = &asking->query;
+        struct query_options *options = &query->options;
 
         *query = (struct consul_query)CONSUL_QUERY_INIT;
+        *options = *api_options(request);
         set_name(asking);
-        query->datacenter = arena_text(&asking->arena, datacenter, strlen(datacenter));
+        options->datacenter = arena_text(&asking->arena, datacenter, strlen(datacenter));
+        options->max_stale_ns = 0; // is_too_old() judges the answer
+        if (read->plain)
+                options->min_index = 0;
+        options->max_wait_ns =
+            options->min_index > 0
+                ? (int64_t)api_wait_ms(asking->api, options->max_wait_ns) * NS_PER_MS
+                : 0;
+        if (!read->takes_peer)
+                options->peer = "";
+        if (read->handler == api_service_topology)
+                options->service_kind = api_param(request, "kind");
+        options->connect = read->connect;
+        if (read->handler == api_query_get)
+                (void)go_parse_bool(api_param(request, "connect"), &options->connect);
+        options->ingress = read->handler == api_health_ingress;
         query->token = arena_text(&asking->arena, secret, strlen(secret));
-        query->filter = param_of(asking, "filter");
-        query->peer = asking->read->takes_peer ? param_of(asking, "peer") : "";
-        query->service_kind =
-            asking->read->handler == api_service_topology ? param_of(asking, "kind") : "";
-        query->tags = params_of(asking, "tag");
-        query->tag_filter = query->tags.count > 0;
-        query->node_meta = pairs_of(asking, &meta);
-        query->separator = param_of(asking, "separator");
-        if (*query->separator == '\0')
-                query->separator = param_of(asking, "seperator");
-        query->limit = strtoll(param_of(asking, "limit"), NULL, 10);
-        query->merge_central = http_request_param(request, "merge-central-config") != NULL;
-        query->connect = asking->read->connect;
-        if (asking->read->handler == api_query_get)
-                (void)go_parse_bool(param_of(asking, "connect"), &query->connect);
-        query->ingress = asking->read->handler == api_health_ingress;
+        query->limit = strtoll(api_param(request, "limit"), NULL, 10);
+        query->global = http_request_param(request, "global") != NULL;
         query->agent =
             (struct consul_source){config->datacenter, arena_text(&asking->arena, config->node_name,
                                                                   strlen(config->node_name))};
         query->source = (struct consul_source){
-            config->datacenter, strcmp(near, "_agent") == 0 ? query->agent.node : near};
-        query->global = http_request_param(request, "global") != NULL;
-        query->stale = api_allows_stale(request);
-        query->consistent = http_request_param(request, "consistent") != NULL;
-        (void)duration_parse(param_of(asking, "max_stale"), &asking->max_stale_ns);
+            config->datacenter,
+            strcmp(options->near, "_agent") == 0 ? query->agent.node : options->near};
 }
 
 // --- The answer.
@@ -160,8 +123,9 @@ static bool start(struct asking *asking);
 
 static bool is_too_old(const struct asking *asking, const struct consul_meta *meta)
 {
-        return asking->query.stale && asking->max_stale_ns > 0 &&
-               meta->last_contact_ms > (uint64_t)(asking->max_stale_ns / NS_PER_MS);
+        return asking->query.options.stale &&
+               consistency_of(api_options(asking->request), meta->last_contact_ms) !=
+                   SERVER_READ_STALE;
 }
 
 static void print(struct asking *asking, struct pack_slice body)
@@ -171,7 +135,7 @@ static void print(struct asking *asking, struct pack_slice body)
                                          .body = body,
                                          .arena = ARENA_INIT,
                                          .name = asking->name,
-                                         .peer = asking->query.peer};
+                                         .peer = asking->query.options.peer};
         struct consul_meta meta;
 
         if (!asking->read->plain) {
@@ -195,7 +159,7 @@ static void on_answered(void *arg, const char *error, struct pack_slice body)
         if (error == NULL && !asking->read->plain && consul_meta_get(body, &meta) == 0 &&
             is_too_old(asking, &meta)) {
                 // Older than ?max_stale: the leader is asked.
-                asking->query.stale = false;
+                asking->query.options.stale = false;
                 if (start(asking))
                         return;
         }
@@ -226,7 +190,6 @@ static bool start(struct asking *asking)
 static void ask(struct api *api, struct http_request *request, const struct via_consul_read *read)
 {
         struct asking *asking = malloc(sizeof(*asking));
-        uint64_t min_index, wait_ms;
 
         if (asking == NULL) {
                 http_reply_text(request, 500, "out of memory");
@@ -234,16 +197,11 @@ static void ask(struct api *api, struct http_request *request, const struct via_
         }
         *asking = (struct asking){
             .api = api, .request = request, .read = read, .arena = ARENA_INIT, .name = ""};
-        if (!api_check_consistency(request) ||
-            !api_parse_wait(api, request, &min_index, &wait_ms)) {
+        if (!api_check_consistency(request) || !api_check_wait(request)) {
                 free_asking(asking);
                 return;
         }
         fill_query(asking);
-        if (!read->plain && min_index > 0) {
-                asking->query.min_index = min_index;
-                asking->query.max_wait_ns = (int64_t)wait_ms * NS_PER_MS;
-        }
         if (read->missing != NULL && asking->name[0] == '\0') {
                 http_reply_text(request, 400, "%s", read->missing);
                 free_asking(asking);

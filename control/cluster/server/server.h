@@ -16,6 +16,7 @@
 #include "control/config/config.h"
 #include "control/gossip/member/members.h"
 #include "control/state/fsm/propose.h"
+#include "control/state/query/options.h"
 #include "raft/node/node.h"
 
 struct consul_rpc;
@@ -69,8 +70,6 @@ struct log_proposer *server_proposer(struct server *server);
 
 /** Likewise for changes that users ask for: the leader counts those forwarded to it. */
 struct log_proposer *server_counted_proposer(struct server *server, enum leader_counting counting);
-
-enum server_consistency { SERVER_READ_DEFAULT, SERVER_READ_CONSISTENT, SERVER_READ_STALE };
 
 /**
  * Wait until the store may be read.

@@ -2,6 +2,7 @@ lictor_core(ct_query
   SOURCES
     mesh_rules.c
     nearest.c
+    options.c
     query_find.c
     query_plan.c
     query_select.c

@@ -18,37 +18,37 @@ struct packed_query {
 #define PACKED(member, name, kind) WIRE_FIELD(struct packed_query, member, name, kind)
 
 static const struct wire_field query_fields[] = {
-    QUERY(datacenter, "Datacenter", WIRE_TEXT),
+    QUERY(options.datacenter, "Datacenter", WIRE_TEXT),
     QUERY(node, "Node", WIRE_TEXT),
     QUERY(service_name, "ServiceName", WIRE_TEXT),
-    QUERY(service_kind, "ServiceKind", WIRE_TEXT),
-    QUERY(service_address, "ServiceAddress", WIRE_TEXT),
+    QUERY(options.service_kind, "ServiceKind", WIRE_TEXT),
+    QUERY(options.service_address, "ServiceAddress", WIRE_TEXT),
     QUERY(state, "State", WIRE_TEXT),
     QUERY(key, "Key", WIRE_TEXT),
     QUERY(prefix, "Prefix", WIRE_TEXT),
-    QUERY(separator, "Seperator", WIRE_TEXT),
+    QUERY(options.separator, "Seperator", WIRE_TEXT),
     QUERY(session_id, "SessionID", WIRE_TEXT),
     QUERY(query_id, "QueryID", WIRE_TEXT),
     QUERY(query_id_or_name, "QueryIDOrName", WIRE_TEXT),
     QUERY(event_name, "Name", WIRE_TEXT),
     QUERY(config_kind, "Kind", WIRE_TEXT),
-    QUERY(peer, "PeerName", WIRE_TEXT),
-    QUERY(tags, "ServiceTags", WIRE_TEXTS),
-    QUERY(node_meta, "NodeMetaFilters", WIRE_TEXT_MAP),
+    QUERY(options.peer, "PeerName", WIRE_TEXT),
+    QUERY(options.tags, "ServiceTags", WIRE_TEXTS),
+    QUERY(options.node_meta, "NodeMetaFilters", WIRE_TEXT_MAP),
     QUERY(limit, "Limit", WIRE_I64),
-    QUERY(tag_filter, "TagFilter", WIRE_BOOL),
-    QUERY(connect, "Connect", WIRE_BOOL),
-    QUERY(ingress, "Ingress", WIRE_BOOL),
-    QUERY(merge_central, "MergeCentralConfig", WIRE_BOOL),
-    QUERY(use_service_kind, "UseServiceKind", WIRE_BOOL),
-    QUERY(min_index, "MinQueryIndex", WIRE_U64),
-    QUERY(max_wait_ns, "MaxQueryTime", WIRE_I64),
-    QUERY(max_stale_ns, "MaxStaleDuration", WIRE_I64),
-    QUERY(filter, "Filter", WIRE_TEXT),
+    QUERY(options.tag_filter, "TagFilter", WIRE_BOOL),
+    QUERY(options.connect, "Connect", WIRE_BOOL),
+    QUERY(options.ingress, "Ingress", WIRE_BOOL),
+    QUERY(options.merge_central, "MergeCentralConfig", WIRE_BOOL),
+    QUERY(options.use_service_kind, "UseServiceKind", WIRE_BOOL),
+    QUERY(options.min_index, "MinQueryIndex", WIRE_U64),
+    QUERY(options.max_wait_ns, "MaxQueryTime", WIRE_I64),
+    QUERY(options.max_stale_ns, "MaxStaleDuration", WIRE_I64),
+    QUERY(options.filter, "Filter", WIRE_TEXT),
     QUERY(token, "Token", WIRE_TEXT),
     QUERY(global, "Global", WIRE_BOOL),
-    QUERY(stale, "AllowStale", WIRE_BOOL),
-    QUERY(consistent, "RequireConsistent", WIRE_BOOL),
+    QUERY(options.stale, "AllowStale", WIRE_BOOL),
+    QUERY(options.consistent, "RequireConsistent", WIRE_BOOL),
     QUERY(allow_not_modified, "AllowNotModifiedResponse", WIRE_BOOL),
     PACKED(source, "Source", WIRE_VALUE),
     PACKED(agent, "Agent", WIRE_VALUE),
@@ -108,7 +108,7 @@ int consul_query_get(struct pack_slice args, struct arena *arena, struct consul_
         if (packed.tag[0] != '\0') {
                 tags = arena_get(arena, sizeof(*tags));
                 tags[0] = packed.tag;
-                packed.query.tags = (struct text_list){tags, 1};
+                packed.query.options.tags = (struct text_list){tags, 1};
         }
         *out = packed.query;
         return 0;

@@ -7,6 +7,7 @@
  * Pure; texts and arrays are an arena's.
  */
 
+#include "control/state/query/options.h"
 #include "control/wire/consul_codec/rows.h"
 
 /* The node from which a request comes, or from which distances are taken. */
@@ -18,33 +19,24 @@ struct consul_source {
    KeyListRequest, SessionSpecificRequest, ServiceDumpRequest, EventFireRequest and the prepared
    queries' requests that change nothing, each with its QueryOptions. */
 struct consul_query {
-        const char *datacenter;
-        const char *node, *service_name, *service_kind, *service_address, *state;
-        const char *key, *prefix, *separator, *session_id;
+        struct query_options options; /* near is not among them: the source has it */
+        const char *token;
+        const char *node, *service_name, *state, *key, *prefix, *session_id;
         const char *query_id, *query_id_or_name;
         const char *event_name, *config_kind;
-        const char *peer;                /* a cluster whose exports are wanted instead */
         struct pack_slice event_payload; /* in the bytes read */
-        struct text_list tags;           /* ServiceTags, or the one ServiceTag */
-        struct text_map node_meta;
         struct consul_source source, agent;
         int64_t limit;
         bool global; /* usage of all datacenters */
-        bool tag_filter, connect, ingress, use_service_kind, merge_central;
-
-        uint64_t min_index;
-        int64_t max_wait_ns, max_stale_ns;
-        const char *filter, *token;
-        bool stale, consistent, allow_not_modified;
+        bool allow_not_modified;
 };
 
 /* An empty request. */
 #define CONSUL_QUERY_INIT                                                                          \
         {                                                                                          \
-                .datacenter = "", .node = "", .service_name = "", .service_kind = "",              \
-                .service_address = "", .state = "", .key = "", .prefix = "", .separator = "",      \
-                .session_id = "", .query_id = "", .query_id_or_name = "", .event_name = "",        \
-                .config_kind = "", .peer = "", .filter = "", .token = "", .source = {"", ""},      \
+                .options = QUERY_OPTIONS_INIT, .token = "", .node = "", .service_name = "",        \
+                .state = "", .key = "", .prefix = "", .session_id = "", .query_id = "",            \
+                .query_id_or_name = "", .event_name = "", .config_kind = "", .source = {"", ""},   \
                 .agent = {"", ""},                                                                 \
         }
 

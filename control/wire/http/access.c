@@ -24,6 +24,11 @@ const char *http_request_unescape_rest(struct http_request *request, char out[4]
         return out;
 }
 
+const struct uri *http_request_uri(const struct http_request *request)
+{
+        return &request->uri;
+}
+
 const char *http_request_param(const struct http_request *request, const char *key)
 {
         return uri_param(&request->uri, key);

@@ -17,6 +17,7 @@ struct http_request;
 struct http_answer;
 struct spool;
 struct tls_context;
+struct uri;
 
 // Bodies that may be larger are kept in files.
 #define HTTP_MEMORY_BODY_MAX ((size_t)128 << 20)
@@ -220,6 +221,8 @@ const char *http_request_rest(const struct http_request *request);
  * returns  NULL, or the first broken one, up to three characters, in @out.
  */
 const char *http_request_unescape_rest(struct http_request *request, char out[4]);
+/** The decoded path and query parameters. */
+const struct uri *http_request_uri(const struct http_request *request);
 /** First value of a query parameter: NULL when absent, "" without a value. */
 const char *http_request_param(const struct http_request *request, const char *key);
 /** The n-th value of a repeated query parameter, NULL after the last. */

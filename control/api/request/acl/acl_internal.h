@@ -3,9 +3,13 @@
 
 #include "control/agent/acl/caller.h"
 #include "control/api/request/acl/require.h"
+#include "control/state/query/options.h"
+#include "control/wire/http/http.h"
 
-// Attached to every HTTP request when ACLs are on.
+// Attached to every HTTP request. With ACLs off it has only the options.
 struct api_caller {
+        struct query_options options;
+        void *option_lists;
         struct api *api;
         struct acl_identity *identity; // acl_nobody() until the secret is resolved
         bool is_marked;                // the answer has the header about filtered results
@@ -16,5 +20,13 @@ struct api_caller {
         void (*done)(void *arg, bool is_admitted); // of api_readmit()
         void *arg;
 };
+
+// The caller whose token is checked; NULL with ACLs off.
+static inline struct api_caller *api_caller_of(const struct http_request *request)
+{
+        struct api_caller *caller = http_request_attached(request);
+
+        return caller != NULL && caller->secret != NULL ? caller : NULL;
+}
 
 #endif

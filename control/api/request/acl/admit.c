@@ -17,27 +17,35 @@ static void release_caller(void *take_caller)
         acl_lookup_cancel(&caller->lookup);
         acl_identity_release(caller->identity);
         free(caller->secret);
+        free(caller->option_lists);
         free(caller);
 }
 
 void api_attach_caller(struct api *api, struct http_request *request)
 {
-        struct api_caller *caller;
+        struct api_caller *caller = memory_get(sizeof(*caller));
 
-        if (!acl_enforced(api->agent))
-                return;
-        caller = memory_get(sizeof(*caller));
-        *caller = (struct api_caller){.api = api,
-                                      .identity = acl_identity_hold(acl_nobody()),
-                                      .secret = acl_copy_secret(api_secret(api, request))};
-        caller->is_anonymous = *caller->secret == '\0';
+        *caller = (struct api_caller){.api = api};
+        caller->option_lists = query_options_parse(http_request_uri(request), &caller->options);
+        if (acl_enforced(api->agent)) {
+                caller->identity = acl_identity_hold(acl_nobody());
+                caller->secret = acl_copy_secret(api_secret(api, request));
+                caller->is_anonymous = *caller->secret == '\0';
+        }
         http_request_attach(request, caller, release_caller);
+}
+
+const struct query_options *api_options(const struct http_request *request)
+{
+        const struct api_caller *caller = http_request_attached(request);
+
+        return &caller->options;
 }
 
 static bool has_permission(const struct http_request *request, const struct acl_identity *identity,
                            struct acl_error *error)
 {
-        const struct api_caller *caller = http_request_attached(request);
+        const struct api_caller *caller = api_caller_of(request);
 
         return api_permission_admits(api_route_of(request)->permission, identity,
                                      caller->api->agent->config->node_name, error);
@@ -51,19 +59,19 @@ static unsigned status_of(const char *error)
 }
 
 // Consul's agents parse the options of a read before its servers see the token.
-static void refuse(struct api *api, struct http_request *request, const char *error)
+static void refuse(struct http_request *request, const char *error)
 {
         const struct api_route *route = api_route_of(request);
         bool has_options = route->permission == OPERATOR_READ && !(route->rules & HERE);
 
         http_request_on_cancel(request, NULL, NULL);
-        if (!has_options || (api_check_consistency(request) && api_check_wait(api, request)))
+        if (!has_options || (api_check_consistency(request) && api_check_wait(request)))
                 http_reply_text(request, status_of(error), "%s", error);
 }
 
 static void on_resolved(void *request, const struct acl_identity *identity, const char *error)
 {
-        struct api_caller *caller = http_request_attached(request);
+        struct api_caller *caller = api_caller_of(request);
         const struct api_caller before = *caller;
         struct acl_error refusal;
 
@@ -72,13 +80,13 @@ static void on_resolved(void *request, const struct acl_identity *identity, cons
         if (error == NULL && !has_permission(request, identity, &refusal))
                 error = refusal.text;
         if (error != NULL)
-                refuse(before.api, request, error);
+                refuse(request, error);
         before.done(before.arg, error == NULL);
 }
 
 void api_readmit(struct http_request *request, void (*done)(void *arg, bool is_admitted), void *arg)
 {
-        struct api_caller *caller = http_request_attached(request);
+        struct api_caller *caller = api_caller_of(request);
 
         if (caller == NULL || api_route_of(request)->permission == ANYONE) {
                 done(arg, true);
@@ -91,7 +99,7 @@ void api_readmit(struct http_request *request, void (*done)(void *arg, bool is_a
 
 void api_readmit_cancel(struct http_request *request)
 {
-        struct api_caller *caller = http_request_attached(request);
+        struct api_caller *caller = api_caller_of(request);
 
         if (caller != NULL)
                 acl_lookup_cancel(&caller->lookup);
@@ -108,14 +116,14 @@ static void run_handler(void *request, bool is_admitted)
 
         if (!is_admitted)
                 return;
-        caller = http_request_attached(request);
+        caller = api_caller_of(request);
         http_request_on_cancel(request, NULL, NULL);
         http_request_route(request)->handler(request, caller->api);
 }
 
 void api_admit(struct api *api, struct http_request *request)
 {
-        if (http_request_attached(request) == NULL) {
+        if (api_caller_of(request) == NULL) {
                 http_request_route(request)->handler(request, api);
                 return;
         }
@@ -125,7 +133,7 @@ void api_admit(struct api *api, struct http_request *request)
 
 bool api_assume_token(struct api *api, struct http_request *request, const char *secret)
 {
-        struct api_caller *caller = http_request_attached(request);
+        struct api_caller *caller = api_caller_of(request);
 
         if (caller == NULL || *secret == '\0' || acl_secrets_equal(secret, caller->secret))
                 return true;
@@ -138,14 +146,14 @@ bool api_assume_token(struct api *api, struct http_request *request, const char 
 
 bool api_has_assumed_token(const struct http_request *request)
 {
-        const struct api_caller *caller = http_request_attached(request);
+        const struct api_caller *caller = api_caller_of(request);
 
         return caller != NULL && caller->has_assumed;
 }
 
 void api_filter_silently(struct http_request *request)
 {
-        struct api_caller *caller = http_request_attached(request);
+        struct api_caller *caller = api_caller_of(request);
 
         if (caller != NULL)
                 caller->is_marked = true;
@@ -191,7 +199,7 @@ static void on_rights_changed(void *arg, const char *error)
 void api_reply_endless(struct http_request *request, const char *content_type, http_stream_fn read,
                        void (*end)(void *arg), void *arg)
 {
-        const struct api_caller *caller = http_request_attached(request);
+        const struct api_caller *caller = api_caller_of(request);
         struct endless *stream = memory_get(sizeof(*stream));
 
         *stream = (struct endless){.request = request, .read = read, .end = end, .arg = arg};

@@ -6,7 +6,8 @@
 #include "control/api/request/acl/require.h"
 #include "control/wire/http/http.h"
 
-/** Give a new request its secret and, with ACLs on, an identity without rights. */
+/** Parse a new request's options. With ACLs on, give it its secret and an identity without rights.
+ */
 void api_attach_caller(struct api *api, struct http_request *request);
 
 /** Resolve the token, check the route's permission, and run the handler or refuse. */

@@ -44,7 +44,7 @@ const char *api_sent_secret(const struct http_request *request)
 
 const char *api_secret(const struct api *api, const struct http_request *request)
 {
-        const struct api_caller *caller = http_request_attached(request);
+        const struct api_caller *caller = api_caller_of(request);
         const char *secret;
 
         if (caller != NULL)
@@ -59,7 +59,7 @@ const char *api_secret(const struct api *api, const struct http_request *request
 
 const struct acl_identity *api_identity(const struct http_request *request)
 {
-        const struct api_caller *caller = http_request_attached(request);
+        const struct api_caller *caller = api_caller_of(request);
 
         return caller != NULL ? caller->identity : NULL;
 }
@@ -83,7 +83,7 @@ bool api_require(struct http_request *request, enum acl_resource resource, enum 
 
 void api_mark_filtered(struct http_request *request)
 {
-        struct api_caller *caller = http_request_attached(request);
+        struct api_caller *caller = api_caller_of(request);
 
         // Without a token, the header would reveal that something hidden exists.
         if (caller == NULL || caller->is_marked || caller->is_anonymous)
@@ -102,7 +102,7 @@ bool api_may_list(struct http_request *request, enum acl_resource resource, cons
 
 bool api_sees(struct http_request *request, const struct record *record)
 {
-        const struct api_caller *caller = http_request_attached(request);
+        const struct api_caller *caller = api_caller_of(request);
 
         if (caller == NULL || acl_sees(caller->identity, record))
                 return true;
@@ -117,14 +117,14 @@ bool api_is_barred(const struct http_request *request, enum acl_resource resourc
 
 bool api_list_is_settled(const struct http_request *request, bool is_barred)
 {
-        const struct api_caller *caller = http_request_attached(request);
+        const struct api_caller *caller = api_caller_of(request);
 
         return is_barred && (caller->is_marked || caller->is_anonymous);
 }
 
 bool api_is_marked_filtered(const struct http_request *request)
 {
-        const struct api_caller *caller = http_request_attached(request);
+        const struct api_caller *caller = api_caller_of(request);
 
         return caller != NULL && caller->is_marked;
 }

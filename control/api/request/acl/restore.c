@@ -86,6 +86,7 @@ static void on_cancelled(void *take_screening)
 
 void api_restore_precheck(struct http_request *request, void *app)
 {
+        struct query_options options;
         struct http_injection caller = {.origin = "", .done = on_probed};
         const struct api *api = app;
         const char *secret = api_secret(api, request);
@@ -98,7 +99,9 @@ void api_restore_precheck(struct http_request *request, void *app)
         caller.arg = screening = memory_get(sizeof(*screening));
         *screening = (struct screening){.request = request};
         http_request_on_cancel(request, on_cancelled, screening);
-        if (api_restore_probe(api->agent, api_wanted_datacenter(request), secret, &caller,
-                              &screening->probe) < 0)
+        // The request has not been dispatched, so it has no options yet.
+        free(query_options_parse(http_request_uri(request), &options));
+        if (api_restore_probe(api->agent, options.datacenter, secret, &caller, &screening->probe) <
+            0)
                 http_reply_text(end_screening(screening), 500, "out of memory");
 }

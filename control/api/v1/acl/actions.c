@@ -94,7 +94,7 @@ void api_acl_authorize(struct http_request *request, void *app)
                 http_reply_text(request, 400,
                                 "Refusing to process more than %d authorizations at once",
                                 QUESTIONS_MAX);
-        else if (api_is_elsewhere(app, api_wanted_datacenter(request)))
+        else if (api_is_elsewhere(app, api_options(request)->datacenter))
                 acl_http_call(app, request, "ACL.Authorize",
                               json_pack("{sOsb}", "Requests", questions, "AllowStale", true),
                               acl_reply_plain);

@@ -105,19 +105,17 @@ static void on_cancel(void *arg)
 // returns  false when the request has been refused.
 static bool add_read_options(struct api *api, struct http_request *request, json_t *args)
 {
-        uint64_t index, wait_ms;
-        int64_t stale_ns = 0;
+        const struct query_options *options = api_options(request);
+        const uint64_t index = options->min_index, wait_ms = api_wait_ms(api, options->max_wait_ns);
 
-        if (!api_check_consistency(request) || !api_parse_wait(api, request, &index, &wait_ms))
+        if (!api_check_consistency(request) || !api_check_wait(request))
                 return false;
-        duration_parse(api_param(request, "max_stale"), &stale_ns);
         json_object_update_new(args, json_pack("{sIsIsbsbsI}", "MinQueryIndex",
                                                (json_int_t)(index < INT64_MAX ? index : INT64_MAX),
                                                "MaxQueryTime", (json_int_t)wait_ms * NS_PER_MS + 1,
-                                               "AllowStale", api_allows_stale(request),
-                                               "RequireConsistent",
-                                               http_request_param(request, "consistent") != NULL,
-                                               "MaxStaleDuration", (json_int_t)stale_ns));
+                                               "AllowStale", options->stale, "RequireConsistent",
+                                               options->consistent, "MaxStaleDuration",
+                                               (json_int_t)options->max_stale_ns));
         return true;
 }
 
@@ -134,7 +132,7 @@ void acl_http_call(struct api *api, struct http_request *request, const char *me
         json_object_update_missing_new(
             take_args,
             json_pack("{soso}", "Token", json_string_nocheck(api_secret(api, request)),
-                      "Datacenter", json_string_nocheck(api_wanted_datacenter(request))));
+                      "Datacenter", json_string_nocheck(api_options(request)->datacenter)));
         exchange = malloc(sizeof(*exchange));
         if (exchange != NULL)
                 *exchange = (struct acl_exchange){request, acl_method_find(method), reply,

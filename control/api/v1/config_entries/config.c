@@ -143,7 +143,8 @@ static json_t *show_linked(struct http_request *request, const json_t *reply)
 {
         json_t *shown = shape_show(mesh_gateway_services.reply.shape, reply), *list = json_array();
 
-        http_reply_header(request, "X-Consul-Effective-Consistency", api_consistency(request));
+        http_reply_header(request, "X-Consul-Effective-Consistency",
+                          query_consistency_name(api_options(request)));
         json_array_extend(list, json_object_get(shown, "Services"));
         json_decref(shown);
         return list;

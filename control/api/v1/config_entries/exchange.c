@@ -47,7 +47,7 @@ static void put_headers(const struct api *api, struct http_request *request, con
                 http_reply_header(request, "X-Consul-Results-Filtered-By-ACLs", "true");
         if (api_route_of(request)->rules & RENEWED) {
                 http_reply_header(request, "X-Consul-Effective-Consistency",
-                                  api_consistency(request));
+                                  query_consistency_name(api_options(request)));
                 api_reply_cached(api, request);
         }
 }
@@ -85,25 +85,21 @@ static void on_cancelled(void *arg)
 }
 
 // returns  false when the request has been refused.
-static bool add_read_options(struct api *api, struct http_request *request, json_t *args)
+static bool add_read_options(struct http_request *request, json_t *args)
 {
-        int64_t wait_ns = 0, max_stale_ns = 0;
-        uint64_t min_index, jittered_ms;
+        const struct query_options *options = api_options(request);
+        const uint64_t min_index = options->min_index;
 
-        if (!api_check_consistency(request) ||
-            !api_parse_wait(api, request, &min_index, &jittered_ms))
+        if (!api_check_consistency(request) || !api_check_wait(request))
                 return false;
+        mesh_put_text(args, "Filter", options->filter);
         // The server that blocks adds the jitter.
-        (void)duration_parse(api_param(request, "wait"), &wait_ns);
-        (void)duration_parse(api_param(request, "max_stale"), &max_stale_ns);
-        mesh_put_text(args, "Filter", api_param(request, "filter"));
         json_object_update_new(
-            args,
-            json_pack("{sIsIsIsbsb}", "MinQueryIndex",
-                      (json_int_t)(min_index < INT64_MAX ? min_index : INT64_MAX), "MaxQueryTime",
-                      (json_int_t)wait_ns, "MaxStaleDuration", (json_int_t)max_stale_ns,
-                      "AllowStale", api_allows_stale(request), "RequireConsistent",
-                      http_request_param(request, "consistent") != NULL));
+            args, json_pack("{sIsIsIsbsb}", "MinQueryIndex",
+                            (json_int_t)(min_index < INT64_MAX ? min_index : INT64_MAX),
+                            "MaxQueryTime", (json_int_t)options->max_wait_ns, "MaxStaleDuration",
+                            (json_int_t)options->max_stale_ns, "AllowStale", options->stale,
+                            "RequireConsistent", options->consistent));
         return true;
 }
 
@@ -112,11 +108,11 @@ void api_mesh_ask(struct api *api, struct http_request *request, const struct me
 {
         struct exchange *exchange;
 
-        if (!(method->flags & MESH_WRITES) && !add_read_options(api, request, take_args)) {
+        if (!(method->flags & MESH_WRITES) && !add_read_options(request, take_args)) {
                 json_decref(take_args);
                 return;
         }
-        mesh_put_text(take_args, "Datacenter", api_wanted_datacenter(request));
+        mesh_put_text(take_args, "Datacenter", api_options(request)->datacenter);
         mesh_put_text(take_args, "Token", api_secret(api, request));
         exchange = memory_get(sizeof(*exchange));
         *exchange = (struct exchange){api, request, method, show,

@@ -42,26 +42,24 @@ static void on_done(void *arg, const char *error, json_t *result)
 void connect_answer_by(struct api *api, struct http_request *request, task_step_fn first,
                        json_t *take_vars)
 {
-        const char *datacenter = api_wanted_datacenter(request);
-        uint64_t min_index, wait_ms;
-        int64_t max_stale_ns = 0;
+        const struct query_options *options = api_options(request);
+        const uint64_t min_index = options->min_index,
+                       wait_ms = api_wait_ms(api, options->max_wait_ns);
+        const char *datacenter = options->datacenter;
         struct task *task;
         json_t *vars;
 
-        if (!api_check_consistency(request) ||
-            !api_parse_wait(api, request, &min_index, &wait_ms)) {
+        if (!api_check_consistency(request) || !api_check_wait(request)) {
                 json_decref(take_vars);
                 return;
         }
-        duration_parse(api_param(request, "max_stale"), &max_stale_ns);
-        vars = json_pack("{ss ss sI sI sb sI sb}", "Datacenter",
-                         api_is_elsewhere(api, datacenter) ? datacenter
-                                                           : api->agent->config->datacenter,
-                         "Token", api_secret(api, request), "MinQueryIndex",
-                         (json_int_t)(min_index < INT64_MAX ? min_index : INT64_MAX),
-                         "MaxQueryTime", (json_int_t)wait_ms * 1000000 + 1, "AllowStale",
-                         api_allows_stale(request), "MaxStaleDuration", (json_int_t)max_stale_ns,
-                         "RequireConsistent", http_request_param(request, "consistent") != NULL);
+        vars = json_pack(
+            "{ss ss sI sI sb sI sb}", "Datacenter",
+            api_is_elsewhere(api, datacenter) ? datacenter : api->agent->config->datacenter,
+            "Token", api_secret(api, request), "MinQueryIndex",
+            (json_int_t)(min_index < INT64_MAX ? min_index : INT64_MAX), "MaxQueryTime",
+            (json_int_t)wait_ms * 1000000 + 1, "AllowStale", options->stale, "MaxStaleDuration",
+            (json_int_t)options->max_stale_ns, "RequireConsistent", options->consistent);
         if (json_object_update_new(vars, take_vars) < 0 ||
             strlen(api_secret(api, request)) > TOKEN_MAX) {
                 json_decref(vars);

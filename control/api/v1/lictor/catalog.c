@@ -167,7 +167,6 @@ static bool parse_request(struct catalog_read *read, uint64_t *wait_ms)
         static const char *const refused[] = {"consistent", "max_stale", "index", "filter"};
         struct http_request *request = read->request;
         const char *cursor = api_param(request, "cursor");
-        uint64_t index;
 
         for (size_t i = 0; i < ARRAY_LEN(refused); i++) {
                 if (http_request_param(request, refused[i]) != NULL) {
@@ -186,8 +185,8 @@ static bool parse_request(struct catalog_read *read, uint64_t *wait_ms)
                 http_reply_text(request, 400, "Missing name");
                 return false;
         }
-        return api_parse_wait(read->api, request, &index, wait_ms) &&
-               api_check_datacenter(read->api, request);
+        *wait_ms = api_wait_ms(read->api, api_options(request)->max_wait_ns);
+        return api_check_wait(request) && api_check_datacenter(read->api, request);
 }
 
 static uint64_t pause_ms(const struct catalog_read *read, uint64_t wait_ms)

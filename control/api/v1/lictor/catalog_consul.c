@@ -95,12 +95,12 @@ void catalog_ask_consul(struct catalog_read *take_read)
                                                   .arg = read};
         struct consul_query query = CONSUL_QUERY_INIT;
 
-        query.datacenter = api_datacenter(read->api, read->request);
+        query.options.datacenter = api_datacenter(read->api, read->request);
         query.token = api_secret(read->api, read->request);
-        query.stale = true;
+        query.options.stale = true;
         if (read->seen.epoch == 0 && read->deadline_ms > now_ms) {
-                query.min_index = read->seen.position;
-                query.max_wait_ns = (int64_t)(read->deadline_ms - now_ms) * 1000000;
+                query.options.min_index = read->seen.position;
+                query.options.max_wait_ns = (int64_t)(read->deadline_ms - now_ms) * 1000000;
         }
         if (is_of_service(read)) {
                 question.method = "Health.ServiceNodes";

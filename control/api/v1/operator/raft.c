@@ -51,7 +51,7 @@ static void operate(struct api *api, struct http_request *request, enum operator
         if (pending == NULL)
                 return;
         snprintf(wanted.argument, sizeof(wanted.argument), "%s", argument);
-        if (api_allows_stale(request) && action != OPERATOR_TRANSFER)
+        if (api_options(request)->stale && action != OPERATOR_TRANSFER)
                 server_report_stale(api->agent->server, &wanted, on_operated, pending);
         else
                 server_operate(api->agent->server, &wanted, on_operated, pending);

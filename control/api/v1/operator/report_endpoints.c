@@ -24,7 +24,7 @@ static void reply_usage(const struct api_read *read)
         struct consul_meta meta = {.index = api_index_catalog(read->api->agent->store, "")};
         const struct usage_wish wish = {.global = http_request_param(request, "global") != NULL,
                                         .token = api_secret(read->api, request),
-                                        .consistency = api_consistency(request),
+                                        .consistency = query_consistency_name(api_options(request)),
                                         .meta = &meta};
         struct api_pending *pending = api_pending_create(read->api, request);
 
@@ -66,5 +66,5 @@ void api_operator_raft_configuration(struct http_request *request, void *app)
         }
         pending = api_pending_create(api, request);
         if (pending != NULL)
-                report_raft(api->agent, api_allows_stale(request), on_report, pending);
+                report_raft(api->agent, api_options(request)->stale, on_report, pending);
 }

@@ -58,7 +58,7 @@ static void ask_others(const struct agent *agent, const char *token, struct gath
 
         query.token = token;
         for (size_t i = 0; i < count && i < MEMBER_DATACENTERS_MAX; i++) {
-                query.datacenter = known[i].name;
+                query.options.datacenter = known[i].name;
                 if (strcmp(known[i].name, agent->config->datacenter) != 0 &&
                     rpc_client_read(agent, &query, &question) != NULL)
                         gathering->waiting_for++;

@@ -75,16 +75,16 @@ static bool begin_rpc(struct call *call)
         struct consul_client *upstream = call->rpc_source->options.upstream;
         struct consul_query query = CONSUL_QUERY_INIT;
 
-        query.datacenter = consul_client_datacenter(upstream);
+        query.options.datacenter = consul_client_datacenter(upstream);
         query.token = call->rpc_source->token;
         query.service_name = request->service;
-        query.min_index = request->index;
-        query.max_wait_ns = (int64_t)request->wait_ms * NS_PER_MS;
-        query.stale = request->stale;
+        query.options.min_index = request->index;
+        query.options.max_wait_ns = (int64_t)request->wait_ms * NS_PER_MS;
+        query.options.stale = request->stale;
         if (request->kind == MIRROR_CRITICAL || request->kind == MIRROR_WARNING)
                 query.state = request->kind == MIRROR_CRITICAL ? "critical" : "warning";
         if (request->is_probe)
-                query.node_meta = (struct text_map){&probe, 1};
+                query.options.node_meta = (struct text_map){&probe, 1};
         call->rpc = consul_client_query(upstream, &query, &question);
         return call->rpc != NULL;
 }

@@ -143,8 +143,8 @@ static void on_tick(uv_timer_t *timer)
         if (rpc_source->opening_count > 0 &&
             uv_now(timer->loop) - rpc_source->opening_ms > OPENING_MS)
                 close_link(rpc_source, "a stream did not begin in time");
-        query.datacenter = consul_client_datacenter(rpc_source->options.upstream);
-        query.stale = true;
+        query.options.datacenter = consul_client_datacenter(rpc_source->options.upstream);
+        query.options.stale = true;
         if (rpc_source->leader_call == NULL)
                 rpc_source->leader_call =
                     consul_client_query(rpc_source->options.upstream, &query, &question);

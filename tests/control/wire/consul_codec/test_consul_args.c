@@ -78,17 +78,18 @@ Test(consul_args, a_request_about_a_service_is_read_with_its_options)
         struct consul_query query;
 
         cr_assert_eq(consul_query_get(service_specific, &arena, &query), 0);
-        cr_expect_str_eq(query.datacenter, "dc1");
+        cr_expect_str_eq(query.options.datacenter, "dc1");
         cr_expect_str_eq(query.service_name, "web");
-        cr_expect_eq(query.tags.count, 2);
-        cr_expect_str_eq(query.tags.items[1], "b");
-        cr_expect_str_eq(text_map_get(&query.node_meta, "os"), "linux");
+        cr_expect_eq(query.options.tags.count, 2);
+        cr_expect_str_eq(query.options.tags.items[1], "b");
+        cr_expect_str_eq(text_map_get(&query.options.node_meta, "os"), "linux");
         cr_expect_str_eq(query.source.node, "n1");
         cr_expect_str_eq(query.source.datacenter, "dc1");
-        cr_expect_eq(query.min_index, 70000);
-        cr_expect_eq(query.max_wait_ns, INT64_C(600000000000));
-        cr_expect_str_eq(query.filter, "Node.Node == n1");
-        cr_expect(query.tag_filter && query.stale && !query.consistent && !query.connect);
+        cr_expect_eq(query.options.min_index, 70000);
+        cr_expect_eq(query.options.max_wait_ns, INT64_C(600000000000));
+        cr_expect_str_eq(query.options.filter, "Node.Node == n1");
+        cr_expect(query.options.tag_filter && query.options.stale && !query.options.consistent &&
+                  !query.options.connect);
         cr_expect_str_eq(query.node, "");
         arena_fini(&arena);
 }
@@ -334,27 +335,27 @@ Test(consul_args, a_query_that_was_put_is_read)
         struct arena arena = ARENA_INIT;
         struct consul_query in = CONSUL_QUERY_INIT, out;
 
-        in.datacenter = "dc2";
+        in.options.datacenter = "dc2";
         in.service_name = "web";
-        in.tags = (struct text_list){tags, 2};
-        in.tag_filter = in.stale = true;
+        in.options.tags = (struct text_list){tags, 2};
+        in.options.tag_filter = in.options.stale = true;
         in.source = (struct consul_source){"dc1", "n1"};
         in.event_payload = pack_slice_of("bytes");
-        in.min_index = UINT64_MAX;
-        in.max_wait_ns = 5;
+        in.options.min_index = UINT64_MAX;
+        in.options.max_wait_ns = 5;
         in.token = "secret";
         consul_query_put(&b, &in);
         cr_assert_eq(consul_query_get((struct pack_slice){b.bytes, (uint32_t)b.len}, &arena, &out),
                      0);
-        cr_expect_str_eq(out.datacenter, "dc2");
+        cr_expect_str_eq(out.options.datacenter, "dc2");
         cr_expect_str_eq(out.service_name, "web");
-        cr_expect_eq(out.tags.count, 2);
+        cr_expect_eq(out.options.tags.count, 2);
         cr_expect_str_eq(out.source.node, "n1");
         cr_expect(pack_slice_equal(out.event_payload, in.event_payload));
-        cr_expect_eq(out.min_index, UINT64_MAX);
-        cr_expect_eq(out.max_wait_ns, 5);
+        cr_expect_eq(out.options.min_index, UINT64_MAX);
+        cr_expect_eq(out.options.max_wait_ns, 5);
         cr_expect_str_eq(out.token, "secret");
-        cr_expect(out.tag_filter && out.stale && !out.consistent);
+        cr_expect(out.options.tag_filter && out.options.stale && !out.options.consistent);
         byte_buffer_fini(&b);
         arena_fini(&arena);
 }
