@@ -152,7 +152,7 @@ static json_t *parse_json(char *text, size_t length, char **error)
         int ret;
 
         json_text_blank_comments(text, length);
-        value = json_read(text, length, JSON_DECODE_ANY, &where);
+        value = json_read(text, length, JSON_DECODE_ANY | JSON_READ_LOCATE, &where);
         if (json_is_object(value))
                 return value;
         // A file that is just null sets nothing.

@@ -1,4 +1,5 @@
 #include "control/base/bytes/arena.h"
+#include "control/base/json/json_read.h"
 #include "control/state/mesh/entries/entry.h"
 #include "control/wire/consul_codec/mesh_wire.h"
 
@@ -49,7 +50,7 @@ static void call(struct store *store, const struct mesh_method *method, json_t *
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
         const struct pack_slice bytes = {data, (uint32_t)size};
-        json_t *list = shape_read((const char *)data, size), *item;
+        json_t *list = json_read((const char *)data, size, JSON_DISABLE_EOF_CHECK, NULL), *item;
         struct store *store = store_create();
 
         for (size_t i = 0; (item = json_array_get(list, i)) != NULL; i++) {

@@ -7,6 +7,7 @@
 
 #include "control/agent/acl/resolver_internal.h"
 #include "control/base/bytes/ascii.h"
+#include "control/base/json/json_file.h"
 #include "control/local/services/local.h"
 #include "raft/files/files.h"
 
@@ -65,7 +66,10 @@ int acl_agent_tokens_load(struct acl_resolver *resolver, char *error, size_t err
         bool has_file = find_file(resolver, path) && (access(path, F_OK) == 0 || errno != ENOENT);
 
         // The parser's error is not shown: it would quote a secret.
-        resolver->given = has_file ? json_load_file(path, 0, NULL) : json_object();
+        if (has_file)
+                json_file_read(path, &resolver->given, NULL);
+        else
+                resolver->given = json_object();
         if (json_object_get(resolver->given, "agent_recovery") == NULL)
                 json_object_set(resolver->given, "agent_recovery",
                                 json_object_get(resolver->given, "agent_master"));

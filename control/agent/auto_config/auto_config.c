@@ -6,6 +6,7 @@
 
 #include "control/agent/auto_config/auto_config_internal.h"
 #include "control/base/hosts/lookup.h"
+#include "control/base/json/json_file.h"
 #include "control/config/blocks/connect.h"
 #include "control/gossip/member/members.h"
 #include "control/state/records/address.h"
@@ -32,7 +33,7 @@ json_t *auto_config_load(const struct config *config)
         if (!auto_config_configures(config) || *config->data_dir == '\0')
                 return NULL;
         snprintf(path, sizeof(path), SAVED_PATH, config->data_dir);
-        saved = json_load_file(path, 0, NULL);
+        json_file_read(path, &saved, NULL);
         if (json_is_object(json_object_get(saved, "Settings")))
                 return saved;
         json_decref(saved);

@@ -7,6 +7,7 @@
 #include "control/agent/acl/resolver.h"
 #include "control/agent/connect/connect_internal.h"
 #include "control/agent/connect/leaves.h"
+#include "control/base/json/json_read.h"
 #include "control/cluster/server/server.h"
 #include "control/config/blocks/connect.h"
 #include "control/config/settings.h"
@@ -25,7 +26,8 @@ json_t *agent_ca_load(const struct store *store)
 
         if (record == NULL)
                 return NULL;
-        state = json_loads(record->document.json, JSON_ALLOW_NUL, NULL);
+        state =
+            json_read(record->document.json, strlen(record->document.json), JSON_ALLOW_NUL, NULL);
         json_object_update_new(
             state, json_pack("{sIsI}", "CreateIndex", (json_int_t)record->head.create_index,
                              "ModifyIndex", (json_int_t)record->head.modify_index));

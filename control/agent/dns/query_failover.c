@@ -9,6 +9,7 @@
 #include "control/agent/acl/local_tokens.h"
 #include "control/agent/agent.h"
 #include "control/agent/rpc_client.h"
+#include "control/base/json/json_read.h"
 #include "control/base/json/json_schema.h"
 #include "control/base/text/uri.h"
 #include "control/dns/resolver.h"
@@ -147,7 +148,7 @@ static void on_done(void *arg, enum relay_error error, const uint8_t *bytes, siz
         if (error != RELAY_OK || relay_answer_decode(bytes, len, &message) < 0)
                 message.status = 0;
         if (message.status == 200)
-                body = json_loadb(message.body.text, message.body.len, 0, NULL);
+                body = json_read(message.body.text, message.body.len, 0, NULL);
         else if (message.status == 403)
                 body = refusal_for(arg);
         judge_answer(arg, body);

@@ -10,6 +10,7 @@
 #include "control/agent/lb_health/internal.h"
 #include "control/base/bytes/memory.h"
 #include "control/base/dlopen/dlopen.h"
+#include "control/base/json/json_read.h"
 #include "dataplane/dns/dns_zone_fields.h"
 #include "dataplane/plane/plane.h"
 
@@ -102,7 +103,7 @@ static void note_failure(struct drain_keys *keys, long status, const char *reaso
 static void on_answer(void *arg, const struct http_call_response *answer)
 {
         json_t *list =
-            answer->status == 200 ? json_loadb(answer->body, answer->length, 0, NULL) : NULL;
+            answer->status == 200 ? json_read(answer->body, answer->length, 0, NULL) : NULL;
         struct drain_keys *keys = arg;
 
         keys->ask = NULL;

@@ -5,6 +5,7 @@
 
 #include "control/api/consul_rpc/consul_internal.h"
 #include "control/api/v1/operator/keyring.h"
+#include "control/base/json/json_read.h"
 #include "control/base/json/json_text.h"
 #include "control/base/text/duration.h"
 #include "control/cluster/server/autopilot/autopilot_json.h"
@@ -135,7 +136,7 @@ static void on_reported(void *arg, const struct operator_answer *answer)
 
         if (!consul_leader_agreed(call, answer))
                 return;
-        report = json_loadb(answer->body, answer->body_len, 0, NULL);
+        report = json_read(answer->body, answer->body_len, 0, NULL);
         consul_call_answer_json(
             call, json_object_get(report, "Voters") != NULL ? state_of(report) : health_of(report));
         json_decref(report);

@@ -2,6 +2,7 @@
 
 #include "control/agent/dns/query_failover.h"
 #include "control/api/consul_rpc/consul_internal.h"
+#include "control/base/json/json_read.h"
 #include "control/base/json/json_text.h"
 #include "control/state/acl/command_check.h"
 #include "control/state/acl/visible.h"
@@ -15,7 +16,7 @@
 static void put_query(const struct consul_read *read, struct byte_buffer *b,
                       const struct query_record *record)
 {
-        json_t *definition = json_loads(record->query.raw_json, 0, NULL);
+        json_t *definition = json_read_text(record->query.raw_json);
 
         acl_redact_query(read->identity, definition);
         query_add_indexes(definition, record);

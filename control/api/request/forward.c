@@ -10,6 +10,7 @@
 #include "control/api/request/limits.h"
 #include "control/api/request/read.h"
 #include "control/api/routes.h"
+#include "control/base/json/json_read.h"
 #include "control/base/json/json_schema.h"
 #include "control/wire/relay/relay.h"
 
@@ -106,7 +107,7 @@ static bool reply_translated(const struct relaying *relaying, const struct relay
 
         if (!relaying->translate || answer->status != 200)
                 return false;
-        value = json_loadb(answer->body.text, answer->body.len, 0, NULL);
+        value = json_read(answer->body.text, answer->body.len, 0, NULL);
         if (value == NULL)
                 return false;
         api_translate(relaying->api, value);

@@ -8,6 +8,7 @@
 #include "control/api/request/forward.h"
 #include "control/api/routes.h"
 #include "control/base/filter/filter.h"
+#include "control/base/json/json_read.h"
 #include "control/state/acl/visible.h"
 #include "control/state/mesh/central.h"
 
@@ -218,7 +219,7 @@ bool api_filter_keeps(const struct api *api, const struct filter *filter, api_it
         json_writer_init(&w, false);
         write(api, &w, item);
         text = json_writer_take(&w, &len);
-        value = text != NULL ? json_loadb(text, len, 0, NULL) : NULL;
+        value = text != NULL ? json_read(text, len, 0, NULL) : NULL;
         keeps = value != NULL && filter_matches(filter, value);
         json_decref(value);
         free(text);

@@ -4,6 +4,7 @@
 
 #include "control/api/request/context.h"
 #include "control/base/json/json_key.h"
+#include "control/base/json/json_read.h"
 
 #define NO_PROXY    "{\"Mode\":\"\",\"MeshGateway\":{},\"Expose\":{}}"
 #define NO_UPSTREAM "{\"DestinationType\":\"\",\"Datacenter\":\"\",\"MeshGateway\":{}}"
@@ -140,15 +141,15 @@ void api_put_service_addresses(struct json_writer *w, const char *key,
 
 void api_put_proxy(struct json_writer *w, const char *key, const char *json)
 {
-        json_t *proxy = *json != '\0' ? json_loads(json, 0, NULL) : NULL;
-        json_t *shown = proxy != NULL ? json_loads(NO_PROXY, 0, NULL) : NULL;
+        json_t *proxy = *json != '\0' ? json_read_text(json) : NULL;
+        json_t *shown = proxy != NULL ? json_read_text(NO_PROXY) : NULL;
         char *text = NULL;
         json_t *upstream;
         size_t i;
 
         json_array_foreach(json_object_get(proxy, "Upstreams"), i, upstream)
         {
-                json_object_update_missing_new(upstream, json_loads(NO_UPSTREAM, 0, NULL));
+                json_object_update_missing_new(upstream, json_read_text(NO_UPSTREAM));
         }
         if (shown != NULL && json_object_update_missing(proxy, shown) == 0)
                 text = json_dumps(proxy, JSON_COMPACT);

@@ -7,6 +7,7 @@
 #include "control/api/v1/handlers.h"
 #include "control/base/bytes/ascii.h"
 #include "control/base/bytes/memory.h"
+#include "control/base/json/json_read.h"
 #include "control/base/json/json_schema.h"
 #include "control/gossip/member/members.h"
 #include "control/state/acl/visible.h"
@@ -264,7 +265,7 @@ static void add_instance(const struct store *store, const struct service_record 
 
 static bool is_transparent(const struct service_record *proxy)
 {
-        json_t *json = json_loads(proxy->service.proxy_json, 0, NULL);
+        json_t *json = json_read_text(proxy->service.proxy_json);
         bool transparent = strcmp(json_schema_string(json, "Mode"), "transparent") == 0;
 
         json_decref(json);

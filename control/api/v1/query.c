@@ -9,6 +9,7 @@
 #include "control/api/v1/handlers.h"
 #include "control/api/v1/queries.h"
 #include "control/base/bytes/uuid.h"
+#include "control/base/json/json_read.h"
 #include "control/base/text/duration.h"
 #include "control/state/acl/command_check.h"
 #include "control/state/acl/visible.h"
@@ -33,7 +34,7 @@ void api_write_query(struct json_writer *w, json_t *definition, const struct que
 static void write_query(const struct api_read *read, struct json_writer *w,
                         const struct query_record *record)
 {
-        json_t *definition = json_loads(record->query.raw_json, 0, NULL);
+        json_t *definition = json_read_text(record->query.raw_json);
 
         acl_redact_query(api_identity(read->request), definition);
         api_write_query(w, definition, record);

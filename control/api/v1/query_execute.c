@@ -12,6 +12,7 @@
 #include "control/api/v1/handlers.h"
 #include "control/api/v1/queries.h"
 #include "control/base/bytes/memory.h"
+#include "control/base/json/json_read.h"
 #include "control/base/json/json_schema.h"
 #include "control/base/text/strconv.h"
 #include "control/state/acl/visible.h"
@@ -235,7 +236,7 @@ void api_query_execute_remote(struct http_request *request, void *app)
         }
         if (!parse_limit(request, &limit) || !parse_connect(request, &plan.connect))
                 return;
-        plan.definition = json_loadb(body, len, 0, NULL);
+        plan.definition = json_read(body, len, 0, NULL);
         // The datacenter that asks goes through the targets.
         json_object_del(json_object_get(plan.definition, "Service"), "Failover");
         query_definition_read(plan.definition, &plan.arena, &plan.query);

@@ -5,6 +5,7 @@
 #include "control/api/request/forward.h"
 #include "control/api/request/read.h"
 #include "control/api/via_consul/via_consul_internal.h"
+#include "control/base/json/json_read.h"
 #include "control/wire/consul_codec/records.h"
 
 // Answers with rows of the catalog become records, and are printed as an agent's own.
@@ -14,7 +15,7 @@ static void reply_rows(struct via_consul_reply *reply, struct json_writer *take_
         json_t *value = NULL;
 
         if (api_may_translate(reply->api, reply->request))
-                value = json_loadb(take_json->data, take_json->len, 0, NULL);
+                value = json_read(take_json->data, take_json->len, 0, NULL);
         if (value == NULL) {
                 http_reply_json(reply->request, 200, take_json);
                 return;
@@ -82,7 +83,7 @@ static void write_imported(const struct via_consul_reply *reply, struct json_wri
 
         json_writer_init(&local, false);
         write(reply->api, &local, record);
-        row = json_loadb(local.data, local.len, 0, NULL);
+        row = json_read(local.data, local.len, 0, NULL);
         json_object_set_new(row, "PeerName", json_string(reply->peer));
         text = json_dumps(row, JSON_COMPACT);
         if (text != NULL)
@@ -420,7 +421,7 @@ json_t *api_render_executed(struct api *api, struct http_request *request, struc
 
         json_writer_init(&w, false);
         if (consul_meta_get(body, &meta) == 0 && write_executed(&reply, &w) == 0)
-                answer = json_loadb(w.data, w.len, 0, NULL);
+                answer = json_read(w.data, w.len, 0, NULL);
         json_writer_fini(&w);
         arena_fini(&reply.arena);
         return answer;

@@ -1,10 +1,7 @@
 #include "control/base/json/json_schema.h"
 #include "control/base/bytes/ascii.h"
 #include "control/base/bytes/memory.h"
-#include "control/base/json/json_plain.h"
 #include "control/base/json/json_read.h"
-#include "control/base/json/json_syntax.h"
-#include "control/base/text/encoding.h"
 
 #include <errno.h>
 #include <math.h>
@@ -403,47 +400,19 @@ int json_schema_apply(const struct json_schema *schema, unsigned flags, const js
         return apply(schema, flags, in, 0, out, error);
 }
 
-static json_t *read_body(const char *text, size_t len, char error[JSON_SCHEMA_ERROR_MAX])
-{
-        json_t *value = json_plain_read(text, len);
-        json_error_t json_error;
-
-        if (value != NULL)
-                return value;
-        // Also refuses NUL between values, which jansson accepts.
-        if (!json_syntax_check(text, len, error, JSON_SCHEMA_ERROR_MAX))
-                return NULL;
-        value = json_read(text, len, JSON_DECODE_ANY | JSON_DISABLE_EOF_CHECK, &json_error);
-        if (value == NULL)
-                snprintf(error, JSON_SCHEMA_ERROR_MAX, "%.150s", json_error.text);
-        return value;
-}
-
-static int parse(const struct json_schema *schema, unsigned flags, const char *text, size_t len,
-                 int list, json_t **out, char error[JSON_SCHEMA_ERROR_MAX])
-{
-        json_t *in = read_body(text, len, error);
-        int ret;
-
-        if (in == NULL)
-                return -EINVAL;
-        ret = apply(schema, flags, in, list, out, error);
-        json_decref(in);
-        return ret;
-}
-
 int json_schema_parse(const struct json_schema *schema, unsigned flags, const char *body,
                       size_t len, int list, json_t **out, char error[JSON_SCHEMA_ERROR_MAX])
 {
-        struct encoded_text decoded;
+        const size_t uint64 = flags & JSON_SCHEMA_UINT64 ? JSON_READ_UINT64 : 0;
+        json_error_t syntax;
+        json_t *in =
+            json_read(body, len, JSON_DECODE_ANY | JSON_DISABLE_EOF_CHECK | uint64, &syntax);
         int ret;
 
-        if (encoding_open(body, len, &decoded) < 0) {
-                snprintf(error, JSON_SCHEMA_ERROR_MAX, "out of memory");
-                return -ENOMEM;
-        }
-        ret = parse(schema, flags, decoded.bytes, decoded.length, list, out, error);
-        free(decoded.owned);
+        if (in == NULL)
+                return error_set(error, JSON_SCHEMA_ERROR_MAX, "%s", syntax.text);
+        ret = apply(schema, flags, in, list, out, error);
+        json_decref(in);
         return ret;
 }
 

@@ -51,6 +51,7 @@ enum json_schema_flags {
         JSON_SCHEMA_SNAKE_CASE = 1 << 1,     // "enable_tag_override" matches EnableTagOverride
         JSON_SCHEMA_KEEP_NULLS = 1 << 2,     // members that are null stay, as null
         JSON_SCHEMA_EMPTY_ITEMS = 1 << 3,    // null in a list of objects is one, not dropped
+        JSON_SCHEMA_UINT64 = 1 << 4,         // parse with JSON_READ_UINT64
 };
 
 #define JSON_SCHEMA_ERROR_MAX 192

@@ -3,6 +3,7 @@
 
 #include <curl/curl.h>
 
+#include "control/base/json/json_read.h"
 #include "control/cli/acl/acl_internal.h"
 
 const char *run_aws_ask(struct acl_run *run, const char *method, const char *url, json_t *headers,
@@ -133,7 +134,7 @@ static const json_t *ask_endpoint(struct acl_run *run)
                     NULL);
         else if (instance != NULL)
                 text = ask_instance(run, instance);
-        return run_keep(run, json_loads(text, 0, NULL));
+        return run_keep(run, json_read_text(text));
 }
 
 bool run_aws_credentials(struct acl_run *run, struct aws_credentials *out)

@@ -104,7 +104,7 @@ bool run_load_templated(struct acl_run *run, const char *path, json_t *items)
         if (text[strspn(text, " \t\r\n")] == '{') {
                 json_error_t json_error;
 
-                file = run_keep(run, json_read(text, strlen(text), 0, &json_error));
+                file = run_keep(run, json_read(text, strlen(text), JSON_READ_LOCATE, &json_error));
                 if (file == NULL)
                         return run_fail("%s:%d: %s", path, json_error.line, json_error.text);
         } else {
@@ -278,8 +278,8 @@ static bool edit_config(struct acl_run *run, json_t *method)
 
         if (text == NULL || *run_flag(run, "config") == '\0')
                 return text != NULL;
-        return json_object_set_new(method, "Config", json_read(text, strlen(text), 0, &error)) ==
-                   0 ||
+        return json_object_set_new(method, "Config",
+                                   json_read(text, strlen(text), JSON_READ_LOCATE, &error)) == 0 ||
                run_fail("Error parsing JSON configuration file: %s", error.text);
 }
 

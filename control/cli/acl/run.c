@@ -2,6 +2,7 @@
 #include <stdarg.h>
 
 #include "control/base/bytes/ascii.h"
+#include "control/base/json/json_read.h"
 #include "control/base/text/encoding.h"
 #include "control/base/text/uri.h"
 #include "control/cli/acl/acl_internal.h"
@@ -179,7 +180,7 @@ json_t *run_ask(struct acl_run *run, const char *method, const char *path, const
                 return NULL;
         answer = reply.status == 404 || reply.length == 0
                      ? json_null()
-                     : json_loadb(reply.body, reply.length, JSON_DECODE_ANY, NULL);
+                     : json_read(reply.body, reply.length, JSON_DECODE_ANY, NULL);
         free(reply.body);
         if (answer == NULL)
                 run_fail("%s: the answer is not JSON", what);

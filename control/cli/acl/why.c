@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "control/base/bytes/memory.h"
+#include "control/base/json/json_read.h"
 #include "control/base/json/json_text.h"
 #include "control/base/text/uri.h"
 #include "control/cli/acl/acl_internal.h"
@@ -113,7 +114,7 @@ static bool explain(struct acl_run *run)
         free(path);
         if (status != 0)
                 return false;
-        answer = run_keep(run, json_loadb(reply.body, reply.length, 0, NULL));
+        answer = run_keep(run, json_read(reply.body, reply.length, 0, NULL));
         free(reply.body);
         if (answer == NULL)
                 return run_fail(FAILED ": the answer is not JSON");

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "control/base/json/json_read.h"
 #include "control/cli/common/client_flags.h"
 #include "lictor/bytes.h"
 
@@ -29,11 +30,11 @@ static void print_part(const char *name, const json_t *part)
 // Keys in order: an object keeps the order it was read in.
 static json_t *read_sorted(const struct client_reply *reply)
 {
-        json_t *self = json_loadb(reply->body, reply->length, 0, NULL), *sorted = NULL;
+        json_t *self = json_read(reply->body, reply->length, 0, NULL), *sorted = NULL;
         char *text = json_dumps(json_object_get(self, "Stats"), JSON_SORT_KEYS | JSON_COMPACT);
 
         if (text != NULL)
-                sorted = json_loads(text, 0, NULL);
+                sorted = json_read_text(text);
         free(text);
         json_decref(self);
         return sorted;

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "control/base/json/json_read.h"
 #include "control/cli/common/client_flags.h"
 #include "lictor/bytes.h"
 
@@ -65,7 +66,7 @@ static int show(const struct options *options)
 
         if (status != 0)
                 return status;
-        checks = json_loadb(reply.body, reply.length, 0, NULL);
+        checks = json_read(reply.body, reply.length, 0, NULL);
         json_object_foreach(checks, id, check)
         {
                 const char *notes = json_string_value(json_object_get(check, "Notes"));

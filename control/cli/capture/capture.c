@@ -7,6 +7,7 @@
 #include <unistd.h>
 #include <uv.h>
 
+#include "control/base/json/json_read.h"
 #include "control/base/msgpack/msgpack.h"
 #include "control/base/text/duration.h"
 #include "control/base/text/strconv.h"
@@ -201,7 +202,7 @@ static size_t read_preamble(struct session *s)
                         fail_stream(s);
                 return 0;
         }
-        preamble = json_loadb(text, (size_t)(end - text), 0, NULL);
+        preamble = json_read(text, (size_t)(end - text), 0, NULL);
         if (json_unpack(preamble, "{s:i, s:s, s:o}", "Format", &version, "Node", &node, "Workers",
                         &workers) < 0 ||
             version != CAPTURE_FORMAT) {

@@ -6,6 +6,7 @@
 #include <unistd.h>
 #include <uv.h>
 
+#include "control/base/json/json_read.h"
 #include "control/base/text/duration.h"
 #include "control/base/text/strconv.h"
 #include "control/cli/capture/commands.h"
@@ -86,7 +87,7 @@ static json_t *ask(struct top *top, const char *path, char problem[PROBLEM_SIZE]
                 terminal_poll(top->calls);
         top->status = pending.done && pending.result == 0 ? pending.reply.status : 0;
         if (top->status == 200)
-                answer = json_loadb(pending.reply.body, pending.reply.length, 0, NULL);
+                answer = json_read(pending.reply.body, pending.reply.length, 0, NULL);
         if (top->status == 0)
                 terminal_safe(pending.error, problem, PROBLEM_SIZE);
         else if (answer == NULL)

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "control/base/bytes/ascii.h"
+#include "control/base/json/json_read.h"
 #include "lictor/bytes.h"
 
 int catalog_add_query(char **query, const char *name, const char *value)
@@ -54,7 +55,7 @@ int catalog_get(const struct client_options *options, const char *path, const ch
         free(full);
         if (status != 0)
                 return status;
-        *out = json_loadb(reply.body, reply.length, JSON_DECODE_ANY, NULL);
+        *out = json_read(reply.body, reply.length, JSON_DECODE_ANY, NULL);
         free(reply.body);
         if (*out == NULL)
                 fprintf(stderr, "%s: the answer is no JSON\n", what);

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "control/base/json/json_read.h"
 #include "control/cli/common/client_flags.h"
 #include "lictor/bytes.h"
 
@@ -114,7 +115,7 @@ static int list(const struct options *options)
         status = client_ask(&options->client, &call, "error", false, &reply);
         if (status != 0)
                 return status;
-        responses = json_loadb(reply.body, reply.length, 0, NULL);
+        responses = json_read(reply.body, reply.length, 0, NULL);
         print_keys(responses, options->list_primary ? "PrimaryKeys" : "Keys");
         json_decref(responses);
         free(reply.body);

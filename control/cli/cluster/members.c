@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "control/base/json/json_read.h"
 #include "control/base/pattern/pattern.h"
 #include "control/cli/common/client_flags.h"
 #include "lictor/bytes.h"
@@ -102,7 +103,7 @@ static char *tags_text(const json_t *member)
 {
         const json_t *tags = json_object_get(member, "Tags");
         char *text = NULL, *dumped = json_dumps(tags, JSON_SORT_KEYS | JSON_COMPACT);
-        json_t *sorted = dumped != NULL ? json_loads(dumped, 0, NULL) : NULL;
+        json_t *sorted = dumped != NULL ? json_read_text(dumped) : NULL;
         size_t size;
         FILE *out = open_memstream(&text, &size);
         const char *key, *separator = "";
@@ -233,7 +234,7 @@ int command_members(int argc, char *const argv[])
         call.path = path;
         status = client_ask(&options.client, &call, "Error retrieving members", false, &reply);
         if (status == 0) {
-                list = json_loadb(reply.body, reply.length, 0, NULL);
+                list = json_read(reply.body, reply.length, 0, NULL);
                 status = print_matching(&options, list, pattern, &budget);
                 json_decref(list);
                 free(reply.body);

@@ -3,6 +3,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "control/base/json/json_read.h"
 #include "control/cli/common/client_flags.h"
 #include "control/state/records/coordinate_record.h"
 #include "lictor/bytes.h"
@@ -98,7 +99,7 @@ static char *own_name(const struct options *options)
 
         if (client_ask(&options->client, &call, "Unable to look up agent info", false, &reply) != 0)
                 return NULL;
-        answer = json_loadb(reply.body, reply.length, 0, NULL);
+        answer = json_read(reply.body, reply.length, 0, NULL);
         self = json_object_get(answer, "Config");
         free(reply.body);
         if (self == NULL || asprintf(&name, options->wan ? "%s.%s" : "%s",
@@ -161,7 +162,7 @@ int command_rtt(int argc, char *const argv[])
                 call.path = "/v1/coordinate/datacenters";
         status = client_ask(&options.client, &call, "Error getting coordinates", false, &reply);
         if (status == 0) {
-                list = json_loadb(reply.body, reply.length, 0, NULL);
+                list = json_read(reply.body, reply.length, 0, NULL);
                 status = print_distance(&options, list, argv[rest], to);
                 json_decref(list);
                 free(reply.body);

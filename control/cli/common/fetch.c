@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "control/base/json/json_uint64.h"
+#include "control/base/json/json_read.h"
 
 static json_t *ask(const struct client_options *options, const struct fetch *fetch,
                    const char *path, const char *body)
@@ -18,10 +18,7 @@ static json_t *ask(const struct client_options *options, const struct fetch *fet
         if (client_ask(options, &call, fetch->what, fetch->absent, &reply) != 0)
                 return NULL;
         if (reply.status == 200 && reply.length > 0)
-                answer = json_loadb(reply.body, reply.length, JSON_DECODE_ANY, NULL);
-        // Consul's hashes of config entries have 64 bits.
-        if (answer == NULL)
-                answer = wide_json_load(reply.body, reply.length);
+                answer = json_read(reply.body, reply.length, JSON_DECODE_ANY, NULL);
         if (answer == NULL)
                 fprintf(stderr, "%s: the answer is not JSON\n", fetch->what);
         free(reply.body);

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "control/base/dlopen/dlopen.h"
+#include "control/base/json/json_read.h"
 
 #define TTL_MS            15000
 #define RENEW_PERIOD_MS   (TTL_MS / 3)
@@ -171,7 +172,7 @@ int cli_session_create_session(struct cli_session *h, const char *name, const ch
                 ret = cli_session_ask(h, &call, &pending);
         }
         if (ret == 0) {
-                answer = json_loadb(pending.reply.body, pending.reply.length, 0, NULL);
+                answer = json_read(pending.reply.body, pending.reply.length, 0, NULL);
                 id = json_string_value(json_object_get(answer, "ID"));
                 if (id == NULL || strlen(id) >= sizeof(h->session)) {
                         snprintf(h->error, sizeof(h->error), "the answer names no session");

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "control/base/json/json_read.h"
 #include "control/state/mesh/entries/entry.h"
 
 #define MEMBER_SIZE 64
@@ -70,7 +71,7 @@ static void apply(const struct rule *rule, json_t *object)
                         *fallback++ = '\0';
                 value = json_incref(json_object_get(object, name));
                 if (value == NULL && fallback != NULL)
-                        value = json_loads(fallback, JSON_DECODE_ANY, NULL);
+                        value = json_read(fallback, strlen(fallback), JSON_DECODE_ANY, NULL);
                 json_object_del(object, name);
                 json_object_set_new(object, name, value);
         }

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "control/base/bytes/ascii.h"
+#include "control/base/json/json_read.h"
 #include "control/cli/common/input.h"
 #include "control/config/hcl/hcl.h"
 
@@ -90,7 +91,7 @@ static json_t *parse(const struct input *input, const char *malformed)
         while (at < input->length && text_is_space(input->bytes[at]))
                 at++;
         if (at < input->length && input->bytes[at] == '{') {
-                value = shape_read(input->bytes, input->length);
+                value = json_read(input->bytes, input->length, JSON_DISABLE_EOF_CHECK, NULL);
                 if (value == NULL)
                         invocation_fail("%s invalid JSON", malformed);
                 return value;

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "control/base/json/json_file.h"
 #include "control/cli/common/fetch.h"
 #include "control/cli/connect/connect.h"
 #include "lictor/bytes.h"
@@ -91,18 +92,14 @@ int command_connect_get_config(int argc, char *const argv[])
 
 static json_t *read_configuration(const char *path)
 {
-        FILE *file = fopen(path, "re");
         json_error_t error;
         json_t *value;
+        int ret = json_file_read(path, &value, &error);
 
-        if (file == NULL) {
+        if (ret < 0)
                 fprintf(stderr, "Error reading config file: open %s: %s\n", path,
-                        errno == ENOENT ? "no such file or directory" : strerror(errno));
-                return NULL;
-        }
-        value = json_loadf(file, 0, &error);
-        fclose(file);
-        if (value == NULL)
+                        ret == -ENOENT ? "no such file or directory" : strerror(-ret));
+        else if (value == NULL)
                 fprintf(stderr, "Error parsing config file: line %d: %s\n", error.line, error.text);
         return value;
 }

@@ -1,6 +1,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "control/base/json/json_read.h"
 #include "control/base/text/uri.h"
 #include "control/cli/connect/proxy_internal.h"
 
@@ -81,7 +82,7 @@ static void report(struct proxy *proxy, struct proxy_request *request)
                          pending->reply.status, pending->reply.body);
         else
                 answer = pending->reply.length > 0
-                             ? json_loadb(pending->reply.body, pending->reply.length, 0, NULL)
+                             ? json_read(pending->reply.body, pending->reply.length, 0, NULL)
                              : json_null();
         request->index = pending->reply.index;
         proxy_forget(proxy, request);

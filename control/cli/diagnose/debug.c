@@ -11,6 +11,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "control/base/json/json_read.h"
 #include "control/base/text/duration.h"
 #include "control/cli/common/client_flags.h"
 #include "control/cli/common/http_multi.h"
@@ -393,7 +394,7 @@ static char *ask_version(const struct options *options)
                        "==> Capture validation failed: error querying target agent", false,
                        &reply) != 0)
                 return NULL;
-        self = json_loadb(reply.body, reply.length, 0, NULL);
+        self = json_read(reply.body, reply.length, 0, NULL);
         text = json_string_value(json_object_get(json_object_get(self, "Config"), "Version"));
         if (text != NULL)
                 version = strdup(text);

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "control/base/bytes/memory.h"
+#include "control/base/json/json_read.h"
 #include "control/base/text/uri.h"
 #include "control/cli/common/fetch.h"
 #include "control/cli/diagnose/commands.h"
@@ -76,7 +77,7 @@ static json_t *fetch_service(const struct client_options *options, const char *s
         if (client_send(options,
                         &(struct client_call){.method = "GET", .path = path, .timeout_s = 3},
                         &reply, error, sizeof(error)) == 0) {
-                answer = json_loadb(reply.body, reply.length, 0, NULL);
+                answer = json_read(reply.body, reply.length, 0, NULL);
                 free(reply.body);
         }
         free(path);

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "control/base/json/json_read.h"
 #include "control/base/json/json_text.h"
 #include "control/base/pattern/pattern.h"
 #include "control/cli/common/client_flags.h"
@@ -139,7 +140,7 @@ int command_event(int argc, char *const argv[])
         free(path);
         if (status != 0)
                 return status;
-        event = json_loadb(reply.body, reply.length, 0, NULL);
+        event = json_read(reply.body, reply.length, 0, NULL);
         printf("Event ID: %s\n", json_text(event, "ID"));
         json_decref(event);
         free(reply.body);

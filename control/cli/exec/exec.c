@@ -2,7 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "control/base/json/json_uint64.h"
+#include "control/base/json/json_read.h"
 #include "control/base/text/base64.h"
 #include "control/base/text/duration.h"
 #include "control/cli/common/client_flags.h"
@@ -205,7 +205,7 @@ static int collect(struct run *run)
                 ret = cli_session_ask(&run->cli_session, &call, &pending);
                 free(path);
                 if (ret == 0 && pending.reply.status == 200) {
-                        pairs = wide_json_load(pending.reply.body, pending.reply.length);
+                        pairs = json_read(pending.reply.body, pending.reply.length, 0, NULL);
                         if (exec_results_take(results, pairs))
                                 last_ms = cli_session_now_ms();
                         json_decref(pairs);

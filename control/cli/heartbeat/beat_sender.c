@@ -6,6 +6,7 @@
 #include <unistd.h>
 #include <uv.h>
 
+#include "control/base/json/json_read.h"
 #include "control/base/text/duration.h"
 
 uint64_t beat_sender_now_us(void)
@@ -38,7 +39,7 @@ static bool connect_to(struct beat_sender *sender, const char *address, int port
 
 bool beat_sender_adopt(struct beat_sender *sender, const struct client_reply *reply)
 {
-        json_t *grant = json_loadb(reply->body, reply->length, 0, NULL);
+        json_t *grant = json_read(reply->body, reply->length, 0, NULL);
         json_int_t slot, generation, sequence, accepted;
         const char *key, *ttl, *address;
         bool is_adopted = false;

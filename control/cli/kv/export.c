@@ -1,7 +1,7 @@
 #include <jansson.h>
 #include <stdlib.h>
 
-#include "control/base/json/json_uint64.h"
+#include "control/base/json/json_read.h"
 #include "control/cli/kv/kv.h"
 #include "lictor/bytes.h"
 
@@ -24,8 +24,7 @@ const struct flag_set kv_export_flag_set = {
 // Written by hand: flags may go beyond the integers jansson writes.
 static void print_pair(const json_t *pair, bool first)
 {
-        unsigned long long number =
-            (unsigned long long)json_integer_value(json_object_get(pair, "Flags"));
+        unsigned long long number = json_uint64(pair, "Flags");
         const json_t *value = json_object_get(pair, "Value");
         char *key = json_dumps(json_object_get(pair, "Key"), JSON_ENCODE_ANY);
         char *text = json_is_string(value) ? json_dumps(value, JSON_ENCODE_ANY) : NULL;
@@ -38,8 +37,9 @@ static void print_pair(const json_t *pair, bool first)
 
 static int print_pairs(const struct client_reply *reply)
 {
-        json_t *pairs =
-            reply->status == 404 ? json_array() : wide_json_load(reply->body, reply->length);
+        json_t *pairs = reply->status == 404 ? json_array()
+                                             : json_read(reply->body, reply->length,
+                                                         JSON_DECODE_ANY | JSON_READ_UINT64, NULL);
         const json_t *pair;
         size_t i;
         int status = 1;

@@ -2,8 +2,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "control/base/json/json_read.h"
 #include "control/base/json/json_text.h"
-#include "control/base/json/json_uint64.h"
 #include "control/base/text/base64.h"
 #include "control/cli/kv/kv.h"
 #include "lictor/bytes.h"
@@ -97,8 +97,7 @@ static void print_detailed(const struct options *options, const json_t *pair)
                         printf("%-17s%s\n", "Key", json_text(pair, "Key"));
                 else
                         printf("%-17s%llu\n", numbers[i],
-                               (unsigned long long)json_integer_value(
-                                   json_object_get(pair, numbers[i])));
+                               (unsigned long long)json_uint64(pair, numbers[i]));
         }
         printf("%-17s%s\n", "Session", session != NULL && *session != '\0' ? session : "-");
         if (options->keys)
@@ -161,7 +160,7 @@ static int print_reply(const struct options *options, const char *key,
         }
         if (reply->status == 404)
                 return 0;
-        value = wide_json_load(reply->body, reply->length);
+        value = json_read(reply->body, reply->length, JSON_DECODE_ANY | JSON_READ_UINT64, NULL);
         if (!json_is_array(value)) {
                 fputs("Error querying Consul agent: the answer is no list\n", stderr);
                 json_decref(value);

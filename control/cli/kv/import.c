@@ -2,10 +2,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "control/base/json/json_syntax.h"
-#include "control/base/json/json_uint64.h"
+#include "control/base/json/json_read.h"
 #include "control/base/text/base64.h"
-#include "control/base/text/encoding.h"
 #include "control/cli/common/input.h"
 #include "control/cli/kv/kv.h"
 #include "lictor/bytes.h"
@@ -78,15 +76,26 @@ static bool is_kind(const json_t *pair, const char *name, json_type kind)
 
 static bool is_pair(const json_t *pair)
 {
+        uint64_t number;
+
         return json_is_object(pair) && is_kind(pair, "key", JSON_STRING) &&
-               is_kind(pair, "value", JSON_STRING) && is_kind(pair, "flags", JSON_INTEGER);
+               is_kind(pair, "value", JSON_STRING) &&
+               (is_kind(pair, "flags", JSON_INTEGER) ||
+                json_uint64_get(member(pair, "flags"), &number));
+}
+
+static unsigned long long flags_of(const json_t *pair)
+{
+        const json_t *value = member(pair, "flags");
+        uint64_t number;
+
+        return json_uint64_get(value, &number) ? number : (uint64_t)json_integer_value(value);
 }
 
 static int write_pair(const struct options *options, const json_t *pair)
 {
         const char *name = json_string_value(member(pair, "key"));
         const char *text = json_string_value(member(pair, "value"));
-        unsigned long long number = (unsigned long long)json_integer_value(member(pair, "flags"));
         struct client_call call = {.method = "PUT"};
         size_t length = text != NULL ? strlen(text) : 0, bad_at = 0;
         uint8_t *bytes = malloc(length + 1);
@@ -109,7 +118,7 @@ static int write_pair(const struct options *options, const json_t *pair)
                         key, key);
         } else if (key != NULL &&
                    asprintf(&what, "Error! Failed writing data for key %s", key) >= 0) {
-                call.path = kv_path(key, "flags=%llu", number);
+                call.path = kv_path(key, "flags=%llu", flags_of(pair));
                 call.body = (const char *)bytes;
                 call.body_length = (size_t)size;
                 status = kv_ask(&options->client, &call, what, &reply);
@@ -125,29 +134,28 @@ static int write_pair(const struct options *options, const json_t *pair)
 }
 
 // Says what is wrong in the words of Go's decoder, as scripts know them.
-static void explain(const struct input *input, const json_t *pairs)
+static void explain(const json_t *pairs, const json_error_t *error)
 {
-        struct encoded_text decoded;
-        char error[160] = "";
+        const char *reason = "a list of keys is needed";
 
-        if (pairs != NULL || encoding_open(input->bytes, input->length, &decoded) < 0) {
-                fputs("Cannot unmarshal data: a list of keys is needed\n", stderr);
-                return;
-        }
-        if (json_syntax_check(decoded.bytes, decoded.length, error, sizeof(error)))
-                snprintf(error, sizeof(error), "there is more after the list");
-        fprintf(stderr, "Cannot unmarshal data: %s\n", error);
-        free(decoded.owned);
+        if (pairs == NULL)
+                reason = json_error_code(error) == json_error_end_of_input_expected
+                             ? "there is more after the list"
+                             : error->text;
+        fprintf(stderr, "Cannot unmarshal data: %s\n", reason);
 }
 
 static int import(const struct options *options, const struct input *input)
 {
-        json_t *pairs = wide_json_load(input->bytes, input->length), *pair;
+        json_error_t error;
+        json_t *pairs =
+            json_read(input->bytes, input->length, JSON_DECODE_ANY | JSON_READ_UINT64, &error);
+        json_t *pair;
         size_t i;
         int status = 0;
 
         if (pairs == NULL || !(json_is_array(pairs) || json_is_null(pairs))) {
-                explain(input, pairs);
+                explain(pairs, &error);
                 status = 1;
         }
         // Nothing is written if one entry is wrong.

@@ -2,7 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "control/base/json/json_uint64.h"
+#include "control/base/json/json_read.h"
 #include "control/cli/lock/lock.h"
 
 // The flags of a lock's key, in every client of Consul.
@@ -19,15 +19,15 @@ struct entry {
 
 static bool read_entry(const struct client_reply *reply, struct entry *out)
 {
-        json_t *pairs = wide_json_load(reply->body, reply->length);
+        json_t *pairs =
+            json_read(reply->body, reply->length, JSON_DECODE_ANY | JSON_READ_UINT64, NULL);
         const json_t *pair = json_array_get(pairs, 0);
         const char *session = json_string_value(json_object_get(pair, "Session"));
         bool readable = reply->status == 404 || json_is_object(pair);
 
-        *out = (struct entry){
-            .exists = reply->status == 200,
-            .flags = (uint64_t)json_integer_value(json_object_get(pair, "Flags")),
-            .modify_index = (uint64_t)json_integer_value(json_object_get(pair, "ModifyIndex"))};
+        *out = (struct entry){.exists = reply->status == 200,
+                              .flags = json_uint64(pair, "Flags"),
+                              .modify_index = json_uint64(pair, "ModifyIndex")};
         if (session != NULL)
                 snprintf(out->session, sizeof(out->session), "%s", session);
         json_decref(pairs);

@@ -3,8 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "control/base/json/json_read.h"
 #include "control/base/json/json_text.h"
-#include "control/base/json/json_uint64.h"
 #include "control/base/text/base64.h"
 #include "control/cli/lock/lock.h"
 
@@ -34,7 +34,7 @@ static json_t *decode_list(const char *text)
         size_t length = strlen(text), bad_at;
         uint8_t *bytes = malloc(length + 1);
         long size = bytes != NULL ? base64_decode(text, length, bytes, &bad_at) : -1;
-        json_t *list = size > 0 ? json_loadb((char *)bytes, (size_t)size, 0, NULL) : NULL;
+        json_t *list = size > 0 ? json_read((char *)bytes, (size_t)size, 0, NULL) : NULL;
 
         free(bytes);
         return list;
@@ -60,8 +60,8 @@ static void take_list(const struct lock *lock, const json_t *pair, struct state 
         json_t *list = decode_list(json_text(pair, "Value")), *value;
         const char *session;
 
-        state->flags = (uint64_t)json_integer_value(json_object_get(pair, "Flags"));
-        state->modify_index = (uint64_t)json_integer_value(json_object_get(pair, "ModifyIndex"));
+        state->flags = json_uint64(pair, "Flags");
+        state->modify_index = json_uint64(pair, "ModifyIndex");
         state->limit = (int)json_integer_value(json_object_get(list, "Limit"));
         json_object_foreach(json_object_get(list, "Holders"), session, value)
         {
@@ -79,7 +79,8 @@ static bool read_state(const struct lock *lock, const struct client_reply *reply
 
         *state = (struct state){.holders = json_object(), .limit = lock->limit};
         if (reply->status == 200)
-                state->pairs = wide_json_load(reply->body, reply->length);
+                state->pairs =
+                    json_read(reply->body, reply->length, JSON_DECODE_ANY | JSON_READ_UINT64, NULL);
         json_array_foreach(state->pairs, i, pair)
         {
                 if (strcmp(json_text(pair, "Key"), lock->key) == 0)

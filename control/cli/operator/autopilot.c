@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "control/base/json/json_read.h"
 #include "control/cli/common/client_flags.h"
 #include "control/cli/kv/kv.h"
 #include "lictor/bytes.h"
@@ -86,7 +87,7 @@ static int read_config(const struct client_options *options, json_t **out)
 
         if (status != 0)
                 return status;
-        *out = json_loadb(reply.body, reply.length, 0, NULL);
+        *out = json_read(reply.body, reply.length, 0, NULL);
         free(reply.body);
         if (*out != NULL)
                 return 0;

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "control/base/bytes/ascii.h"
+#include "control/base/json/json_read.h"
 #include "control/base/json/json_text.h"
 #include "control/cli/common/client_flags.h"
 #include "lictor/bytes.h"
@@ -150,7 +151,7 @@ int command_autopilot_state(int argc, char *const argv[])
             client_ask(&options.client, &call, "Error querying Autopilot state", false, &reply);
         if (status != 0)
                 return status;
-        state = json_loadb(reply.body, reply.length, 0, NULL);
+        state = json_read(reply.body, reply.length, 0, NULL);
         free(reply.body);
         if (!json_is_object(state)) {
                 fputs("Error querying Autopilot state: the answer is no JSON object\n", stderr);

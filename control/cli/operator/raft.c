@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "control/base/json/json_read.h"
 #include "control/base/json/json_schema.h"
 #include "control/base/json/json_text.h"
 #include "control/cli/common/client_flags.h"
@@ -128,7 +129,7 @@ int command_operator_list_peers(int argc, char *const argv[])
                             false, &reply);
         if (status != 0)
                 return status;
-        answer = json_loadb(reply.body, reply.length, 0, NULL);
+        answer = json_read(reply.body, reply.length, 0, NULL);
         free(reply.body);
         status = print_servers(json_object_get(answer, "Servers"));
         json_decref(answer);
@@ -184,7 +185,7 @@ static bool has_one_server(const struct client_options *options)
 
         if (client_request(options, "GET", "/v1/status/peers", &reply, error, sizeof(error)) < 0)
                 return false;
-        answer = json_loadb(reply.body, reply.length, 0, NULL);
+        answer = json_read(reply.body, reply.length, 0, NULL);
         one = json_array_size(answer) == 1;
         json_decref(answer);
         free(reply.body);

@@ -4,6 +4,7 @@
 #include <jansson.h>
 #include <string.h>
 
+#include "control/base/json/json_read.h"
 #include "control/cluster/server/autopilot/autopilot_json.h"
 
 // --- Arguments.
@@ -65,7 +66,7 @@ static const char *put_query(struct byte_buffer *args, const char *datacenter, c
 static const char *put_query_set(struct byte_buffer *args, const char *datacenter,
                                  const struct command *command, enum consul_command_reply *answer)
 {
-        json_t *definition = json_loads(command->query_set.query.raw_json, 0, NULL);
+        json_t *definition = json_read_text(command->query_set.query.raw_json);
         bool create = command->query_set.create;
 
         *answer = create ? UPSTREAM_ID : UPSTREAM_NOTHING;

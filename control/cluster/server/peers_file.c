@@ -88,7 +88,7 @@ int peers_file_parse(const char *text, size_t len, struct raft_configuration *ou
                      char error[PEERS_FILE_ERROR_MAX])
 {
         json_error_t where;
-        json_t *list = json_read(text, len, JSON_REJECT_DUPLICATES, &where);
+        json_t *list = json_read(text, len, JSON_REJECT_DUPLICATES | JSON_READ_LOCATE, &where);
         int ret;
 
         memset(out, 0, sizeof(*out));

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "control/base/dlopen/dlopen.h"
+#include "control/base/json/json_read.h"
 #include "control/cluster/snapshot/archive.h"
 #include "control/cluster/snapshot/gunzip.h"
 #include "control/cluster/snapshot/sums.h"
@@ -104,7 +105,6 @@ static int read_meta(struct input *in)
         static const char what[] = "failed to decode snapshot metadata";
         struct snapshot_meta *meta = in->meta;
         const char *id;
-        json_error_t why;
         json_t *object;
         char *text;
         size_t len;
@@ -115,7 +115,7 @@ static int read_meta(struct input *in)
                 return ret;
         }
         sums_add(&in->sums, SUM_META, text, len);
-        object = json_loadb(text, len, JSON_DISABLE_EOF_CHECK, &why);
+        object = json_read(text, len, JSON_DISABLE_EOF_CHECK, NULL);
         free(text);
         if (!json_is_object(object)) {
                 json_decref(object);

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "control/base/json/json_read.h"
 #include "control/cluster/snapshot/consul_ca.h"
 #include "control/cluster/snapshot/consul_documents.h"
 #include "control/cluster/snapshot/consul_json.h"

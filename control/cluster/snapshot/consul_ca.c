@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "control/base/json/json_read.h"
 #include "control/base/json/json_text.h"
 #include "control/cluster/ca/ca_state.h"
 #include "control/wire/consul_codec/struct_codec.h"
@@ -195,7 +196,7 @@ static void put_provider(struct byte_buffer *b, const json_t *state, const struc
 
 int consul_ca_put(struct byte_buffer *b, const struct document_record *record)
 {
-        json_t *state = json_loads(record->document.json, 0, NULL), *root;
+        json_t *state = json_read_text(record->document.json), *root;
         size_t i;
 
         if (state == NULL)

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "control/base/json/json_read.h"
 #include "control/base/json/json_text.h"
 #include "control/cluster/ca/ca_state.h"
 #include "control/cluster/snapshot/consul_ca.h"
@@ -154,7 +155,7 @@ static json_t *offset_of(uint32_t address)
 
 static void put_virtual_ip(struct byte_buffer *b, const struct document_record *record)
 {
-        json_t *stored = json_loads(record->document.json, 0, NULL);
+        json_t *stored = json_read_text(record->document.json);
         uint32_t ip;
 
         if (inet_pton(AF_INET, json_text(stored, "Address"), &ip) == 1)

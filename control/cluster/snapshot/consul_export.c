@@ -1,6 +1,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "control/base/json/json_read.h"
 #include "control/cluster/server/autopilot/autopilot_json.h"
 #include "control/cluster/snapshot/consul.h"
 #include "control/cluster/snapshot/consul_documents.h"
@@ -57,7 +58,7 @@ static void begin_part(struct byte_buffer *b, const char *node, const char *part
 
 static int put_query(struct byte_buffer *b, const struct query_record *record)
 {
-        json_t *definition = json_loads(record->query.raw_json, 0, NULL);
+        json_t *definition = json_read_text(record->query.raw_json);
 
         if (definition == NULL)
                 return -ENOMEM;

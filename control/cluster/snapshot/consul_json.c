@@ -4,6 +4,7 @@
 #include <stdbool.h>
 #include <string.h>
 
+#include "control/base/json/json_read.h"
 #include "lictor/bytes.h"
 
 #define DEPTH_MAX    24

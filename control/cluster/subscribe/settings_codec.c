@@ -4,6 +4,7 @@
 #include <math.h>
 #include <string.h>
 
+#include "control/base/json/json_read.h"
 #include "control/base/protobuf/protobuf.h"
 #include "control/base/text/duration.h"
 
@@ -304,7 +305,7 @@ static void put_plain_fields(struct byte_buffer *b, const struct message *messag
 
 static void put_settings(struct byte_buffer *b, const struct setting *fields, const char *json)
 {
-        json_t *object = *json != '\0' ? json_loads(json, 0, NULL) : NULL;
+        json_t *object = *json != '\0' ? json_read_text(json) : NULL;
         struct message messages[MESSAGE_DEPTH_MAX];
         unsigned depth = 1;
 

@@ -1,6 +1,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "control/base/json/json_read.h"
 #include "control/base/text/duration.h"
 #include "control/config/internal.h"
 #include "lictor/bytes.h"
@@ -57,7 +58,7 @@ static int check_ui(struct build *build)
             setting_string(build->merged, "ui_config.metrics_provider_options_json", "");
         const char *base = setting_string(build->merged, "ui_config.metrics_proxy.base_url", "");
         const json_t *links = setting_get(build->merged, "ui_config.dashboard_url_templates");
-        json_t *parsed = json_loads(options, 0, NULL), *value;
+        json_t *parsed = json_read_text(options), *value;
         bool sound = *options == '\0' || json_is_object(parsed);
         const char *key;
 

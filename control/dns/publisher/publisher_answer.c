@@ -1,4 +1,5 @@
 #include "control/base/bytes/memory.h"
+#include "control/base/json/json_read.h"
 #include "control/base/json/json_text.h"
 #include "control/base/text/duration.h"
 #include "control/dns/publisher/publisher_internal.h"
@@ -196,7 +197,7 @@ struct svc_entry *publisher_compile_rows(struct publisher *p, const struct publi
 
 bool publisher_query_fails_over(const struct query_record *query)
 {
-        json_t *definition = json_loads(query->query.raw_json, 0, NULL);
+        json_t *definition = json_read_text(query->query.raw_json);
         bool fails_over = query_fails_over(definition);
 
         json_decref(definition);

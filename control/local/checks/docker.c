@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "control/base/dlopen/dlopen.h"
+#include "control/base/json/json_read.h"
 #include "control/base/text/uri.h"
 #include "control/local/checks/docker_stream.h"
 #include "control/local/checks/internal.h"
@@ -208,7 +209,7 @@ static void on_done(void *arg, CURLcode result)
                 return;
         }
         text = check_tail_text(&probe->answer);
-        answer = text != NULL ? json_loads(text, 0, NULL) : NULL;
+        answer = text != NULL ? json_read_text(text) : NULL;
         free(text);
         if (probe->stage == STAGE_CREATE)
                 start_exec(probe, answer);

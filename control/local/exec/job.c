@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "control/base/json/json_read.h"
 #include "control/base/json/json_text.h"
 #include "control/base/text/base64.h"
 #include "control/base/text/uri.h"
@@ -21,7 +22,7 @@ static int copy_field(const json_t *object, const char *name, char *out, size_t 
 
 int exec_order_read(const char *text, size_t length, struct exec_order *out)
 {
-        json_t *order = json_loadb(text, length, 0, NULL);
+        json_t *order = json_read(text, length, 0, NULL);
         int ret = copy_field(order, "Prefix", out->prefix, sizeof(out->prefix));
 
         if (ret == 0)
@@ -83,7 +84,7 @@ static uint64_t heartbeat_of(json_int_t wait_ns)
 
 int exec_job_read(const char *text, size_t length, struct exec_job *out)
 {
-        json_t *job = json_loadb(text, length, 0, NULL);
+        json_t *job = json_read(text, length, 0, NULL);
         const json_t *args = json_object_get(job, "Args");
         int ret = -EINVAL;
 

@@ -8,6 +8,7 @@
 #include <unistd.h>
 #include <xxhash.h>
 
+#include "control/base/json/json_file.h"
 #include "control/base/process/file_access.h"
 #include "control/local/services/local_internal.h"
 
@@ -47,18 +48,9 @@ static int make_folder(const struct local_state *local, const char *folder, char
 // @out  NULL when the file is missing or holds no JSON.
 static int read_file(const char *path, json_t **out)
 {
-        FILE *file = fopen(path, "re");
-        int ret = 0;
+        int ret = json_file_read(path, out, NULL);
 
-        *out = NULL;
-        if (file == NULL)
-                return errno == ENOENT ? 0 : -errno;
-        errno = 0;
-        *out = json_loadf(file, 0, NULL);
-        if (ferror(file) != 0)
-                ret = errno != 0 ? -errno : -EIO;
-        fclose(file);
-        return ret;
+        return ret == -ENOENT ? 0 : ret;
 }
 
 static void load_expiries(struct local_state *local)

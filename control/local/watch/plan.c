@@ -3,8 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "control/base/json/json_read.h"
 #include "control/base/json/json_text.h"
-#include "control/base/json/json_uint64.h"
 #include "control/local/watch/internal.h"
 #include "lictor/bytes.h"
 
@@ -190,6 +190,8 @@ static int remember(struct watch_plan *plan, const json_t *answer, long status, 
 int watch_plan_take(struct watch_plan *plan, long status, const char *body, size_t length,
                     uint64_t index, bool pretty, struct watch_news *out)
 {
+        const size_t uint64 =
+            plan->kind == WATCH_KEY || plan->kind == WATCH_KEYPREFIX ? JSON_READ_UINT64 : 0;
         uint64_t seen = plan->index;
         bool first = !plan->answered, changed = false;
         json_t *answer;
@@ -201,7 +203,7 @@ int watch_plan_take(struct watch_plan *plan, long status, const char *body, size
         plan->failures = 0;
         if (!first && index == plan->index && plan->kind != WATCH_AGENT_SERVICE)
                 return 0;
-        answer = status == 200 ? wide_json_load(body, length) : NULL;
+        answer = status == 200 ? json_read(body, length, JSON_DECODE_ANY | uint64, NULL) : NULL;
         if (plan->kind == WATCH_AGENT_SERVICE)
                 snprintf(plan->hash, sizeof(plan->hash), "%s", json_text(answer, "ContentHash"));
         // A lower index means that the state was replaced, so begin again.

@@ -3,13 +3,14 @@
 #include <string.h>
 
 #include "control/base/bytes/uuid.h"
+#include "control/base/json/json_read.h"
 #include "control/base/json/json_writer.h"
 #include "control/local/watch/internal.h"
 #include "lictor/bytes.h"
 
 static void write_number(struct json_writer *w, const char *name, const json_t *pair)
 {
-        json_writer_put_uint(w, name, (uint64_t)json_integer_value(json_object_get(pair, name)));
+        json_writer_put_uint(w, name, json_uint64(pair, name));
 }
 
 // With the members in the order of Consul's client, as handlers expect.

@@ -5,6 +5,7 @@
 #include <time.h>
 
 #include "control/agent/agent.h"
+#include "control/base/json/json_file.h"
 #include "control/base/text/duration.h"
 #include "control/config/settings.h"
 #include "control/start/periodic/periodic.h"
@@ -25,11 +26,13 @@ struct last_seen {
 
 static bool is_older(const char *path, int64_t age_ns)
 {
-        json_t *metadata = json_load_file(path, 0, NULL);
-        const json_t *seen = json_object_get(metadata, "last_seen_unix");
-        bool older =
-            json_is_integer(seen) && json_integer_value(seen) < time(NULL) - age_ns / NS_PER_S;
+        const json_t *seen;
+        json_t *metadata;
+        bool older;
 
+        json_file_read(path, &metadata, NULL);
+        seen = json_object_get(metadata, "last_seen_unix");
+        older = json_is_integer(seen) && json_integer_value(seen) < time(NULL) - age_ns / NS_PER_S;
         json_decref(metadata);
         return older;
 }

@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "control/base/json/json_read.h"
 #include "control/base/process/process.h"
 
 #define FULL_TIMEOUT_MS 1000
@@ -105,7 +106,7 @@ json_t *channel_json(const struct upgrade_packet *packet)
             mmap(NULL, (size_t)info.st_size, PROT_READ, MAP_PRIVATE, packet->descriptors.fds[0], 0);
         if (text == MAP_FAILED)
                 return NULL;
-        document = json_loadb(text, (size_t)info.st_size, JSON_ALLOW_NUL, NULL);
+        document = json_read(text, (size_t)info.st_size, JSON_ALLOW_NUL, NULL);
         munmap(text, (size_t)info.st_size);
         return document;
 }

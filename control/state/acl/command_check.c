@@ -5,6 +5,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "control/base/json/json_read.h"
 #include "control/base/json/json_text.h"
 #include "control/state/acl/visible.h"
 
@@ -61,7 +62,7 @@ static bool writes_destination(struct checker *c, const struct catalog_service *
 
         if (strcmp(service->kind, "connect-proxy") != 0)
                 return true;
-        proxy = json_loads(service->proxy_json, 0, NULL);
+        proxy = json_read_text(service->proxy_json);
         name = json_string_value(json_object_get(proxy, "DestinationServiceName"));
         allowed = writes(c, ACL_SERVICE, name != NULL ? name : "");
         json_decref(proxy);

@@ -201,7 +201,7 @@ static json_t *read_tree(const char *text, size_t length, struct acl_error *erro
                 char *strict = blank_trailing_commas(text, length);
 
                 // Of a repeated key only the last would count, and a deny rule could be lost.
-                tree = json_read(strict, length, JSON_REJECT_DUPLICATES, &json);
+                tree = json_read(strict, length, JSON_REJECT_DUPLICATES | JSON_READ_LOCATE, &json);
                 free(strict);
                 if (tree == NULL)
                         snprintf(error->text, ACL_ERROR_MAX, SYNTAX_TEXT "%d:%d: %s", json.line,

@@ -6,6 +6,7 @@
 
 #include "control/base/bytes/arena.h"
 #include "control/base/bytes/memory.h"
+#include "control/base/json/json_read.h"
 #include "control/base/json/json_schema.h"
 #include "control/base/json/json_text.h"
 
@@ -46,7 +47,7 @@ static long add_to_counter(struct store *s, const char *kind, const char *name, 
 static const char *address_of(const struct store *s, const char *name, struct arena *arena)
 {
         const struct document_record *record = store_document_get(s, VIRTUAL_IP_KIND, name);
-        json_t *value = record != NULL ? json_loads(record->document.json, 0, NULL) : NULL;
+        json_t *value = record != NULL ? json_read_text(record->document.json) : NULL;
         const char *address = json_text(value, "Address");
 
         address = arena_text(arena, address, strlen(address));

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "control/base/json/json_read.h"
 #include "control/state/mesh/entries/entry.h"
 #include "control/state/mesh/schema/fields.h"
 
@@ -63,7 +64,7 @@ static void overlay(json_t *to, const json_t *from, const char *names)
 
 static json_t *proxy_of(const struct catalog_service *service)
 {
-        json_t *given = json_loads(service->proxy_json, 0, NULL), *proxy;
+        json_t *given = json_read_text(service->proxy_json), *proxy;
         struct mesh_error ignored;
 
         proxy = shape_decode(proxy_shape, given, SHAPE_FROM_ANY, &ignored);

@@ -3,6 +3,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "control/base/json/json_read.h"
 #include "control/base/json/json_text.h"
 #include "control/state/mesh/central.h"
 #include "control/state/mesh/chain/chain.h"
@@ -87,7 +88,7 @@ static void add_upstream(struct survey *s, const char *from, const json_t *upstr
 static void add_proxy(struct survey *s, const struct service_record *record)
 {
         const struct service_record *merged = central_merge(s->view.store, record);
-        json_t *proxy = json_loads(merged->service.proxy_json, 0, NULL), *upstream;
+        json_t *proxy = json_read_text(merged->service.proxy_json), *upstream;
         const char *from = json_text(proxy, "DestinationServiceName");
         bool is_own = strcasecmp(from, s->request->service) == 0;
         size_t i;

@@ -6,6 +6,7 @@
 #include "control/base/bytes/arena.h"
 #include "control/base/bytes/ascii.h"
 #include "control/base/bytes/memory.h"
+#include "control/base/json/json_read.h"
 #include "control/state/fsm/virtual_ip.h"
 #include "control/state/mesh/entries/entry.h"
 
@@ -24,7 +25,7 @@ void mesh_view_fini(struct mesh_view *view)
 json_t *mesh_document_load(const struct document_record *record)
 {
         const char *text = record->document.json;
-        json_t *value = json_loads(text, 0, NULL);
+        json_t *value = json_read_text(text);
         uint64_t hash = mesh_hash_bytes(text, strlen(text));
 
         json_object_set_new(value, "Hash",

@@ -4,6 +4,7 @@
 #include <strings.h>
 
 #include "control/base/bytes/ascii.h"
+#include "control/base/json/json_read.h"
 #include "control/base/json/json_text.h"
 #include "control/state/query/query.h"
 #include "control/state/records/record_json.h"
@@ -44,7 +45,7 @@ void query_definition_read(const json_t *definition, struct arena *arena, struct
 int query_plan_init(const struct query_record *record, const char *asked, const char *segment,
                     struct query_plan *out, char error[QUERY_ERROR_MAX])
 {
-        json_t *definition = json_loads(record->query.raw_json, 0, NULL), *rendered;
+        json_t *definition = json_read_text(record->query.raw_json), *rendered;
         int ret = definition != NULL ? 0 : -ENOMEM;
 
         if (ret == 0 && query_is_template(record)) {
@@ -143,7 +144,7 @@ bool query_is_mesh_of(const struct service_record *record, const char *service)
         if (!is_proxy &&
             (strcasecmp(instance->name, service) != 0 || *instance->connect_json == '\0'))
                 return false;
-        settings = json_loads(is_proxy ? instance->proxy_json : instance->connect_json, 0, NULL);
+        settings = json_read_text(is_proxy ? instance->proxy_json : instance->connect_json);
         is = is_proxy ? strcasecmp(json_text(settings, "DestinationServiceName"), service) == 0
                       : json_is_true(json_object_get(settings, "Native"));
         json_decref(settings);

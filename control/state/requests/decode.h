@@ -23,7 +23,7 @@ extern const struct json_schema api_query_schema;
 
 /**
  * Decode parts of a canonical object.
- * returns  0, or -EINVAL for JSON that is no UTF-8, which json_loads() never returns.
+ * returns  0, or -EINVAL for JSON that is no UTF-8, which json_read() never returns.
  */
 void api_decode_node(const json_t *body, struct arena *arena, struct catalog_node *out);
 int api_decode_service(const json_t *body, struct arena *arena, struct catalog_service *out);
@@ -46,8 +46,8 @@ json_t *api_complete_query(const json_t *body, const char *id);
 
 /**
  * Parse the body of PUT /v1/txn, a list of operations, and check it against api_txn_schema.
- * @out     a new reference on success, for api_decode_txn(): numbers beyond 63 bits are marked
- * texts in it. returns  as json_schema_parse().
+ * @out     a new reference on success, for api_decode_txn().
+ * returns  as json_schema_parse().
  */
 int api_parse_txn(const char *body, size_t len, json_t **out, char error[JSON_SCHEMA_ERROR_MAX]);
 

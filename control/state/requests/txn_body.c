@@ -1,87 +1,13 @@
 #include <errno.h>
 #include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 
-#include "control/base/bytes/memory.h"
+#include "control/base/json/json_read.h"
 #include "control/base/text/base64.h"
 #include "control/state/requests/decode.h"
 
-// Numbers with as many digits may exceed jansson's 63 bits.
-#define LONG_DIGITS 19
-// The first character of a text that replaces such a number; clients do not send it.
-#define NUMBER_MARK '\x01'
-#define MARK_ESCAPE "\\u0001"
-
-struct rewriter {
-        char *out; // NULL while measuring
-        size_t len;
-};
-
-static void put(struct rewriter *r, const char *bytes, size_t len)
-{
-        if (r->out != NULL)
-                memcpy(r->out + r->len, bytes, len);
-        r->len += len;
-}
-
-static size_t string_len(const char *text, size_t len)
-{
-        size_t i = 1;
-
-        while (i < len && text[i] != '"')
-                i += text[i] == '\\' ? 2 : 1;
-        return i < len ? i + 1 : len;
-}
-
-static size_t number_len(const char *text, size_t len, bool *is_whole)
-{
-        size_t i = 0;
-
-        *is_whole = true;
-        while (i < len && strchr("0123456789+-.eE", text[i]) != NULL && text[i] != '\0') {
-                *is_whole = *is_whole && text[i] >= '0' && text[i] <= '9';
-                i++;
-        }
-        return i;
-}
-
-// Copies JSON, replacing long integers by marked texts.
-static void mark_numbers(struct rewriter *r, const char *body, size_t len)
-{
-        for (size_t i = 0; i < len;) {
-                size_t step = 1;
-                bool is_whole = false;
-
-                if (body[i] == '"')
-                        step = string_len(body + i, len - i);
-                else if ((body[i] >= '0' && body[i] <= '9') || body[i] == '-')
-                        step = number_len(body + i, len - i, &is_whole);
-                if (is_whole && step >= LONG_DIGITS) {
-                        put(r, "\"" MARK_ESCAPE, strlen("\"" MARK_ESCAPE));
-                        put(r, body + i, step);
-                        put(r, "\"", 1);
-                } else {
-                        put(r, body + i, step);
-                }
-                i += step;
-        }
-}
-
 int api_parse_txn(const char *body, size_t len, json_t **out, char error[JSON_SCHEMA_ERROR_MAX])
 {
-        struct rewriter r = {NULL, 0};
-        int ret;
-
-        mark_numbers(&r, body, len);
-        if (r.len == len)
-                return json_schema_parse(&api_txn_schema, 0, body, len, true, out, error);
-        r.out = memory_get(r.len);
-        r.len = 0;
-        mark_numbers(&r, body, len);
-        ret = json_schema_parse(&api_txn_schema, 0, r.out, r.len, true, out, error);
-        free(r.out);
-        return ret;
+        return json_schema_parse(&api_txn_schema, JSON_SCHEMA_UINT64, body, len, true, out, error);
 }
 
 static int refuse(char error[JSON_SCHEMA_ERROR_MAX], const char *text, const char *field)
@@ -93,23 +19,11 @@ static int refuse(char error[JSON_SCHEMA_ERROR_MAX], const char *text, const cha
 static int decode_uint(const json_t *op, const char *field, uint64_t *out,
                        char error[JSON_SCHEMA_ERROR_MAX])
 {
-        static const char wrong[] = "json: cannot unmarshal into a field %s of type uint64";
         const json_t *value = json_object_get(op, field);
-        const char *text = json_string_value(value);
-        char *end;
 
-        *out = 0;
-        if (value == NULL)
+        if (json_uint64_get(value, out) || value == NULL)
                 return 0;
-        if (json_is_integer(value) && json_integer_value(value) >= 0) {
-                *out = (uint64_t)json_integer_value(value);
-                return 0;
-        }
-        if (text == NULL || text[0] != NUMBER_MARK)
-                return refuse(error, wrong, field);
-        errno = 0;
-        *out = strtoull(text + 1, &end, 10);
-        return errno == 0 && *end == '\0' ? 0 : refuse(error, wrong, field);
+        return refuse(error, "json: cannot unmarshal into a field %s of type uint64", field);
 }
 
 static int decode_value(const json_t *op, struct arena *arena, struct kv_entry *out,

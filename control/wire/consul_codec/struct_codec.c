@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "control/base/bytes/ascii.h"
+#include "control/base/json/json_read.h"
 #include "control/base/text/utf8.h"
 
 // --- Reading.
@@ -358,7 +359,7 @@ static void put_locality(struct byte_buffer *b, const struct locality *locality)
 // Appends settings that are kept as JSON text; "" is an empty map.
 static void put_settings(struct byte_buffer *b, enum wire_kind kind, const char *json)
 {
-        json_t *value = *json != '\0' ? json_loads(json, 0, NULL) : NULL;
+        json_t *value = *json != '\0' ? json_read_text(json) : NULL;
 
         if (kind == WIRE_DEFINITION)
                 wire_parse_durations(value);

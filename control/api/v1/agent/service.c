@@ -9,6 +9,7 @@
 #include "control/api/request/write.h"
 #include "control/api/v1/handlers.h"
 #include "control/base/filter/filter.h"
+#include "control/base/json/json_read.h"
 #include "control/base/text/strconv.h"
 #include "control/local/services/definition/definition.h"
 #include "control/local/services/definition/sidecar.h"
@@ -19,7 +20,7 @@
 static bool is_native(const struct catalog_service *service)
 {
         json_t *connect =
-            service->connect_json[0] != '\0' ? json_loads(service->connect_json, 0, NULL) : NULL;
+            service->connect_json[0] != '\0' ? json_read_text(service->connect_json) : NULL;
         bool native = json_schema_bool(connect, "Native");
 
         json_decref(connect);

@@ -7,6 +7,7 @@
 #include "control/api/request/cache.h"
 #include "control/api/routes.h"
 #include "control/base/bytes/memory.h"
+#include "control/base/json/json_read.h"
 #include "control/base/text/duration.h"
 #include "control/wire/relay/relay.h"
 
@@ -126,7 +127,7 @@ json_t *api_mesh_body(const struct http_request *request, const struct shape_fie
         static const struct json_schema any_object = {.open = true};
         size_t len;
         const char *text = http_request_body(request, &len);
-        json_t *body = shape_read(text, len), *decoded = NULL;
+        json_t *body = json_read(text, len, JSON_DISABLE_EOF_CHECK, NULL), *decoded = NULL;
 
         if (!json_is_object(body)) {
                 // The schema's parser has Go's words for what is wrong.

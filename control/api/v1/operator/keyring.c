@@ -10,6 +10,7 @@
 #include "control/agent/rpc_client.h"
 #include "control/api/routes.h"
 #include "control/base/bytes/memory.h"
+#include "control/base/json/json_read.h"
 #include "control/base/json/json_schema.h"
 #include "control/base/json/json_text.h"
 #include "control/base/text/strconv.h"
@@ -175,7 +176,7 @@ static void on_elsewhere(void *arg, enum relay_error error, const uint8_t *bytes
 
         if (error == RELAY_OK && relay_answer_decode(bytes, len, &message) == 0 &&
             message.status == 200)
-                body = json_loadb(message.body.text, message.body.len, 0, NULL);
+                body = json_read(message.body.text, message.body.len, 0, NULL);
         if (json_is_object(body)) {
                 json_array_append(asking->elsewhere, body);
         } else {

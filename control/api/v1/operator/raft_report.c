@@ -3,6 +3,7 @@
 
 #include "control/agent/agent.h"
 #include "control/api/v1/operator/reports.h"
+#include "control/base/json/json_read.h"
 #include "control/base/json/json_text.h"
 #include "control/cluster/server/server.h"
 
@@ -41,8 +42,7 @@ static json_t *describe(const struct server *server)
 
 static void on_state(void *arg, const struct operator_answer *answer)
 {
-        json_t *state =
-            answer->is_json ? json_loadb(answer->body, answer->body_len, 0, NULL) : NULL;
+        json_t *state = answer->is_json ? json_read(answer->body, answer->body_len, 0, NULL) : NULL;
         struct asking *asking = arg;
         json_t *server;
         size_t i;

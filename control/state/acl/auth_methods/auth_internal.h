@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "control/base/json/json_read.h"
 #include "control/base/json/json_text.h"
 #include "control/state/acl/auth_methods/auth_type.h"
 
@@ -12,6 +13,12 @@ bool auth_invalid(struct acl_error *error, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 #define auth_refuse(attempt, ...)                                                                  \
         (auth_invalid(&(attempt)->error, __VA_ARGS__), (enum auth_step)AUTH_REFUSED)
+
+// Parses a credential or a provider's reply, in which nothing may be mended. @text  may be NULL.
+static inline json_t *auth_read_json(const char *text)
+{
+        return text != NULL ? json_read(text, strlen(text), JSON_READ_STRICT, NULL) : NULL;
+}
 
 // The body of the @n-th reply. returns  AUTH_ACCEPTED with *body set, AUTH_ASKS with the request
 // while there is none, or AUTH_REFUSED with @context before the error unless its status is 2xx.

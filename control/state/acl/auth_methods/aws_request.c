@@ -45,7 +45,7 @@ static const char *decoded(const json_t *token, const char *name, struct arena *
 // returns  NULL unless each name is there once, with one value that fits a header line.
 static json_t *read_headers(const char *text, struct arena *arena)
 {
-        json_t *given = json_loads(text, 0, NULL), *headers = json_object(), *values;
+        json_t *given = auth_read_json(text), *headers = json_object(), *values;
         const char *name;
 
         json_object_foreach(given, name, values)
@@ -202,7 +202,7 @@ static bool add_request(json_t *requests, const json_t *config,
 
 json_t *aws_requests_of(const json_t *config, const char *bearer, struct acl_error *error)
 {
-        json_t *token = json_loads(bearer, 0, NULL), *requests = json_array();
+        json_t *token = auth_read_json(bearer), *requests = json_array();
         struct arena arena = ARENA_INIT;
         const struct signed_request sts = {
             .method = json_text(token, "iam_http_request_method"),

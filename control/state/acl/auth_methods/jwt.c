@@ -1,6 +1,7 @@
 #include <gnutls/crypto.h>
 #include <string.h>
 
+#include "control/base/json/json_read.h"
 #include "control/base/json/json_text.h"
 #include "control/base/text/base64.h"
 #include "control/state/acl/auth_methods/jwt.h"
@@ -57,17 +58,9 @@ static gnutls_datum_t decode(const char *text, size_t length, struct arena *aren
 static json_t *decode_json(const char *text, const char *end, struct arena *arena)
 {
         gnutls_datum_t data = decode(text, (size_t)(end - text), arena);
-        json_error_t error;
-        json_t *value;
 
-        if (data.data == NULL)
-                return NULL;
-        value = json_loadb((char *)data.data, data.size, JSON_REJECT_DUPLICATES, &error);
-        // Only as a last resort, since reals round the integers beyond 53 bits.
-        if (value == NULL && json_error_code(&error) == json_error_numeric_overflow)
-                value = json_loadb((char *)data.data, data.size,
-                                   JSON_REJECT_DUPLICATES | JSON_DECODE_INT_AS_REAL, NULL);
-        return value;
+        return json_read((char *)data.data, data.size, JSON_REJECT_DUPLICATES | JSON_READ_STRICT,
+                         NULL);
 }
 
 const char *jwt_parse(const char *text, struct jwt *out)

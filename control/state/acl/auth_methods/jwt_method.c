@@ -110,7 +110,7 @@ static enum auth_step ask_provider(struct auth_attempt *attempt, const char *con
                      json_pack("{soss}", "URL",
                                auth_url(issuer, "/.well-known/openid-configuration"), "CA", ca),
                      context, &body);
-        json_t *provider = json_loads(body, 0, NULL);
+        json_t *provider = auth_read_json(body);
 
         if (step == AUTH_ACCEPTED && strcmp(json_text(provider, "issuer"), issuer) != 0)
                 step = auth_refuse(attempt,
@@ -150,7 +150,7 @@ static enum auth_step find_keys(struct auth_attempt *attempt, json_t **keys)
                 step = ask_provider(attempt, context, &body);
         if (step != AUTH_ACCEPTED)
                 return step;
-        set = json_loads(body, 0, NULL);
+        set = auth_read_json(body);
         *keys = json_incref(json_object_get(set, "keys"));
         json_decref(set);
         attempt->has_keys = json_is_array(*keys);

@@ -90,7 +90,7 @@ static enum auth_step read_account(struct auth_attempt *attempt, const json_t *s
                         "annotation lookup failed", &body);
         if (step != AUTH_ACCEPTED)
                 return step;
-        account = json_loads(body, 0, NULL);
+        account = auth_read_json(body);
         if (account == NULL)
                 return auth_refuse(attempt, "annotation lookup failed: the answer is not JSON");
         alias = json_text(json_object_get(json_object_get(account, "metadata"), "annotations"),
@@ -119,7 +119,7 @@ static enum auth_step run(struct auth_attempt *attempt)
             "lookup failed", &body);
         if (step != AUTH_ACCEPTED)
                 return step;
-        review = json_loads(body, 0, NULL);
+        review = auth_read_json(body);
         step = read_account(attempt, json_object_get(review, "status"));
         json_decref(review);
         return step;

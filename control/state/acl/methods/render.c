@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "control/base/json/json_read.h"
 #include "control/base/json/json_text.h"
 #include "control/base/text/base64.h"
 #include "control/base/text/timestamp.h"
@@ -42,7 +43,8 @@ const struct acl_kind_info acl_kinds[ACL_KIND_COUNT] = {
 json_t *acl_parse(const struct document_record *row)
 {
         json_error_t error;
-        json_t *value = json_loads(row->document.json, JSON_ALLOW_NUL, &error);
+        json_t *value =
+            json_read(row->document.json, strlen(row->document.json), JSON_ALLOW_NUL, &error);
 
         // A policy that was taken for missing might be one that denies.
         if (value == NULL && json_error_code(&error) == json_error_out_of_memory)

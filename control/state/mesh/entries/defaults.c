@@ -1,5 +1,6 @@
 #include <string.h>
 
+#include "control/base/json/json_read.h"
 #include "control/state/mesh/entries/entries_internal.h"
 #include "control/state/mesh/entries/entry.h"
 
@@ -168,6 +169,7 @@ static bool check_service(json_t *entry, struct mesh_error *error)
 static bool check_logs(const json_t *logs, struct mesh_error *error)
 {
         bool to_file = mesh_is(logs, "Type", "file");
+        const char *text = mesh_text_or(logs, "JSONFormat", "null");
         json_error_t syntax;
         json_t *format;
 
@@ -178,7 +180,7 @@ static bool check_logs(const json_t *logs, struct mesh_error *error)
         if (to_file != mesh_has(logs, "Path"))
                 return mesh_fail(error, "path %s file type access logs",
                                  to_file ? "must be specified when using" : "is only valid for");
-        format = json_loads(mesh_text_or(logs, "JSONFormat", "null"), JSON_DECODE_ANY, &syntax);
+        format = json_read(text, strlen(text), JSON_DECODE_ANY | JSON_READ_LOCATE, &syntax);
         if (format == NULL)
                 return mesh_fail(error, "invalid access log json for JSON format: %s", syntax.text);
         json_decref(format);

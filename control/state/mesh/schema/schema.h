@@ -65,9 +65,6 @@ json_t *shape_to_wire(const struct shape_field *shape, const json_t *sparse);
 
 struct json_writer;
 
-/** Parse JSON, also with integers beyond 63 bits, as Consul's hashes are. returns  as json_read().
- */
-json_t *shape_read(const char *text, size_t len);
 /** Write a value with Go's numbers and escapes. */
 void shape_write(struct json_writer *w, json_t *value);
 

@@ -1,14 +1,5 @@
-#include "control/base/json/json_read.h"
 #include "control/base/json/json_writer.h"
 #include "control/state/mesh/schema/schema.h"
-
-json_t *shape_read(const char *text, size_t len)
-{
-        const size_t flags = JSON_DECODE_ANY | JSON_DISABLE_EOF_CHECK;
-        json_t *value = json_read(text, len, flags, NULL);
-
-        return value != NULL ? value : json_read(text, len, flags | JSON_DECODE_INT_AS_REAL, NULL);
-}
 
 // A container that is being written, and the position in it.
 struct level {

@@ -1,2 +1,2 @@
 lictor_test(test_json SOURCES test_json.c LIBS lictor-control)
-lictor_test(test_json_syntax SOURCES test_json_syntax.c LIBS lictor-control)
+lictor_test(test_json_read SOURCES test_json_read.c LIBS lictor-control)

@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "control/base/json/json_key.h"
-#include "control/base/json/json_plain.h"
 #include "control/base/json/json_schema.h"
 #include "control/base/json/json_writer.h"
 #include "control/base/text/utf8.h"
@@ -290,57 +289,6 @@ Test(json_writer, exactly_the_bytes_that_go_escapes_are_escaped)
                              c);
                 json_writer_fini(&w);
         }
-}
-
-Test(json_plain, plain_texts_are_read_as_by_jansson_and_no_part_of_them_is)
-{
-        static const char *const texts[] = {
-            "{}",
-            " [ ]",
-            "{\"a\" : [true,false,null,{}],\r\n\t\"\":\"x y\"}",
-            "{\"a\":[1],\"a\":2}",
-            "[0,10,999999999999999999]",
-            "[[[[[[[[[[[[[[[[1]]]]]]]]]]]]]]]]",
-        };
-
-        for (size_t i = 0; i < ARRAY_LEN(texts); i++) {
-                json_t *got = json_plain_read(texts[i], strlen(texts[i]));
-                json_t *want = json_loads(texts[i], 0, NULL);
-
-                cr_expect(json_equal(got, want), "%s", texts[i]);
-                json_decref(got);
-                json_decref(want);
-                for (size_t len = 0; len < strlen(texts[i]); len++)
-                        cr_expect_null(json_plain_read(texts[i], len));
-        }
-}
-
-Test(json_plain, all_other_texts_are_left_to_the_general_reader)
-{
-        static const char *const texts[] = {
-            "1",
-            "[01]",
-            "[-1]",
-            "[1.5]",
-            "[1e3]",
-            "[9999999999999999999]",
-            "[1,]",
-            "[,1]",
-            "[1 2]",
-            "[[]1]",
-            "[}",
-            "{\"a\"}",
-            "{\"a\":}",
-            "{1:1}",
-            "[truer]",
-            "[\"\\n\"]",
-            "[\"\n\"]",
-            "[\"\xff\"]",
-            "[[[[[[[[[[[[[[[[[]]]]]]]]]]]]]]]]]",
-        };
-
-        for (size_t i = 0; i < ARRAY_LEN(texts); i++)
-                cr_expect_null(json_plain_read(texts[i], strlen(texts[i])), "%s", texts[i]);
 }
 
 Test(json_writer, literal_keys_are_written_as_others_wherever_the_buffer_ends)

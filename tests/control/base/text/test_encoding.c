@@ -3,8 +3,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "control/base/json/json_read.h"
-#include "control/base/json/json_uint64.h"
 #include "control/base/text/encoding.h"
 #include "lictor/bytes.h"
 
@@ -68,57 +66,4 @@ Test(encoding, all_lines_end_with_a_line_feed)
                 cr_expect_eq(length, strlen(lines[i].want), "row %zu", i);
                 cr_expect_arr_eq(text, lines[i].want, length, "row %zu", i);
         }
-}
-
-// JSON, and the text of its only value. NULL: refused.
-static const struct {
-        const char *json;
-        size_t length;
-        const char *want;
-} values[] = {
-    {TEXT("[\"a\"]"), "a"},
-    {TEXT("[\"caf\xe9 \xc3\xa9\"]"), "caf\xef\xbf\xbd \xc3\xa9"},
-    {TEXT("[\"a\\u0000b\"]"), "a\xef\xbf\xbd"
-                              "b"},
-    {TEXT("[\"\\udce4\"]"), "\xef\xbf\xbd"},
-    {TEXT("[\"\\ud83dx\"]"), "\xef\xbf\xbdx"},
-    {TEXT("[\"\\ud83d\\u0041\"]"), "\xef\xbf\xbd"
-                                   "A"},
-    {TEXT("[\"\\ud83d\\ude00\"]"), "\xf0\x9f\x98\x80"},
-    {TEXT("[\"\\\\u0000\\\"\"]"), "\\u0000\""},
-    {TEXT("\xef\xbb\xbf[\"a\"]"), "a"},
-    {TEXT("\xff\xfe[\0\"\0\xe9\0\"\0]\0"), "\xc3\xa9"},
-    {TEXT("[\"\\u00\"]"), NULL},
-    {TEXT("[\"\\"), NULL},
-    {TEXT("[\"\\\xe9\"]"), NULL},
-    {TEXT("[\"a\""), NULL},
-    {TEXT(""), NULL},
-};
-
-Test(json_read, texts_are_read_as_go_reads_them)
-{
-        for (size_t i = 0; i < ARRAY_LEN(values); i++) {
-                json_t *narrow = json_read(values[i].json, values[i].length, 0, NULL);
-                json_t *wide = wide_json_load(values[i].json, values[i].length);
-
-                if (values[i].want == NULL) {
-                        cr_expect_null(narrow, "row %zu", i);
-                        cr_expect_null(wide, "row %zu", i);
-                        continue;
-                }
-                cr_expect_str_eq(json_string_value(json_array_get(narrow, 0)), values[i].want,
-                                 "row %zu", i);
-                cr_expect_str_eq(json_string_value(json_array_get(wide, 0)), values[i].want,
-                                 "row %zu", i);
-                json_decref(narrow);
-                json_decref(wide);
-        }
-}
-
-Test(json_read, the_last_of_equal_keys_counts)
-{
-        json_t *value = json_read(TEXT("{\"a\": 1, \"a\": 2}"), 0, NULL);
-
-        cr_expect_eq(json_integer_value(json_object_get(value, "a")), 2);
-        json_decref(value);
 }

@@ -1,10 +1,9 @@
-// The fast paths of JSON against the general ones, for reading and for writing.
+// The JSON parser against jansson's, and the writer's fast path against its general one.
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "control/base/json/json_plain.h"
-#include "control/base/json/json_syntax.h"
+#include "control/base/json/json_read.h"
 #include "control/base/json/json_writer.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
@@ -17,20 +16,30 @@ static void check_same(char *take_a, char *take_b)
         free(take_b);
 }
 
-static void compare_readers(const char *text, size_t len)
+// As texts, so that the order of members counts.
+static void check_same_value(const json_t *a, const json_t *b)
 {
-        json_t *fast = json_plain_read(text, len), *general;
-        char error[128];
+        check_same(json_dumps(a, JSON_ENCODE_ANY), json_dumps(b, JSON_ENCODE_ANY));
+}
 
-        if (fast == NULL)
-                return;
-        if (!json_syntax_check(text, len, error, sizeof(error)))
+static void compare_readers(const char *text, size_t len, size_t flags)
+{
+        json_error_t error, ours;
+        json_t *want = json_loadb(text, len, flags, &error);
+        json_t *strict = json_read(text, len, flags | JSON_READ_STRICT, NULL);
+        json_t *mended = json_read(text, len, flags | JSON_READ_LOCATE, &ours);
+
+        if (strict != NULL)
+                check_same_value(strict, mended);
+        // jansson passes over a NUL behind a number or a literal, and refuses large integers.
+        if (want != NULL && memchr(text, '\0', len) == NULL)
+                check_same_value(strict, want);
+        if (want == NULL && strict != NULL &&
+            json_error_code(&error) != json_error_numeric_overflow)
                 abort();
-        general = json_loadb(text, len, JSON_DISABLE_EOF_CHECK, NULL);
-        // As texts, so that the order of members counts.
-        check_same(json_dumps(fast, 0), json_dumps(general, 0));
-        json_decref(fast);
-        json_decref(general);
+        json_decref(want);
+        json_decref(strict);
+        json_decref(mended);
 }
 
 // Enough members for the buffer to grow, at a place that depends on their length.
@@ -59,7 +68,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         const char *text = (const char *)data;
         char *key = strndup(text, size / 2), *value = strndup(text + size / 2, size - size / 2);
 
-        compare_readers(text, size);
+        compare_readers(text, size, JSON_DECODE_ANY);
+        compare_readers(text, size, JSON_REJECT_DUPLICATES | JSON_ALLOW_NUL);
         // Writing is slow here, so inputs that are meant for the readers go without.
         if (key != NULL && value != NULL && *key != '{' && *key != '[')
                 compare_writers(key, value);
