@@ -3,7 +3,7 @@
 // person wants to see on standard error. The cases take turns, so that they can be compared.
 
 #include "bench/micro/questions.h"
-#include "control/base/msgpack/msgpack.h"
+#include "control/base/bytes/byte_buffer.h"
 #include "control/dns/publisher/publisher.h"
 #include "control/state/acl/identity.h"
 #include "control/state/fsm/fsm.h"

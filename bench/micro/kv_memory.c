@@ -1,7 +1,7 @@
 // Memory of the key/value store's entries: keys and values of 100 bytes together, written through
 // the state machine in order and at random.
 
-#include "control/base/msgpack/msgpack.h"
+#include "control/base/bytes/byte_buffer.h"
 #include "control/state/fsm/fsm.h"
 #include <errno.h>
 #include <malloc.h>

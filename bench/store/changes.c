@@ -9,7 +9,7 @@
 // an entry costs that DNS does not care about.
 
 #include "bench/micro/cycles.h"
-#include "control/base/msgpack/msgpack.h"
+#include "control/base/bytes/byte_buffer.h"
 #include "control/dns/publisher/publisher.h"
 #include "control/state/fsm/fsm.h"
 #include "lictor/bytes.h"

@@ -4,8 +4,8 @@
 //
 // Four instances of services a node, one check each, spread over services of a hundred instances.
 
+#include "control/base/bytes/byte_buffer.h"
 #include "control/base/bytes/memory.h"
-#include "control/base/msgpack/msgpack.h"
 #include "control/state/store/store_write.h"
 #include <malloc.h>
 #include <pthread.h>

@@ -7,7 +7,7 @@
 #include <string.h>
 #include <zlib.h>
 
-#include "control/base/msgpack/msgpack.h"
+#include "control/base/bytes/byte_buffer.h"
 #include "control/cluster/snapshot/consul.h"
 #include "control/cluster/snapshot/state.h"
 #include "control/state/store/store.h"

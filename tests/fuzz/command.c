@@ -2,7 +2,7 @@
 // is read once is written the same from then on.
 
 #include "control/base/bytes/arena.h"
-#include "control/base/msgpack/msgpack.h"
+#include "control/base/bytes/byte_buffer.h"
 #include "control/state/fsm/command_time.h"
 #include "control/state/fsm/fsm.h"
 #include <stdint.h>

@@ -5,8 +5,8 @@
 #include <string.h>
 
 #include "control/agent/acl/caller.h"
+#include "control/base/bytes/byte_buffer.h"
 #include "control/base/bytes/memory.h"
-#include "control/base/msgpack/msgpack.h"
 #include "control/cluster/server/server.h"
 #include "control/state/acl/command_check.h"
 

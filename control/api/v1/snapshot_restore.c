@@ -6,7 +6,7 @@
 #include "control/api/request/acl/restore.h"
 #include "control/api/request/read.h"
 #include "control/api/v1/handlers.h"
-#include "control/base/msgpack/msgpack.h"
+#include "control/base/bytes/byte_buffer.h"
 #include "control/cluster/server/server.h"
 #include "control/cluster/snapshot/state.h"
 #include "control/state/fsm/propose.h"

@@ -2,6 +2,7 @@ lictor_core(ct_bytes
   SOURCES
     arena.c
     ascii.c
+    byte_buffer.c
     id_table.c
     memory.c
     rate_limit.c

@@ -14,7 +14,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "control/base/msgpack/msgpack.h"
+#include "control/base/msgpack/head.h"
 
 /* Borrowed bytes or text, without a NUL at the end. */
 struct pack_slice {
@@ -52,57 +52,11 @@ int pack_get_raw(struct msgpack_reader *r, struct pack_slice *out);
 /** A count is never more than the bytes left can hold. */
 int pack_get_map(struct msgpack_reader *r, uint32_t *pair_count);
 int pack_get_array(struct msgpack_reader *r, uint32_t *count);
-enum pack_type {
-        PACK_IS_NIL,
-        PACK_IS_BOOL,
-        PACK_IS_UINT,
-        PACK_IS_INT, /* may be negative */
-        PACK_IS_FLOAT,
-        PACK_IS_RAW,
-        PACK_IS_ARRAY,
-        PACK_IS_MAP,
-        PACK_IS_OTHER, /* an extension */
-        PACK_IS_BROKEN /* or the end */
-};
 
 /** The type of the next value, which is not consumed. */
 enum pack_type pack_peek(const struct msgpack_reader *r);
 
 /** Skip one value with all that is in it. */
 int pack_skip(struct msgpack_reader *r);
-
-enum pack_kind {
-        PACK_U8,
-        PACK_U16,
-        PACK_U32,
-        PACK_U64,
-        PACK_I64,
-        PACK_BOOL,
-        PACK_RAW,   /* struct pack_slice */
-        PACK_BYTES, /* struct pack_slice, absent when empty: Go's "omitempty" */
-};
-
-/* One field of a C structure and its name on the wire. */
-struct pack_field {
-        const char *name;
-        enum pack_kind kind;
-        uint16_t offset;
-};
-
-#define PACK_FIELD(type, member, name, kind)                                                       \
-        {                                                                                          \
-                name, kind, offsetof(type, member)                                                 \
-        }
-
-/** Append a structure as a map in the fields' order. */
-void pack_put_struct(struct byte_buffer *b, const struct pack_field fields[], size_t field_count,
-                     const void *structure);
-
-/**
- * Read a map into a structure that the caller zeroed; slices point into the reader's bytes.
- * returns  0 or -EBADMSG.
- */
-int pack_get_struct(struct msgpack_reader *r, const struct pack_field fields[], size_t field_count,
-                    void *structure);
 
 #endif

@@ -7,8 +7,8 @@
 #include <unistd.h>
 #include <uv.h>
 
+#include "control/base/bytes/byte_buffer.h"
 #include "control/base/json/json_read.h"
-#include "control/base/msgpack/msgpack.h"
 #include "control/base/text/duration.h"
 #include "control/base/text/strconv.h"
 #include "control/cli/capture/commands.h"

@@ -8,7 +8,7 @@
 #include <netinet/udp.h>
 #include <xxhash.h>
 
-#include "control/base/msgpack/msgpack.h"
+#include "control/base/bytes/byte_buffer.h"
 #include "control/cli/capture/format.h"
 #include "dataplane/packet/checksum.h"
 

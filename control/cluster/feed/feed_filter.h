@@ -3,7 +3,7 @@
 
 // The part of the catalog that a follower with a token is sent. Pure.
 
-#include "control/base/msgpack/msgpack.h"
+#include "control/base/bytes/byte_buffer.h"
 #include "control/state/acl/identity.h"
 #include "control/state/store/store.h"
 

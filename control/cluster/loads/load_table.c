@@ -6,6 +6,7 @@
 
 #include "control/base/btree/btree.h"
 #include "control/base/bytes/memory.h"
+#include "control/base/msgpack/msgpack.h"
 
 // Bounds on what other agents can make this one keep.
 #define ROW_MAX      (1u << 21)

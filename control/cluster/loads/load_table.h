@@ -13,7 +13,9 @@
  * Pure. Bytes may be hostile.
  */
 
-#include "control/base/msgpack/msgpack.h"
+#include <stdbool.h>
+
+#include "control/base/bytes/byte_buffer.h"
 
 #define LOAD_REPEAT_MS 20000u
 #define LOAD_FORGET_MS 60000u

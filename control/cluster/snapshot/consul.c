@@ -94,10 +94,10 @@ static int read_header(struct msgpack_reader *r, uint64_t *last_index)
         struct header {
                 uint64_t last_index;
         } header = {0};
-        static const struct pack_field fields[] = {
-            PACK_FIELD(struct header, last_index, "LastIndex", PACK_U64)};
+        static const struct wire_field fields[] = {
+            WIRE_FIELD(struct header, last_index, "LastIndex", WIRE_U64)};
 
-        if (pack_get_struct(r, fields, ARRAY_LEN(fields), &header) < 0 ||
+        if (wire_get(r, fields, ARRAY_LEN(fields), NULL, &header) < 0 ||
             header.last_index > INDEX_MAX)
                 return -EBADMSG;
         *last_index = header.last_index > 0 ? header.last_index : 1;

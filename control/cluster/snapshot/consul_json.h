@@ -11,7 +11,7 @@
  * does not give them; so are extensions. Metadata, tagged addresses and opaque settings keep
  * all their members. Texts end at their first zero byte.
  * @out     a new reference; JSON null for a value that would be left out.
- * returns  0, -EBADMSG (also for values nested deeper than 24), or -ENOMEM.
+ * returns  as wire_get_json().
  */
 int consul_json_read(struct msgpack_reader *r, json_t **out);
 

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "control/base/msgpack/wire_struct.h"
 #include "control/base/text/duration.h"
 #include "control/cluster/server/autopilot/autopilot_json.h"
 #include "control/state/query/query.h"
@@ -267,14 +268,14 @@ struct entry {
         uint64_t flags, lock_index, create_index, modify_index;
 };
 
-static const struct pack_field entry_fields[] = {
-    PACK_FIELD(struct entry, key, "Key", PACK_RAW),
-    PACK_FIELD(struct entry, value, "Value", PACK_RAW),
-    PACK_FIELD(struct entry, session, "Session", PACK_RAW),
-    PACK_FIELD(struct entry, flags, "Flags", PACK_U64),
-    PACK_FIELD(struct entry, lock_index, "LockIndex", PACK_U64),
-    PACK_FIELD(struct entry, create_index, "CreateIndex", PACK_U64),
-    PACK_FIELD(struct entry, modify_index, "ModifyIndex", PACK_U64),
+static const struct wire_field entry_fields[] = {
+    WIRE_FIELD(struct entry, key, "Key", WIRE_BYTES),
+    WIRE_FIELD(struct entry, value, "Value", WIRE_BYTES),
+    WIRE_FIELD(struct entry, session, "Session", WIRE_BYTES),
+    WIRE_FIELD(struct entry, flags, "Flags", WIRE_U64),
+    WIRE_FIELD(struct entry, lock_index, "LockIndex", WIRE_U64),
+    WIRE_FIELD(struct entry, create_index, "CreateIndex", WIRE_U64),
+    WIRE_FIELD(struct entry, modify_index, "ModifyIndex", WIRE_U64),
 };
 
 // A copy from malloc; NULL for a text with a zero byte in it.
@@ -288,7 +289,7 @@ static char *own_text(struct pack_slice slice)
 static int read_entry(const struct consul_rows *rows, struct msgpack_reader *r, struct entry *out)
 {
         memset(out, 0, sizeof(*out));
-        if (pack_get_struct(r, entry_fields, ARRAY_LEN(entry_fields), out) < 0)
+        if (wire_get(r, entry_fields, ARRAY_LEN(entry_fields), NULL, out) < 0)
                 return -EBADMSG;
         if (out->create_index > rows->last_index)
                 out->create_index = rows->last_index;

@@ -6,7 +6,7 @@
  * the messages do not know are left out. Pure.
  */
 
-#include "control/base/msgpack/msgpack.h"
+#include "control/base/bytes/byte_buffer.h"
 
 /** Append the fields of a pbservice.ConnectProxyConfig. @json  may be "". */
 void settings_put_proxy(struct byte_buffer *b, const char *json);

@@ -6,7 +6,7 @@
  * each of those is compiled from the store's present state. Only the settings outlive a batch.
  */
 
-#include "control/base/msgpack/msgpack.h"
+#include "control/base/bytes/byte_buffer.h"
 #include "control/dns/publisher/publisher.h"
 #include "control/state/acl/visible.h"
 

@@ -1,7 +1,7 @@
 #include <errno.h>
 #include <string.h>
 
-#include "control/base/msgpack/pack.h"
+#include "control/base/msgpack/wire_struct.h"
 #include "control/gossip/member/member_event.h"
 
 #define EVENT_VERSION 1
@@ -12,14 +12,14 @@ struct packed {
         int64_t version;
 };
 
-static const struct pack_field fields[] = {
-    PACK_FIELD(struct packed, id, "ID", PACK_RAW),
-    PACK_FIELD(struct packed, name, "n", PACK_RAW),
-    PACK_FIELD(struct packed, payload, "p", PACK_BYTES),
-    PACK_FIELD(struct packed, node_filter, "nf", PACK_BYTES),
-    PACK_FIELD(struct packed, service_filter, "sf", PACK_BYTES),
-    PACK_FIELD(struct packed, tag_filter, "tf", PACK_BYTES),
-    PACK_FIELD(struct packed, version, "v", PACK_I64),
+static const struct wire_field fields[] = {
+    WIRE_FIELD(struct packed, id, "ID", WIRE_BYTES),
+    WIRE_FIELD(struct packed, name, "n", WIRE_BYTES),
+    WIRE_FIELD(struct packed, payload, "p", WIRE_OPTIONAL_BYTES),
+    WIRE_FIELD(struct packed, node_filter, "nf", WIRE_OPTIONAL_BYTES),
+    WIRE_FIELD(struct packed, service_filter, "sf", WIRE_OPTIONAL_BYTES),
+    WIRE_FIELD(struct packed, tag_filter, "tf", WIRE_OPTIONAL_BYTES),
+    WIRE_FIELD(struct packed, version, "v", WIRE_I64),
 };
 
 void member_event_put(const struct event *event, struct byte_buffer *name,
@@ -37,7 +37,7 @@ void member_event_put(const struct event *event, struct byte_buffer *name,
 
         byte_buffer_append(name, MEMBER_EVENT_PREFIX, strlen(MEMBER_EVENT_PREFIX));
         byte_buffer_append(name, event->name, strlen(event->name));
-        pack_put_struct(payload, fields, sizeof(fields) / sizeof(fields[0]), &packed);
+        wire_put_map(payload, fields, sizeof(fields) / sizeof(fields[0]), &packed);
 }
 
 // Append a text and a NUL. returns  false for a text that contains one.
@@ -64,7 +64,7 @@ int member_event_get(const struct serf_user_event *heard, struct event *out,
         if (heard->name.length < strlen(MEMBER_EVENT_PREFIX) ||
             memcmp(heard->name.bytes, MEMBER_EVENT_PREFIX, strlen(MEMBER_EVENT_PREFIX)) != 0)
                 return -ENOENT;
-        if (pack_get_struct(&r, fields, sizeof(fields) / sizeof(fields[0]), &packed) < 0)
+        if (wire_get(&r, fields, sizeof(fields) / sizeof(fields[0]), NULL, &packed) < 0)
                 return -EBADMSG;
         scratch->len = 0;
         *out = (struct event){.payload = packed.payload.bytes,

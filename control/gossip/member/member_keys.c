@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "control/base/msgpack/wire_struct.h"
 #include "control/base/text/base64.h"
 #include "control/gossip/member/keyring_file.h"
 #include "control/gossip/member/members_internal.h"
@@ -63,10 +64,10 @@ static void note_refusal(struct key_answer *answer, struct pack_slice from, stru
 static int get_response(struct pack_slice payload, struct key_response *out,
                         struct msgpack_reader *keys)
 {
-        static const struct pack_field fields[] = {
-            PACK_FIELD(struct key_response, result, "Result", PACK_BOOL),
-            PACK_FIELD(struct key_response, message, "Message", PACK_RAW),
-            PACK_FIELD(struct key_response, primary, "PrimaryKey", PACK_RAW),
+        static const struct wire_field fields[] = {
+            WIRE_FIELD(struct key_response, result, "Result", WIRE_BOOL),
+            WIRE_FIELD(struct key_response, message, "Message", WIRE_BYTES),
+            WIRE_FIELD(struct key_response, primary, "PrimaryKey", WIRE_BYTES),
         };
         struct msgpack_reader r = {payload.bytes + 1, payload.bytes + payload.length}, walk;
         struct pack_slice name;
@@ -77,7 +78,7 @@ static int get_response(struct pack_slice payload, struct key_response *out,
         if (payload.length < 2 || payload.bytes[0] != SERF_KEY_RESPONSE)
                 return -EBADMSG;
         walk = r;
-        if (pack_get_struct(&r, fields, 3, out) < 0 || pack_get_map(&walk, &pairs) < 0)
+        if (wire_get(&r, fields, 3, NULL, out) < 0 || pack_get_map(&walk, &pairs) < 0)
                 return -EBADMSG;
         for (uint32_t i = 0; i < pairs; i++) {
                 struct msgpack_reader value;

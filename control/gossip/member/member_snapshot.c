@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "control/base/bytes/byte_buffer.h"
 #include "control/base/bytes/memory.h"
-#include "control/base/msgpack/msgpack.h"
 
 static size_t find(const struct member_snapshot *snapshot, const char *name)
 {

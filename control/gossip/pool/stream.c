@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "control/base/msgpack/wire_struct.h"
 #include "control/gossip/pool/pool_internal.h"
 
 /*
@@ -151,12 +152,12 @@ static int answer_ping(struct stream *t, struct pack_slice body)
 
 static int deliver_user_message(struct stream *t, struct pack_slice body)
 {
-        static const struct pack_field fields[] = {{"UserMsgLen", PACK_U32, 0}};
+        static const struct wire_field fields[] = {{"UserMsgLen", WIRE_U32, 0}};
         struct msgpack_reader r = pack_reader_of(body);
         struct swim_address from;
         uint32_t length = 0;
 
-        if (pack_get_struct(&r, fields, 1, &length) < 0 ||
+        if (wire_get(&r, fields, 1, NULL, &length) < 0 ||
             pool_address_from((const struct sockaddr *)&t->peer, &from) < 0)
                 return -EBADMSG;
         serf_receive(t->pool->serf, &from, GOSSIP_USER, (struct pack_slice){r.at, length},

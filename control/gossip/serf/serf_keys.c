@@ -1,3 +1,4 @@
+#include "control/base/msgpack/wire_struct.h"
 #include "control/gossip/serf/serf_internal.h"
 
 #include <errno.h>
@@ -10,8 +11,8 @@ struct key_request {
         struct pack_slice key;
 };
 
-static const struct pack_field request_fields[] = {
-    PACK_FIELD(struct key_request, key, "Key", PACK_RAW),
+static const struct wire_field request_fields[] = {
+    WIRE_FIELD(struct key_request, key, "Key", WIRE_BYTES),
 };
 
 struct key_answer {
@@ -122,7 +123,7 @@ static int queue_change(struct serf *s, const struct serf_query *query, key_chan
 
         if (query->payload.length < 1 || query->payload.bytes[0] != SERF_KEY_REQUEST ||
             query->source_node.length > sizeof(change.source_node) ||
-            pack_get_struct(&r, request_fields, 1, &request) < 0 ||
+            wire_get(&r, request_fields, 1, NULL, &request) < 0 ||
             keyring_key_make(request.key.bytes, request.key.length, &change.key) < 0)
                 return -EINVAL;
         if (s->key_change_count == KEY_CHANGE_MAX)

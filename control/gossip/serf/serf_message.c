@@ -2,31 +2,33 @@
 
 #include <errno.h>
 
+#include "control/base/msgpack/wire_struct.h"
+
 #define COUNT(array)                (sizeof(array) / sizeof((array)[0]))
-#define F(type, member, name, kind) PACK_FIELD(struct serf_##type, member, name, kind)
+#define F(type, member, name, kind) WIRE_FIELD(struct serf_##type, member, name, kind)
 
-static const struct pack_field join_fields[] = {
-    F(intent, lamport, "LTime", PACK_U64),
-    F(intent, node, "Node", PACK_RAW),
+static const struct wire_field join_fields[] = {
+    F(intent, lamport, "LTime", WIRE_U64),
+    F(intent, node, "Node", WIRE_BYTES),
 };
 
-static const struct pack_field leave_fields[] = {
-    F(intent, lamport, "LTime", PACK_U64),
-    F(intent, node, "Node", PACK_RAW),
-    F(intent, prune, "Prune", PACK_BOOL),
+static const struct wire_field leave_fields[] = {
+    F(intent, lamport, "LTime", WIRE_U64),
+    F(intent, node, "Node", WIRE_BYTES),
+    F(intent, prune, "Prune", WIRE_BOOL),
 };
 
-static const struct pack_field user_event_fields[] = {
-    F(user_event, lamport, "LTime", PACK_U64),
-    F(user_event, name, "Name", PACK_RAW),
-    F(user_event, payload, "Payload", PACK_RAW),
-    F(user_event, coalesce, "CC", PACK_BOOL),
+static const struct wire_field user_event_fields[] = {
+    F(user_event, lamport, "LTime", WIRE_U64),
+    F(user_event, name, "Name", WIRE_BYTES),
+    F(user_event, payload, "Payload", WIRE_BYTES),
+    F(user_event, coalesce, "CC", WIRE_BOOL),
 };
 
-static const struct pack_field query_response_fields[] = {
-    F(query_response, lamport, "LTime", PACK_U64),   F(query_response, id, "ID", PACK_U32),
-    F(query_response, from, "From", PACK_RAW),       F(query_response, flags, "Flags", PACK_U32),
-    F(query_response, payload, "Payload", PACK_RAW),
+static const struct wire_field query_response_fields[] = {
+    F(query_response, lamport, "LTime", WIRE_U64),     F(query_response, id, "ID", WIRE_U32),
+    F(query_response, from, "From", WIRE_BYTES),       F(query_response, flags, "Flags", WIRE_U32),
+    F(query_response, payload, "Payload", WIRE_BYTES),
 };
 
 static void put_type(struct byte_buffer *b, enum serf_type type)
@@ -40,21 +42,21 @@ void serf_put_intent(struct byte_buffer *b, enum serf_type type, const struct se
 {
         put_type(b, type);
         if (type == SERF_JOIN)
-                pack_put_struct(b, join_fields, COUNT(join_fields), m);
+                wire_put_map(b, join_fields, COUNT(join_fields), m);
         else
-                pack_put_struct(b, leave_fields, COUNT(leave_fields), m);
+                wire_put_map(b, leave_fields, COUNT(leave_fields), m);
 }
 
 void serf_put_user_event(struct byte_buffer *b, const struct serf_user_event *m)
 {
         put_type(b, SERF_USER_EVENT);
-        pack_put_struct(b, user_event_fields, COUNT(user_event_fields), m);
+        wire_put_map(b, user_event_fields, COUNT(user_event_fields), m);
 }
 
 void serf_put_query_response(struct byte_buffer *b, const struct serf_query_response *m)
 {
         put_type(b, SERF_QUERY_RESPONSE);
-        pack_put_struct(b, query_response_fields, COUNT(query_response_fields), m);
+        wire_put_map(b, query_response_fields, COUNT(query_response_fields), m);
 }
 
 /* Written by hand, since the filters in its middle are encoded already. */
@@ -94,7 +96,7 @@ int serf_get_intent(struct pack_slice body, struct serf_intent *m)
         struct msgpack_reader r = pack_reader_of(body);
 
         *m = (struct serf_intent){0};
-        return pack_get_struct(&r, leave_fields, COUNT(leave_fields), m);
+        return wire_get(&r, leave_fields, COUNT(leave_fields), NULL, m);
 }
 
 int serf_get_user_event(struct pack_slice body, struct serf_user_event *m)
@@ -102,7 +104,7 @@ int serf_get_user_event(struct pack_slice body, struct serf_user_event *m)
         struct msgpack_reader r = pack_reader_of(body);
 
         *m = (struct serf_user_event){0};
-        return pack_get_struct(&r, user_event_fields, COUNT(user_event_fields), m);
+        return wire_get(&r, user_event_fields, COUNT(user_event_fields), NULL, m);
 }
 
 int serf_get_query_response(struct pack_slice body, struct serf_query_response *m)
@@ -110,20 +112,20 @@ int serf_get_query_response(struct pack_slice body, struct serf_query_response *
         struct msgpack_reader r = pack_reader_of(body);
 
         *m = (struct serf_query_response){0};
-        return pack_get_struct(&r, query_response_fields, COUNT(query_response_fields), m);
+        return wire_get(&r, query_response_fields, COUNT(query_response_fields), NULL, m);
 }
 
-static const struct pack_field query_fields[] = {
-    F(query_message, lamport, "LTime", PACK_U64),
-    F(query_message, id, "ID", PACK_U32),
-    F(query_message, address, "Addr", PACK_RAW),
-    F(query_message, port, "Port", PACK_U16),
-    F(query_message, source_node, "SourceNode", PACK_RAW),
-    F(query_message, flags, "Flags", PACK_U32),
-    F(query_message, relay_factor, "RelayFactor", PACK_U8),
-    F(query_message, timeout_ns, "Timeout", PACK_I64),
-    F(query_message, name, "Name", PACK_RAW),
-    F(query_message, payload, "Payload", PACK_RAW),
+static const struct wire_field query_fields[] = {
+    F(query_message, lamport, "LTime", WIRE_U64),
+    F(query_message, id, "ID", WIRE_U32),
+    F(query_message, address, "Addr", WIRE_BYTES),
+    F(query_message, port, "Port", WIRE_U16),
+    F(query_message, source_node, "SourceNode", WIRE_BYTES),
+    F(query_message, flags, "Flags", WIRE_U32),
+    F(query_message, relay_factor, "RelayFactor", WIRE_U8),
+    F(query_message, timeout_ns, "Timeout", WIRE_I64),
+    F(query_message, name, "Name", WIRE_BYTES),
+    F(query_message, payload, "Payload", WIRE_BYTES),
 };
 
 /* Finds the filters' bytes in a map that has been checked. */
@@ -153,7 +155,7 @@ int serf_get_query(struct pack_slice body, struct serf_query_message *m)
         struct msgpack_reader r = pack_reader_of(body);
 
         *m = (struct serf_query_message){0};
-        if (pack_get_struct(&r, query_fields, COUNT(query_fields), m) < 0)
+        if (wire_get(&r, query_fields, COUNT(query_fields), NULL, m) < 0)
                 return -EBADMSG;
         return find_filters(pack_reader_of(body), &m->filters);
 }
@@ -175,9 +177,9 @@ void serf_put_relay(struct byte_buffer *b, const struct serf_relay *m)
         byte_buffer_append(b, m->message.bytes, m->message.length);
 }
 
-static const struct pack_field address_fields[] = {
-    F(relay, address, "IP", PACK_RAW),
-    F(relay, port, "Port", PACK_U16),
+static const struct wire_field address_fields[] = {
+    F(relay, address, "IP", WIRE_BYTES),
+    F(relay, port, "Port", WIRE_U16),
 };
 
 int serf_get_relay(struct pack_slice body, struct serf_relay *m)
@@ -195,7 +197,7 @@ int serf_get_relay(struct pack_slice body, struct serf_relay *m)
                 if (pack_get_raw(&r, &name) < 0)
                         return -EBADMSG;
                 if (pack_slice_equal(name, pack_slice_of("DestAddr")))
-                        ret = pack_get_struct(&r, address_fields, COUNT(address_fields), m);
+                        ret = wire_get(&r, address_fields, COUNT(address_fields), NULL, m);
                 else if (pack_slice_equal(name, pack_slice_of("DestName")))
                         ret = pack_get_raw(&r, &m->node);
                 else
@@ -231,9 +233,9 @@ void serf_put_filter_nodes(struct byte_buffer *b, const struct pack_slice names[
         put_filter(b, &filter);
 }
 
-static const struct pack_field tag_fields[] = {
-    F(filter, tag, "Tag", PACK_RAW),
-    F(filter, expression, "Expr", PACK_RAW),
+static const struct wire_field tag_fields[] = {
+    F(filter, tag, "Tag", WIRE_BYTES),
+    F(filter, expression, "Expr", WIRE_BYTES),
 };
 
 void serf_put_filter_tag(struct byte_buffer *b, struct pack_slice tag, struct pack_slice expression)
@@ -243,7 +245,7 @@ void serf_put_filter_tag(struct byte_buffer *b, struct pack_slice tag, struct pa
         uint8_t kind = SERF_FILTER_TAG;
 
         byte_buffer_append(&filter, &kind, 1);
-        pack_put_struct(&filter, tag_fields, COUNT(tag_fields), &values);
+        wire_put_map(&filter, tag_fields, COUNT(tag_fields), &values);
         put_filter(b, &filter);
 }
 
@@ -274,5 +276,5 @@ int serf_filter_next(struct serf_filter_reader *r, struct serf_filter *out)
         }
         if (filter.bytes[0] != SERF_FILTER_TAG)
                 return -EBADMSG;
-        return pack_get_struct(&body, tag_fields, COUNT(tag_fields), out) < 0 ? -EBADMSG : 1;
+        return wire_get(&body, tag_fields, COUNT(tag_fields), NULL, out) < 0 ? -EBADMSG : 1;
 }

@@ -1,3 +1,4 @@
+#include "control/base/msgpack/wire_struct.h"
 #include "control/gossip/serf/serf_internal.h"
 
 #include <errno.h>
@@ -98,10 +99,10 @@ struct remote_state {
 
 static int get_part(struct msgpack_reader *r, struct pack_slice name, struct remote_state *out)
 {
-        static const struct pack_field clocks[] = {
-            PACK_FIELD(struct remote_state, lamport, "LTime", PACK_U64),
-            PACK_FIELD(struct remote_state, event_lamport, "EventLTime", PACK_U64),
-            PACK_FIELD(struct remote_state, query_lamport, "QueryLTime", PACK_U64),
+        static const struct wire_field clocks[] = {
+            WIRE_FIELD(struct remote_state, lamport, "LTime", WIRE_U64),
+            WIRE_FIELD(struct remote_state, event_lamport, "EventLTime", WIRE_U64),
+            WIRE_FIELD(struct remote_state, query_lamport, "QueryLTime", WIRE_U64),
         };
         struct msgpack_reader value = *r;
         uint64_t *clock;
@@ -175,9 +176,9 @@ static void merge_statuses(struct serf *s, const struct remote_state *remote)
 
 static int merge_events_of_time(struct serf *s, struct msgpack_reader *r)
 {
-        static const struct pack_field fields[] = {
-            PACK_FIELD(struct serf_user_event, name, "Name", PACK_RAW),
-            PACK_FIELD(struct serf_user_event, payload, "Payload", PACK_RAW),
+        static const struct wire_field fields[] = {
+            WIRE_FIELD(struct serf_user_event, name, "Name", WIRE_BYTES),
+            WIRE_FIELD(struct serf_user_event, payload, "Payload", WIRE_BYTES),
         };
         struct serf_user_event event = {0};
         struct msgpack_reader list = {0};
@@ -205,7 +206,7 @@ static int merge_events_of_time(struct serf *s, struct msgpack_reader *r)
                 }
         }
         for (uint32_t i = 0; i < count; i++) {
-                if (pack_get_struct(&list, fields, 2, &event) < 0)
+                if (wire_get(&list, fields, 2, NULL, &event) < 0)
                         return -EBADMSG;
                 (void)serf_apply_user_event(s, &event);
         }

@@ -2,6 +2,8 @@
 
 #include <errno.h>
 
+#include "control/base/msgpack/wire_struct.h"
+
 #define ENCRYPTION_VERSION 1u
 #define STREAM_HEAD_BYTES  5u /* GOSSIP_ENCRYPT and a length, which are authenticated too */
 
@@ -115,10 +117,10 @@ static bool skip_push_pull(struct msgpack_reader *r)
 
 static bool skip_user_message(struct msgpack_reader *r)
 {
-        static const struct pack_field fields[] = {{"UserMsgLen", PACK_U32, 0}};
+        static const struct wire_field fields[] = {{"UserMsgLen", WIRE_U32, 0}};
         uint32_t length = 0;
 
-        if (pack_get_struct(r, fields, 1, &length) < 0 || length > (size_t)(r->end - r->at))
+        if (wire_get(r, fields, 1, NULL, &length) < 0 || length > (size_t)(r->end - r->at))
                 return false;
         r->at += length;
         return true;

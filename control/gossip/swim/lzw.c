@@ -1,6 +1,7 @@
 #include "control/gossip/swim/lzw.h"
 
 #include <errno.h>
+#include <stdbool.h>
 #include <string.h>
 
 #define LITERAL_BITS 8u

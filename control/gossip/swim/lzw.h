@@ -7,7 +7,7 @@
  * GIF's bit order). Pure.
  */
 
-#include "control/base/msgpack/msgpack.h"
+#include "control/base/bytes/byte_buffer.h"
 
 /** Append the compressed bytes. */
 void lzw_compress(const uint8_t *bytes, size_t length, struct byte_buffer *out);

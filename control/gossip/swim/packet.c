@@ -1,3 +1,4 @@
+#include "control/base/msgpack/wire_struct.h"
 #include "control/gossip/swim/message.h"
 
 #include <errno.h>
@@ -16,9 +17,9 @@ struct compressed {
         struct pack_slice bytes;
 };
 
-static const struct pack_field compressed_fields[] = {
-    PACK_FIELD(struct compressed, algorithm, "Algo", PACK_U8),
-    PACK_FIELD(struct compressed, bytes, "Buf", PACK_RAW),
+static const struct wire_field compressed_fields[] = {
+    WIRE_FIELD(struct compressed, algorithm, "Algo", WIRE_U8),
+    WIRE_FIELD(struct compressed, bytes, "Buf", WIRE_BYTES),
 };
 
 #define COMPRESSED_FIELDS (sizeof(compressed_fields) / sizeof(compressed_fields[0]))
@@ -71,7 +72,7 @@ void gossip_put_compressed(struct byte_buffer *b, struct pack_slice message)
         lzw_compress(message.bytes, message.length, &bytes);
         compressed.bytes = (struct pack_slice){bytes.bytes, (uint32_t)bytes.len};
         put_type(b, GOSSIP_COMPRESS);
-        pack_put_struct(b, compressed_fields, COMPRESSED_FIELDS, &compressed);
+        wire_put_map(b, compressed_fields, COMPRESSED_FIELDS, &compressed);
         if (b->len - before >= message.length) {
                 b->len = before;
                 byte_buffer_append(b, message.bytes, message.length);
@@ -96,7 +97,7 @@ int gossip_expand(struct pack_slice body, struct byte_buffer *out)
         struct msgpack_reader reader = pack_reader_of(body);
         struct compressed compressed = {0};
 
-        if (pack_get_struct(&reader, compressed_fields, COMPRESSED_FIELDS, &compressed) < 0 ||
+        if (wire_get(&reader, compressed_fields, COMPRESSED_FIELDS, NULL, &compressed) < 0 ||
             compressed.algorithm != ALGORITHM_LZW)
                 return -EBADMSG;
         return lzw_expand(compressed.bytes.bytes, compressed.bytes.length, GOSSIP_EXPAND_MAX, out);

@@ -6,8 +6,8 @@
 
 #include <uv.h>
 
+#include "control/base/bytes/byte_buffer.h"
 #include "control/base/log/log.h"
-#include "control/base/msgpack/msgpack.h"
 
 struct heartbeats_journal;
 

@@ -2,22 +2,23 @@
 
 #include <errno.h>
 
+#include "control/base/msgpack/wire_struct.h"
 #include "dataplane/heartbeat/beat.h"
 #include "lictor/bytes.h"
 
 #define MAGIC      "LICTORHB"
 #define MAGIC_SIZE (sizeof(MAGIC) - 1)
 
-static const struct pack_field fields[] = {
-    PACK_FIELD(struct heartbeats_record, slot, "slot", PACK_U32),
-    PACK_FIELD(struct heartbeats_record, generation, "gen", PACK_U32),
-    PACK_FIELD(struct heartbeats_record, port, "port", PACK_U16),
-    PACK_FIELD(struct heartbeats_record, sequence, "seq", PACK_U64),
-    PACK_FIELD(struct heartbeats_record, key, "key", PACK_BYTES),
-    PACK_FIELD(struct heartbeats_record, name, "name", PACK_BYTES),
-    PACK_FIELD(struct heartbeats_record, members, "members", PACK_BYTES),
-    PACK_FIELD(struct heartbeats_record, ttl_ms, "ttl", PACK_U32),
-    PACK_FIELD(struct heartbeats_record, list_hash, "list", PACK_U64),
+static const struct wire_field fields[] = {
+    WIRE_FIELD(struct heartbeats_record, slot, "slot", WIRE_U32),
+    WIRE_FIELD(struct heartbeats_record, generation, "gen", WIRE_U32),
+    WIRE_FIELD(struct heartbeats_record, port, "port", WIRE_U16),
+    WIRE_FIELD(struct heartbeats_record, sequence, "seq", WIRE_U64),
+    WIRE_FIELD(struct heartbeats_record, key, "key", WIRE_OPTIONAL_BYTES),
+    WIRE_FIELD(struct heartbeats_record, name, "name", WIRE_OPTIONAL_BYTES),
+    WIRE_FIELD(struct heartbeats_record, members, "members", WIRE_OPTIONAL_BYTES),
+    WIRE_FIELD(struct heartbeats_record, ttl_ms, "ttl", WIRE_U32),
+    WIRE_FIELD(struct heartbeats_record, list_hash, "list", WIRE_U64),
 };
 
 void heartbeats_header_write(struct byte_buffer *out)
@@ -46,7 +47,7 @@ void heartbeats_record_write(struct byte_buffer *out, const struct heartbeats_re
 {
         const size_t start = out->len;
 
-        pack_put_struct(out, fields, ARRAY_LEN(fields), record);
+        wire_put_map(out, fields, ARRAY_LEN(fields), record);
         pack_put_uint(out, checksum(out->bytes + start, out->len - start));
 }
 
@@ -71,7 +72,7 @@ int heartbeats_record_read(struct msgpack_reader *reader, struct heartbeats_reco
         uint64_t computed, saved;
 
         *out = (struct heartbeats_record){0};
-        if (pack_get_struct(reader, fields, ARRAY_LEN(fields), out) < 0 || !fits(out))
+        if (wire_get(reader, fields, ARRAY_LEN(fields), NULL, out) < 0 || !fits(out))
                 return -EBADMSG;
         computed = checksum(start, (size_t)(reader->at - start));
         return pack_get_uint(reader, UINT64_MAX, &saved) == 0 && saved == computed ? 0 : -EBADMSG;

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "control/base/bytes/arena.h"
+#include "control/base/msgpack/msgpack.h"
 #include "control/base/msgpack/pack.h"
 #include "control/state/records/record_codec.h"
 

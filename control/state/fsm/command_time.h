@@ -9,7 +9,7 @@
  * possible; a key of its own would end that with the first check that changes.
  */
 
-#include "control/base/msgpack/msgpack.h"
+#include "control/base/bytes/byte_buffer.h"
 #include "control/state/fsm/command.h"
 
 /**

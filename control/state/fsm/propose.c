@@ -1,6 +1,6 @@
 #include "control/state/fsm/propose.h"
+#include "control/base/bytes/byte_buffer.h"
 #include "control/base/bytes/memory.h"
-#include "control/base/msgpack/msgpack.h"
 #include <errno.h>
 #include <stddef.h>
 #include <stdlib.h>

@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "control/base/msgpack/msgpack.h"
 #include "control/state/fsm/fsm_internal.h"
 #include "control/state/records/record_codec.h"
 

@@ -6,7 +6,7 @@
  * command. Rows are sent whole, and the receiver makes records of its own.
  */
 
-#include "control/base/msgpack/msgpack.h"
+#include "control/base/bytes/byte_buffer.h"
 #include "control/state/fsm/command.h"
 
 /** Append a result's encoding. */

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "control/base/bytes/ascii.h"
-#include "control/base/msgpack/msgpack.h"
+#include "control/base/bytes/byte_buffer.h"
 #include "control/base/pattern/pattern.h"
 #include "control/state/query/query.h"
 

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "control/base/msgpack/msgpack.h"
 #include "control/state/store/store_internal.h"
 
 #define PREFIX        "~since/"

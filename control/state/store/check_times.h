@@ -10,7 +10,7 @@
  * older release has changed a check since.
  */
 
-#include "control/base/msgpack/msgpack.h"
+#include "control/base/bytes/byte_buffer.h"
 #include "control/state/store/store.h"
 
 #define CHECK_TIME_MAX_MS ((UINT64_C(1) << 48) - 1)

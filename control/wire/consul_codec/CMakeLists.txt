@@ -3,13 +3,12 @@ lictor_core(ct_consul_codec
     acl_json.c
     args.c
     auto_config.c
-    json.c
     mesh_wire.c
     records.c
     relayed.c
     rows.c
     rows_instance.c
+    settings.c
     struct_codec.c
     txn.c
-    value.c
   DEPENDS PkgConfig::JANSSON)

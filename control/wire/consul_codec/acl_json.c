@@ -140,50 +140,42 @@ static convert_fn *converter_of(struct pack_slice name, bool to_wire)
         return NULL;
 }
 
-struct level {
-        uint32_t left;
-        bool is_map;
-};
-
-// Copies a value, or the head of a container whose items are then @inner's.
-static bool copy_value(struct msgpack_reader *r, convert_fn *convert, struct byte_buffer *out,
-                       struct level *inner)
+// Copies the next value, converting its members. @convert  for the value itself; or NULL.
+static bool copy_value(struct msgpack_reader *r, convert_fn *convert, bool to_wire, unsigned depth,
+                       struct byte_buffer *out)
 {
         const struct msgpack_reader before = *r;
         enum pack_type type = convert == NULL ? pack_peek(r) : PACK_IS_OTHER;
+        uint32_t count = 0;
         int ret;
 
-        *inner = (struct level){0, type == PACK_IS_MAP};
         if (type == PACK_IS_MAP)
-                ret = pack_get_map(r, &inner->left);
+                ret = pack_get_map(r, &count);
         else
-                ret = type == PACK_IS_ARRAY ? pack_get_array(r, &inner->left) : pack_skip(r);
-        if (ret == 0 && (convert == NULL || !convert(before, out)))
+                ret = type == PACK_IS_ARRAY ? pack_get_array(r, &count) : pack_skip(r);
+        if (ret < 0 || depth > WIRE_DEPTH_MAX)
+                return false;
+        if (convert == NULL || !convert(before, out))
                 byte_buffer_append(out, before.at, (size_t)(r->at - before.at));
-        return ret == 0;
+        for (uint32_t i = 0; i < count; i++) {
+                struct pack_slice name = {0};
+
+                if (type == PACK_IS_MAP) {
+                        if (pack_get_raw(r, &name) < 0)
+                                return false;
+                        pack_put_raw(out, name);
+                }
+                if (!copy_value(r, converter_of(name, to_wire), to_wire, depth + 1, out))
+                        return false;
+        }
+        return true;
 }
 
 static bool transcode(struct pack_slice bytes, bool to_wire, struct byte_buffer *out)
 {
-        struct level levels[WIRE_DEPTH_MAX + 2] = {{1, false}};
         struct msgpack_reader r = pack_reader_of(bytes);
 
-        for (size_t depth = 1; depth > 0;) {
-                struct level *level = &levels[depth - 1];
-                struct pack_slice name = {0};
-
-                if (level->left-- == 0) {
-                        depth--;
-                        continue;
-                }
-                if (depth == ARRAY_LEN(levels) || (level->is_map && pack_get_raw(&r, &name) < 0))
-                        return false;
-                if (level->is_map)
-                        pack_put_raw(out, name);
-                if (!copy_value(&r, converter_of(name, to_wire), out, &levels[depth++]))
-                        return false;
-        }
-        return true;
+        return copy_value(&r, NULL, to_wire, 0, out);
 }
 
 void acl_json_put(struct byte_buffer *b, const json_t *value)

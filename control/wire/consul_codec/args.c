@@ -3,6 +3,8 @@
 #include <errno.h>
 #include <string.h>
 
+#include "control/base/msgpack/wire_struct.h"
+
 #define COUNT(table) (sizeof(table) / sizeof((table)[0]))
 
 // --- Requests that read.
@@ -373,17 +375,17 @@ struct packed_meta {
 
 int consul_meta_get(struct pack_slice body, struct consul_meta *out)
 {
-        static const struct pack_field fields[] = {
-            PACK_FIELD(struct packed_meta, index, "Index", PACK_U64),
-            PACK_FIELD(struct packed_meta, last_contact_ns, "LastContact", PACK_I64),
-            PACK_FIELD(struct packed_meta, known_leader, "KnownLeader", PACK_BOOL),
-            PACK_FIELD(struct packed_meta, not_modified, "NotModified", PACK_BOOL),
-            PACK_FIELD(struct packed_meta, is_filtered, "ResultsFilteredByACLs", PACK_BOOL),
+        static const struct wire_field fields[] = {
+            WIRE_FIELD(struct packed_meta, index, "Index", WIRE_U64),
+            WIRE_FIELD(struct packed_meta, last_contact_ns, "LastContact", WIRE_I64),
+            WIRE_FIELD(struct packed_meta, known_leader, "KnownLeader", WIRE_BOOL),
+            WIRE_FIELD(struct packed_meta, not_modified, "NotModified", WIRE_BOOL),
+            WIRE_FIELD(struct packed_meta, is_filtered, "ResultsFilteredByACLs", WIRE_BOOL),
         };
         struct packed_meta packed = {0};
         struct msgpack_reader r = pack_reader_of(body);
 
-        if (pack_get_struct(&r, fields, COUNT(fields), &packed) < 0)
+        if (wire_get(&r, fields, COUNT(fields), NULL, &packed) < 0)
                 return -EBADMSG;
         *out = (struct consul_meta){
             .index = packed.index,

@@ -1,5 +1,7 @@
 #include "control/wire/consul_codec/records.h"
 
+#include "control/base/msgpack/wire_struct.h"
+
 struct indexes {
         uint64_t create, modify, lock;
 };
@@ -7,15 +9,15 @@ struct indexes {
 // The indexes of the row that comes next, which is read afterwards.
 static bool peek_indexes(const struct msgpack_reader *r, struct indexes *out)
 {
-        static const struct pack_field fields[] = {
-            PACK_FIELD(struct indexes, create, "CreateIndex", PACK_U64),
-            PACK_FIELD(struct indexes, modify, "ModifyIndex", PACK_U64),
-            PACK_FIELD(struct indexes, lock, "LockIndex", PACK_U64),
+        static const struct wire_field fields[] = {
+            WIRE_FIELD(struct indexes, create, "CreateIndex", WIRE_U64),
+            WIRE_FIELD(struct indexes, modify, "ModifyIndex", WIRE_U64),
+            WIRE_FIELD(struct indexes, lock, "LockIndex", WIRE_U64),
         };
         struct msgpack_reader again = *r;
 
         *out = (struct indexes){0, 0, 0};
-        return pack_get_struct(&again, fields, sizeof(fields) / sizeof(fields[0]), out) == 0;
+        return wire_get(&again, fields, sizeof(fields) / sizeof(fields[0]), NULL, out) == 0;
 }
 
 struct node_record *consul_get_node_record(struct msgpack_reader *r, struct arena *arena)

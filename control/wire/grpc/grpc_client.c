@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <nghttp2/nghttp2.h>
+#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/queue.h>

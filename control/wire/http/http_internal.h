@@ -1,7 +1,7 @@
 #ifndef CONTROL_WIRE_HTTP_HTTP_INTERNAL_H
 #define CONTROL_WIRE_HTTP_HTTP_INTERNAL_H
 
-#include "control/base/msgpack/msgpack.h"
+#include "control/base/bytes/byte_buffer.h"
 #include "control/base/text/uri.h"
 #include "control/wire/http/client_counts.h"
 #include "control/wire/http/head.h"

@@ -8,7 +8,7 @@
 #include <unistd.h>
 #include <uv.h>
 
-#include "control/base/msgpack/msgpack.h"
+#include "control/base/bytes/byte_buffer.h"
 #include "control/wire/http/spool_work.h"
 
 #define BACKLOG_MAX (512u << 10)

@@ -3,6 +3,8 @@
 #include <errno.h>
 #include <string.h>
 
+#include "control/base/msgpack/msgpack.h"
+
 static void put_big_endian(uint8_t *out, unsigned size, uint64_t value)
 {
         for (unsigned i = 0; i < size; i++)

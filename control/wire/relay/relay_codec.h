@@ -41,7 +41,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "control/base/msgpack/msgpack.h"
+#include "control/base/bytes/byte_buffer.h"
 
 #define RELAY_BYTE        0x52 /* DEMUX_RELAY */
 #define RELAY_VERSION     1

@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-#include "control/base/msgpack/msgpack.h"
+#include "control/base/bytes/byte_buffer.h"
 
 /* An idle connection holds only small buffers, which spare each request its allocations. */
 #define TLS_QUEUE_KEPT_MAX 2048u

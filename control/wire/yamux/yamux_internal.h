@@ -1,7 +1,7 @@
 #ifndef CONTROL_WIRE_YAMUX_YAMUX_INTERNAL_H
 #define CONTROL_WIRE_YAMUX_YAMUX_INTERNAL_H
 
-#include "control/base/msgpack/msgpack.h"
+#include "control/base/bytes/byte_buffer.h"
 #include "control/wire/yamux/yamux.h"
 
 #define YAMUX_HEAD_SIZE 12u

@@ -6,8 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "control/base/bytes/byte_buffer.h"
 #include "control/base/json/json_read.h"
-#include "control/base/msgpack/msgpack.h"
 #include "control/wire/http_client/named_url.h"
 #include "control/wire/http_client/transfer.h"
 

@@ -6,7 +6,7 @@
  * server's. Members that DNS does not need are skipped. Pure; bytes may be hostile.
  */
 
-#include "control/base/msgpack/msgpack.h"
+#include "control/base/bytes/byte_buffer.h"
 #include "control/cluster/consul_mirror/source.h"
 
 #define STREAM_SUBSCRIBE_PATH "/subscribe.StateChangeSubscription/Subscribe"

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "control/base/msgpack/msgpack.h"
 #include "control/wire/server_port/dial.h"
 
 #define FIELD_COUNT 13u

@@ -5,7 +5,7 @@
  * The message by which servers introduce themselves, when they meet and once a second afterwards.
  */
 
-#include "control/base/msgpack/msgpack.h"
+#include "control/base/bytes/byte_buffer.h"
 #include "control/cluster/server/discovery.h"
 
 #define HELLO_BYTES_MAX 65536u

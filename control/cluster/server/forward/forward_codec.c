@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "control/base/msgpack/msgpack.h"
 #include "control/state/records/record_codec.h"
 
 void forward_put_u64(uint8_t out[8], uint64_t value)

@@ -23,7 +23,7 @@
  * An answer whose status is not FORWARD_OK holds a text instead.
  */
 
-#include "control/base/msgpack/msgpack.h"
+#include "control/base/bytes/byte_buffer.h"
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>

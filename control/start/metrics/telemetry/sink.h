@@ -6,9 +6,9 @@
  * lines, and beyond a megabyte lines are dropped. After a failure the next lines connect anew.
  */
 
+#include "control/base/bytes/byte_buffer.h"
 #include "control/base/hosts/lookup.h"
 #include "control/base/log/log.h"
-#include "control/base/msgpack/msgpack.h"
 
 struct sink;
 

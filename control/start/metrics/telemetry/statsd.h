@@ -6,7 +6,7 @@
 #include <jansson.h>
 
 #include "control/agent/metric.h"
-#include "control/base/msgpack/msgpack.h"
+#include "control/base/bytes/byte_buffer.h"
 
 struct metric_reading {
         struct metric *metrics; /* of metrics_name() */

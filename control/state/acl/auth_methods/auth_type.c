@@ -4,8 +4,8 @@
 #include <stdio.h>
 
 #include "control/base/bytes/ascii.h"
+#include "control/base/bytes/byte_buffer.h"
 #include "control/base/filter/filter.h"
-#include "control/base/msgpack/msgpack.h"
 #include "control/base/text/strconv.h"
 #include "control/state/acl/auth_methods/auth_internal.h"
 

@@ -4,8 +4,8 @@
 #include <stdlib.h>
 
 #include "control/base/bytes/ascii.h"
+#include "control/base/bytes/byte_buffer.h"
 #include "control/base/filter/filter.h"
-#include "control/base/msgpack/msgpack.h"
 #include "control/base/text/duration.h"
 #include "control/state/acl/auth_methods/auth_type.h"
 #include "control/state/acl/methods/request_internal.h"

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 
 #include "control/base/bytes/ascii.h"
-#include "control/base/msgpack/msgpack.h"
+#include "control/base/bytes/byte_buffer.h"
 #include "control/state/acl/methods/request_internal.h"
 #include "control/state/acl/methods/templates.h"
 #include "lictor/bytes.h"

@@ -2,8 +2,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "control/base/bytes/byte_buffer.h"
 #include "control/base/json/json_text.h"
-#include "control/base/msgpack/msgpack.h"
 #include "control/state/acl/methods/model.h"
 #include "control/state/acl/methods/templates.h"
 #include "lictor/bytes.h"

@@ -1,8 +1,10 @@
 #include <criterion/criterion.h>
 #include <errno.h>
+#include <stdlib.h>
 #include <string.h>
 
-#include "control/base/msgpack/pack.h"
+#include "control/base/msgpack/wire_json.h"
+#include "control/base/msgpack/wire_struct.h"
 
 #define ARRAY_LEN(a) (sizeof(a) / sizeof((a)[0]))
 #define BYTES(text)  (const uint8_t *)(text), sizeof(text) - 1
@@ -22,15 +24,15 @@ struct sample {
         struct pack_slice raw, optional;
 };
 
-static const struct pack_field fields[] = {
-    PACK_FIELD(struct sample, u8, "A", PACK_U8),
-    PACK_FIELD(struct sample, u16, "B", PACK_U16),
-    PACK_FIELD(struct sample, u32, "C", PACK_U32),
-    PACK_FIELD(struct sample, u64, "D", PACK_U64),
-    PACK_FIELD(struct sample, i64, "E", PACK_I64),
-    PACK_FIELD(struct sample, flag, "F", PACK_BOOL),
-    PACK_FIELD(struct sample, raw, "G", PACK_RAW),
-    PACK_FIELD(struct sample, optional, "H", PACK_BYTES),
+static const struct wire_field fields[] = {
+    WIRE_FIELD(struct sample, u8, "A", WIRE_U8),
+    WIRE_FIELD(struct sample, u16, "B", WIRE_U16),
+    WIRE_FIELD(struct sample, u32, "C", WIRE_U32),
+    WIRE_FIELD(struct sample, u64, "D", WIRE_U64),
+    WIRE_FIELD(struct sample, i64, "E", WIRE_I64),
+    WIRE_FIELD(struct sample, flag, "F", WIRE_BOOL),
+    WIRE_FIELD(struct sample, raw, "G", WIRE_BYTES),
+    WIRE_FIELD(struct sample, optional, "H", WIRE_OPTIONAL_BYTES),
 };
 
 Test(pack, a_structure_reads_back_as_it_was_written)
@@ -41,9 +43,9 @@ Test(pack, a_structure_reads_back_as_it_was_written)
         struct msgpack_reader r;
         struct sample out = {0};
 
-        pack_put_struct(&b, fields, ARRAY_LEN(fields), &in);
+        wire_put_map(&b, fields, ARRAY_LEN(fields), &in);
         r = reader_of(b.bytes, b.len);
-        cr_assert_eq(pack_get_struct(&r, fields, ARRAY_LEN(fields), &out), 0);
+        cr_assert_eq(wire_get(&r, fields, ARRAY_LEN(fields), NULL, &out), 0);
         cr_expect(msgpack_at_end(&r));
         cr_expect_eq(out.u8, in.u8);
         cr_expect_eq(out.u16, in.u16);
@@ -61,7 +63,7 @@ Test(pack, empty_optional_bytes_are_left_out)
         struct sample in = {0};
         struct byte_buffer b = BYTE_BUFFER_INIT;
 
-        pack_put_struct(&b, fields, ARRAY_LEN(fields), &in);
+        wire_put_map(&b, fields, ARRAY_LEN(fields), &in);
         cr_expect_eq(b.bytes[0], 0x80 | (ARRAY_LEN(fields) - 1));
         byte_buffer_fini(&b);
 }
@@ -165,8 +167,8 @@ Test(pack, structures_are_read_or_refused)
                 struct msgpack_reader r = reader_of(structures[i].bytes, structures[i].length);
                 struct sample out = {0};
 
-                cr_expect_eq(pack_get_struct(&r, fields, ARRAY_LEN(fields), &out),
-                             structures[i].ret, "%s", structures[i].name);
+                cr_expect_eq(wire_get(&r, fields, ARRAY_LEN(fields), NULL, &out), structures[i].ret,
+                             "%s", structures[i].name);
                 if (structures[i].ret < 0)
                         continue;
                 cr_expect_eq(out.u64, structures[i].u64, "%s", structures[i].name);
@@ -205,4 +207,98 @@ Test(pack, deep_nesting_is_skipped_without_a_stack)
         r = reader_of(deep, sizeof(deep));
         cr_expect_eq(pack_skip(&r), 0);
         cr_expect(msgpack_at_end(&r));
+}
+
+Test(pack, a_head_says_what_follows_and_is_awaited_while_cut_short)
+{
+        static const struct {
+                const uint8_t *bytes;
+                size_t length;
+                struct msgpack_head want;
+        } cases[] = {
+            {BYTES("\x7f"), {.type = PACK_IS_UINT, .number = 127}},
+            {BYTES("\xff"), {.type = PACK_IS_INT, .number = UINT64_MAX}},
+            {BYTES("\x8f"), {.type = PACK_IS_MAP, .items = 30}},
+            {BYTES("\xc3"), {.type = PACK_IS_BOOL, .number = 1}},
+            {BYTES("\xc6\0\1\0\0"), {.type = PACK_IS_RAW, .is_binary = true, .length = 65536}},
+            {BYTES("\xd9\x20"), {.type = PACK_IS_RAW, .length = 32}},
+            {BYTES("\xc7\3"), {.type = PACK_IS_OTHER, .length = 4}},
+            {BYTES("\xd8"), {.type = PACK_IS_OTHER, .length = 17}},
+            {BYTES("\xca\x3f\x80\0\0"), {.type = PACK_IS_FLOAT, .number = 0x3ff0000000000000}},
+            {BYTES("\xcd\x80\0"), {.type = PACK_IS_UINT, .number = 32768}},
+            {BYTES("\xd1\x7f\xff"), {.type = PACK_IS_INT, .number = 32767}},
+            {BYTES("\xd1\x80\0"), {.type = PACK_IS_INT, .number = (uint64_t)INT16_MIN}},
+            {BYTES("\xdc\1\0"), {.type = PACK_IS_ARRAY, .items = 256}},
+            {BYTES("\xdf\xff\xff\xff\xff"), {.type = PACK_IS_MAP, .items = 0x1fffffffe}},
+        };
+
+        for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+                const struct msgpack_head *want = &cases[i].want;
+                struct msgpack_reader r = reader_of(cases[i].bytes, cases[i].length - 1);
+                struct msgpack_head got;
+
+                cr_expect_eq(msgpack_get_head(&r, &got), -EAGAIN, "case %zu", i);
+                r = reader_of(cases[i].bytes, cases[i].length);
+                cr_assert_eq(msgpack_get_head(&r, &got), 0, "case %zu", i);
+                cr_expect(msgpack_at_end(&r) && got.type == want->type &&
+                              got.is_binary == want->is_binary && got.number == want->number &&
+                              got.length == want->length && got.items == want->items,
+                          "case %zu", i);
+        }
+}
+
+Test(pack, values_become_json)
+{
+        static const struct {
+                int (*get)(struct msgpack_reader *r, json_t **out);
+                const uint8_t *bytes;
+                size_t length;
+                const char *want; // NULL: refused
+        } cases[] = {
+            {wire_get_json, BYTES("\x81\xa1k\x94\xc0\xc3\xff\xd4\1\2"),
+             "{\"k\":[null,true,-1,null]}"},
+            {wire_get_json, BYTES("\xcf\xff\xff\xff\xff\xff\xff\xff\xff"), "1.8446744073709552e19"},
+            {wire_get_json, BYTES("\xca\x7f\x80\0\0"), "null"},
+            {wire_get_json, BYTES("\x81\xa1\xff\xa1\xff"), "{\"\xef\xbf\xbd\":\"\xef\xbf\xbd\"}"},
+            {wire_get_json, BYTES("\x92\x91\1"), NULL},
+            {wire_get_json, BYTES("\x81\1\1"), NULL},
+            {wire_get_binary_json, BYTES("\xa2\0x"), "\"\\u0000x\""},
+            {wire_get_binary_json, BYTES("\x81\xa2k\0\1"), NULL},
+            {wire_get_truncated_json, BYTES("\x81\xa2k\0\xa3v\0w"), "{\"k\":\"v\"}"},
+        };
+
+        for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+                struct msgpack_reader r = reader_of(cases[i].bytes, cases[i].length);
+                json_t *value;
+                char *got;
+
+                cr_assert_eq(cases[i].get(&r, &value), cases[i].want != NULL ? 0 : -EBADMSG,
+                             "case %zu", i);
+                got = json_dumps(value, JSON_COMPACT | JSON_ENCODE_ANY);
+                if (cases[i].want != NULL)
+                        cr_expect_str_eq(got, cases[i].want, "case %zu: %s", i, got);
+                free(got);
+                json_decref(value);
+        }
+}
+
+Test(pack, json_nests_no_deeper_than_the_limit)
+{
+        uint8_t bytes[WIRE_DEPTH_MAX + 2] = {0};
+        struct byte_buffer b = BYTE_BUFFER_INIT;
+        struct msgpack_reader r = reader_of(bytes, sizeof(bytes));
+        json_t *value;
+
+        memset(bytes, 0x91, sizeof(bytes));
+        bytes[WIRE_DEPTH_MAX + 1] = 0xc0;
+        cr_expect_eq(wire_get_json(&r, &value), -EBADMSG);
+        r = reader_of(bytes + 1, sizeof(bytes) - 1);
+        cr_assert_eq(wire_get_json(&r, &value), 0);
+        // In one more list, the innermost is written as nil.
+        value = json_pack("[o]", value);
+        wire_put_json(&b, value);
+        cr_assert_eq(b.len, sizeof(bytes) - 1);
+        cr_expect_arr_eq(b.bytes, bytes + 1, b.len);
+        byte_buffer_fini(&b);
+        json_decref(value);
 }

@@ -2,7 +2,7 @@
 #include <errno.h>
 #include <stdio.h>
 
-#include "control/base/msgpack/msgpack.h"
+#include "control/base/bytes/byte_buffer.h"
 #include "control/cluster/feed/snapshot_load.h"
 #include "tests/control/state/fsm/machine.h"
 

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "control/base/bytes/arena.h"
-#include "control/base/msgpack/msgpack.h"
+#include "control/base/bytes/byte_buffer.h"
 #include "control/cluster/server/raft_log.h"
 #include "control/state/fsm/propose.h"
 #include "control/state/store/store.h"

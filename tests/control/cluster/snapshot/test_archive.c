@@ -1,4 +1,4 @@
-#include "control/base/msgpack/msgpack.h"
+#include "control/base/bytes/byte_buffer.h"
 #include "control/cluster/snapshot/archive.h"
 #include "control/cluster/snapshot/sums.h"
 #include "lictor/bytes.h"

@@ -1,4 +1,4 @@
-#include "control/base/msgpack/msgpack.h"
+#include "control/base/bytes/byte_buffer.h"
 #include "control/dns/publisher/publisher.h"
 #include "dataplane/table/svc_table.h"
 #include "lictor/bytes.h"

@@ -1,4 +1,4 @@
-#include "control/base/msgpack/msgpack.h"
+#include "control/base/bytes/byte_buffer.h"
 #include "lictor/bytes.h"
 #include "tests/control/state/fsm/machine.h"
 #include <criterion/criterion.h>

@@ -299,7 +299,8 @@ Test(consul_rows, settings_of_nothing_but_zeroes_are_no_settings)
 
                 wire_put_json(&b, json);
                 r = reader_of(&b);
-                cr_assert_eq(wire_get_settings(&r, cases[i].proxy, &arena, &text), 0);
+                cr_assert_eq((cases[i].proxy ? WIRE_PROXY : WIRE_CONNECT)->get(&r, &arena, &text),
+                             0);
                 cr_expect_str_eq(text, cases[i].want);
                 json_decref(json);
                 byte_buffer_fini(&b);

@@ -4,7 +4,7 @@
 /** An HTTP answer that holds a capture and polls it by a timer: workers never wake the loop. */
 
 #include "control/api/request/context.h"
-#include "control/base/msgpack/msgpack.h"
+#include "control/base/bytes/byte_buffer.h"
 #include "dataplane/runtime/runtime_capture.h"
 
 /* First in the handler's own state. */
