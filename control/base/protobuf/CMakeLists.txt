@@ -1,1 +1,1 @@
-lictor_core(ct_protobuf SOURCES protobuf.c)
+lictor_core(ct_protobuf SOURCES pb_json.c protobuf.c DEPENDS PkgConfig::JANSSON)

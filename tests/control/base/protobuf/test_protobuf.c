@@ -1,7 +1,9 @@
 #include <criterion/criterion.h>
 #include <errno.h>
+#include <stdlib.h>
 #include <string.h>
 
+#include "control/base/protobuf/pb_json.h"
 #include "control/base/protobuf/protobuf.h"
 #include "control/wire/grpc/grpc_wire.h"
 
@@ -139,4 +141,78 @@ Test(grpc_wire, texts_of_a_status_come_back)
         cr_expect_str_eq(out, "ab%25");
         grpc_status_text_encode("ab%cd", out, 5);
         cr_expect_str_eq(out, "ab");
+}
+
+static const struct pb_json_field inner[] = {
+    PB_FIELD("n", INT, 1),
+    PB_FIELD("t", TEXT, 2, .absence = PB_JSON_ZERO),
+    {0},
+};
+
+static const struct pb_json_field states[] = {
+    PB_FIELD("OFF", ENUM, 0),
+    PB_FIELD("ON", ENUM, 2),
+    {0},
+};
+
+static const struct pb_json_field outer[] = {
+    PB_FIELD("text", TEXT, 1),
+    PB_FIELD("texts", TEXTS, 2, .count_max = 2),
+    PB_FIELD("map", TEXT_MAP, 3),
+    PB_FIELD("flag", BOOL, 4),
+    PB_FIELD("one", MESSAGE, 5, .fields = inner),
+    PB_FIELD("many", MESSAGES, 6, .fields = inner),
+    PB_FIELD("inline", INLINE, 7, .fields = inner),
+    {0},
+};
+
+static const struct pb_json_field read_only[] = {
+    PB_FIELD("time", TIME, 1, .absence = PB_JSON_NULL),
+    PB_FIELD("state", ENUM, 2, .fields = states),
+    {0},
+};
+
+Test(pb_json, objects_are_written_and_read_by_their_table)
+{
+        static const struct {
+                const struct pb_json_field *fields;
+                const char *written; // NULL: the bytes are only read
+                const uint8_t *bytes;
+                size_t len;
+                const char *read;
+        } cases[] = {
+            {outer, "{\"text\":\"\",\"flag\":false,\"one\":1,\"other\":1}", BYTES(""), "{}"},
+            {outer, "{\"flag\":true,\"text\":\"x\"}", BYTES("\x0a\1x\x20\1"),
+             "{\"text\":\"x\",\"flag\":true}"},
+            {outer, "{\"texts\":[\"x\",\"\",\"y\",\"z\"]}", BYTES("\x12\1x\x12\1y\x12\1z"),
+             "{\"texts\":[\"x\",\"y\"]}"},
+            {outer, "{\"map\":{\"k\":\"v\",\"l\":\"\"}}",
+             BYTES("\x1a\6\x0a\1k\x12\1v\x1a\3\x0a\1l"), "{\"map\":{\"k\":\"v\",\"l\":\"\"}}"},
+            {outer, "{\"one\":{\"n\":2.5}}", BYTES("\x2a\2\x08\2"),
+             "{\"one\":{\"n\":2,\"t\":\"\"}}"},
+            {outer, "{\"many\":[{},7]}", BYTES("\x32\0"), "{\"many\":[{\"n\":0,\"t\":\"\"}]}"},
+            {outer, "{\"t\":\"x\"}", BYTES("\x3a\3\x12\1x"), "{\"n\":0,\"t\":\"x\"}"},
+            {outer, NULL, BYTES("\x0a\1\xff\x20\1\x2a\7"), "{\"flag\":true}"},
+            {read_only, NULL, BYTES("\x10\1"), "{\"time\":null,\"state\":\"OFF\"}"},
+            {read_only, NULL, BYTES("\x0a\2\x08\1\x10\2"),
+             "{\"time\":\"1970-01-01T00:00:01Z\",\"state\":\"ON\"}"},
+        };
+
+        for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+                json_t *written = json_loads(cases[i].written, 0, NULL);
+                json_t *read = pb_json_get(cases[i].bytes, cases[i].len, cases[i].fields);
+                char *text = json_dumps(read, JSON_COMPACT);
+                struct byte_buffer b = BYTE_BUFFER_INIT;
+
+                cr_expect_str_eq(text, cases[i].read, "case %zu: %s", i, text);
+                pb_json_put(&b, cases[i].fields, written, false);
+                if (cases[i].written != NULL)
+                        cr_expect(b.len == cases[i].len &&
+                                      (b.len == 0 || memcmp(b.bytes, cases[i].bytes, b.len) == 0),
+                                  "case %zu", i);
+                byte_buffer_fini(&b);
+                free(text);
+                json_decref(read);
+                json_decref(written);
+        }
 }
