@@ -44,7 +44,7 @@ static void put_instance(struct store *s, unsigned i, unsigned instances, uint64
         struct catalog_node n = CATALOG_NODE_INIT;
         struct catalog_service service = CATALOG_SERVICE_INIT;
         struct catalog_check check = CATALOG_CHECK_INIT;
-        struct store_error error;
+        struct error error;
         const char *const tags[] = {"primary", "v1"};
 
         snprintf(node, sizeof(node), "node-%06u.rack%02u", i / 4, i / 4 % 40);

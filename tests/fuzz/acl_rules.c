@@ -9,7 +9,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         struct acl_authorizer *authorizer;
         struct acl_identity *identity;
         struct acl_rules rules = {0};
-        struct acl_error error;
+        struct error error;
 
         if (acl_rules_parse(&rules, (const char *)data, size, "fuzzed", &error) < 0 &&
             rules.count > 0)

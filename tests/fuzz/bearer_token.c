@@ -39,7 +39,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         struct arena arena = ARENA_INIT;
         char *bearer = arena_text(&arena, data, size), *reply = strchrnul(bearer, '\n');
         json_t *fields = json_pack("{s{ss}}", "value", "a", "B");
-        struct acl_error error;
+        struct error error;
 
         if (*reply != '\0')
                 *reply++ = '\0';

@@ -54,7 +54,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         struct store *store = store_create();
 
         for (size_t i = 0; (item = json_array_get(list, i)) != NULL; i++) {
-                struct mesh_error error = {0};
+                struct error error = {0};
 
                 call(store, &mesh_entry_apply,
                      json_pack("{so}", "Entry", entry_decode(item, &error)));

@@ -18,7 +18,7 @@ static void read_text(const char *text)
         json_t *config = json_loads(text, 0, NULL);
         struct ca_settings settings;
         struct spiffe_id id, again;
-        struct store_error error;
+        struct error error;
 
         if (spiffe_parse(text, &id) &&
             spiffe_format(id.kind, id.host, id.datacenter, id.name, uri) &&

@@ -83,7 +83,7 @@ static void change(struct store *store, uint64_t index)
         struct catalog_service service = CATALOG_SERVICE_INIT;
         struct catalog_check check = CATALOG_CHECK_INIT;
         struct catalog_node node = CATALOG_NODE_INIT;
-        struct store_error error;
+        struct error error;
 
         node.name = service.node = check.node = "a";
         node.address = "10.0.0.1";

@@ -43,7 +43,7 @@ static void refuse(struct proposal *take_proposal, const char *text)
         struct fsm_result result;
 
         fsm_result_init(&result);
-        store_error_set(&result.error, "%s", text);
+        error_format(&result.error, "%s", text);
         finish(take_proposal, &result);
 }
 

@@ -56,7 +56,7 @@ static void seek_keys(uv_timer_t *timer);
 static void on_fetch_failed(uv_timer_t *timer);
 
 // @error  NULL: the waiting logins find the keys in the cache, or one of them fetches next.
-static void end_fetch(struct login *fetcher, const struct acl_error *error)
+static void end_fetch(struct login *fetcher, const struct error *error)
 {
         if (!fetcher->is_fetching)
                 return;

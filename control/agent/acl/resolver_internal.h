@@ -75,7 +75,7 @@ struct acl_resolver {
         struct replica_stream streams[ACL_ROLES + 1];
         uint64_t awaited_until_ms; // loop time; 0 until a secret has waited for the first copy
         struct timespec replicated_at, failed_at;
-        struct acl_error replication_error;
+        struct error replication_error;
 
         struct summary resolve_times, method_times[TIMED_METHOD_COUNT];
 };

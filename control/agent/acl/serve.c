@@ -58,7 +58,7 @@ static void on_reset_file(uv_work_t *work, int status)
 static void on_verified(void *arg, json_t *fields, const char *error)
 {
         struct acl_call *call = arg;
-        struct acl_error text;
+        struct error text;
 
         call->login = NULL;
         if (error == NULL) {

@@ -40,7 +40,7 @@ json_t *auto_config_load(const struct config *config)
         return NULL;
 }
 
-static json_t *write_file(json_t *vars, struct store_error *error)
+static json_t *write_file(json_t *vars, struct error *error)
 {
         json_t *enrollment = json_object_get(vars, "Enrollment");
         const char *path = json_schema_string(vars, "Path");
@@ -52,7 +52,7 @@ static json_t *write_file(json_t *vars, struct store_error *error)
         free(text);
         if (ret == 0)
                 return json_incref(enrollment);
-        store_error_set(error, "cannot write %s: %s", path, strerror(-ret));
+        error_format(error, "cannot write %s: %s", path, strerror(-ret));
         return NULL;
 }
 
@@ -101,21 +101,21 @@ void auto_config_request(struct task *task, task_step_fn next)
         task_work(task, leaf_request, next);
 }
 
-static json_t *read_intro_token(json_t *vars, struct store_error *error)
+static json_t *read_intro_token(json_t *vars, struct error *error)
 {
         FILE *file = fopen(json_schema_string(vars, "TokenFile"), "re");
         char token[INTRO_TOKEN_MAX];
         size_t len;
 
         if (file == NULL) {
-                store_error_set(error, "Failed to read intro token from file: %s", strerror(errno));
+                error_format(error, "Failed to read intro token from file: %s", strerror(errno));
                 return NULL;
         }
         len = fread(token, 1, sizeof(token), file);
         fclose(file);
         while (len > 0 && isspace((unsigned char)token[len - 1]))
                 len--;
-        store_error_set(error, "intro_token_file did not contain any token");
+        error_format(error, "intro_token_file did not contain any token");
         return len > 0 && len < sizeof(token) ? json_stringn(token, len) : NULL;
 }
 

@@ -29,7 +29,7 @@ static json_t *method_of(const struct config *config, char error[JSON_SCHEMA_ERR
 
 // returns  1 if all assertions hold, 0 if not, or -EINVAL and @error.
 static int assert_claims(const struct config *config, const json_t *method, const json_t *claims,
-                         const char *node, struct acl_error *error)
+                         const char *node, struct error *error)
 {
         const json_t *assertions = setting_get(config->merged, AUTHORIZER ".claim_assertions");
         json_t *variables =
@@ -58,7 +58,7 @@ static int assert_claims(const struct config *config, const json_t *method, cons
 
 int auto_config_check(const struct config *config, char *error, size_t error_size)
 {
-        struct acl_error why;
+        struct error why;
         json_t *method;
         int ret = 0;
 
@@ -89,7 +89,7 @@ static bool is_plain_name(const char *name)
 static void on_claims(struct task *task)
 {
         const char *node = task_text(task, "Node"), *partition = task_text(task, "Partition");
-        struct acl_error error;
+        struct error error;
 
         if (*node == '\0')
                 task_fail(task, "Cannot generate auto config response without a node name");
@@ -107,10 +107,10 @@ static void on_claims(struct task *task)
 
 static void on_login(void *arg, json_t *fields, const char *error)
 {
-        struct store_error refusal;
+        struct error refusal;
 
-        store_error_set(&refusal, ACL_DENIED_TEXT ": Failed JWT authorization: %s",
-                        error != NULL ? error : "");
+        error_format(&refusal, ACL_DENIED_TEXT ": Failed JWT authorization: %s",
+                     error != NULL ? error : "");
         task_resume(arg, refusal.text, json_incref(fields));
 }
 

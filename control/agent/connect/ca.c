@@ -118,7 +118,7 @@ static void store_state(struct task *task)
         free(text);
 }
 
-static json_t *take_intermediate(json_t *vars, struct store_error *error)
+static json_t *take_intermediate(json_t *vars, struct error *error)
 {
         return ca_secondary_finish(json_object_get(vars, "State"),
                                    json_schema_string(vars, "Intermediate"), error) < 0
@@ -148,7 +148,7 @@ static void on_transformed(struct task *task)
                           on_intermediate);
 }
 
-static json_t *transform(json_t *vars, struct store_error *error)
+static json_t *transform(json_t *vars, struct error *error)
 {
         const json_t *primary = json_object_get(vars, "Primary");
         json_t *state = json_object_get(vars, "State");
@@ -165,7 +165,7 @@ static void on_primary_roots(struct task *task)
 }
 
 // The agent's own settings count only for the first state, as in Consul.
-static int configure_first(const json_t *merged, json_t *state, struct store_error *error)
+static int configure_first(const json_t *merged, json_t *state, struct error *error)
 {
         const char *provider = setting_string(merged, "connect.ca_provider", "");
         json_t *configuration =
@@ -182,7 +182,7 @@ static void begin_update(struct task *task)
         const struct config *config = task->agent->config;
         const json_t *configuration = task_var(task, "Configuration");
         json_t *before = agent_ca_load(task->agent->store);
-        struct store_error error = {"out of memory"};
+        struct error error = {.text = "out of memory"};
         int ret = json_object_update_new(
             task->vars,
             json_pack("{so so?}", "State", before != NULL ? json_deep_copy(before) : json_object(),

@@ -18,7 +18,7 @@ static struct ca_request request_of(const json_t *vars)
                                    .now_s = time(NULL)};
 }
 
-static json_t *read_names(json_t *vars, struct store_error *error)
+static json_t *read_names(json_t *vars, struct error *error)
 {
         return pki_request_names(json_schema_string(vars, "CSR"), error);
 }
@@ -43,7 +43,7 @@ static void on_signed(struct task *task)
         task_propose(task, &op, 1, on_numbered);
 }
 
-static json_t *sign_leaf(json_t *vars, struct store_error *error)
+static json_t *sign_leaf(json_t *vars, struct error *error)
 {
         const struct ca_request request = request_of(vars);
 
@@ -117,7 +117,7 @@ static void check_rights(struct task *task)
                                                    [SPIFFE_GATEWAY] = ACL_MESH,
                                                    [SPIFFE_AUTHORITY] = ACL_OPERATOR};
         const char *node = json_string_value(task_var(task, "Node"));
-        struct acl_error refusal;
+        struct error refusal;
         struct spiffe_id id;
 
         task_keep(task, "Names");
@@ -158,7 +158,7 @@ void agent_ca_sign(struct task *task)
 
 // --- Intermediates.
 
-static json_t *sign_intermediate(json_t *vars, struct store_error *error)
+static json_t *sign_intermediate(json_t *vars, struct error *error)
 {
         struct ca_request request;
 

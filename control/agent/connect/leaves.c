@@ -27,7 +27,7 @@ void roots_read(struct task *task, const char *datacenter, uint64_t min_index, u
             next);
 }
 
-json_t *leaf_request(json_t *vars, struct store_error *error)
+json_t *leaf_request(json_t *vars, struct error *error)
 {
         if (json_object_set_new(vars, "Key", pki_key_create("ec", 256, error)) < 0)
                 return NULL;

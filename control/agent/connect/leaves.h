@@ -18,7 +18,7 @@ void roots_read(struct task *task, const char *datacenter, uint64_t min_index, u
 extern const struct connect_cache_kind leaves;
 
 /** Work that generates the variable Key, and returns a request for the variable Names. */
-json_t *leaf_request(json_t *vars, struct store_error *error);
+json_t *leaf_request(json_t *vars, struct error *error);
 
 /**
  * Complete an IssuedCert with PrivateKeyPEM, Index and what decides its renewal.

@@ -48,8 +48,8 @@ void task_return(struct task *take_task)
 static void set_outcome(struct task *task, const char *error, json_t *take_result)
 {
         if (take_result == NULL && error != task->error.text)
-                store_error_set(&task->error, "%s",
-                                error != NULL ? error : "invalid UTF-8, or out of memory");
+                error_format(&task->error, "%s",
+                             error != NULL ? error : "invalid UTF-8, or out of memory");
         json_decref(task->result);
         task->result = take_result;
 }
@@ -62,7 +62,7 @@ void task_finish(struct task *take_task, json_t *take_result)
 
 void task_fail(struct task *take_task, const char *format, ...)
 {
-        struct store_error error;
+        struct error error;
         va_list values;
 
         va_start(values, format);

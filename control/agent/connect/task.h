@@ -23,13 +23,13 @@ typedef void (*task_step_fn)(struct task *task);
 /** One of @error and @result is NULL; both are borrowed until return. */
 typedef void (*task_done_fn)(void *arg, const char *error, json_t *result);
 /** Runs in a thread, and may change @vars. returns  a new reference, or NULL and an error. */
-typedef json_t *(*task_work_fn)(json_t *vars, struct store_error *error);
+typedef json_t *(*task_work_fn)(json_t *vars, struct error *error);
 
 struct task {
         struct agent *agent;
         json_t *vars;   /* an object: the arguments, and what steps keep */
         json_t *result; /* of the last wait; NULL after an error */
-        struct store_error error;
+        struct error error;
         task_step_fn on_error; /* if set, runs after a failed wait */
         task_step_fn cleanup;  /* if set, runs however the task ends */
         void *data;            /* for the steps */

@@ -14,7 +14,7 @@ static void in_thread(uv_work_t *work)
 {
         struct task *task = work->data;
 
-        store_error_set(&task->error, "out of memory");
+        error_format(&task->error, "out of memory");
         task->awaited = task->work_fn(task->vars, &task->error);
 }
 

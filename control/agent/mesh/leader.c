@@ -31,7 +31,7 @@ static void report(const struct task *task, const char *what)
 // has the entries of this pass, Failed those of the next, for an entry may depend on a later one.
 
 // returns  a new list, or NULL with @error.
-static json_t *configured_entries(const struct config *config, struct mesh_error *error)
+static json_t *configured_entries(const struct config *config, struct error *error)
 {
         const json_t *given = setting_get(config->merged, "config_entries.bootstrap");
         size_t count = json_is_object(given) ? 1 : json_array_size(given);
@@ -53,7 +53,7 @@ static json_t *configured_entries(const struct config *config, struct mesh_error
 
 int mesh_check_config(const struct config *config, char *error, size_t error_size)
 {
-        struct mesh_error cause = {0};
+        struct error cause = {0};
         json_t *entries = configured_entries(config, &cause);
 
         if (entries == NULL)
@@ -197,7 +197,7 @@ static json_t *replicated_kinds(void)
 
 void mesh_start(struct agent *agent)
 {
-        struct mesh_error ignored = {0};
+        struct error ignored = {0};
         json_t *entries;
 
         mesh_follow_defaults(agent);

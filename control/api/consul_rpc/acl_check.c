@@ -16,7 +16,7 @@ static void on_resolved(void *arg, const struct acl_identity *identity, const ch
 {
         struct consul_call *call = arg;
         struct acl_identity *former = call->identity;
-        struct acl_error refusal;
+        struct error refusal;
 
         call->identity = acl_identity_hold(identity);
         acl_identity_release(former);
@@ -88,7 +88,7 @@ bool consul_assume_token(struct consul_call *call, const char *secret,
 bool consul_require(struct consul_call *call, enum acl_resource resource, enum acl_access access,
                     const char *name)
 {
-        struct acl_error error;
+        struct error error;
 
         if (acl_require(call->identity, resource, access, name, &error))
                 return true;
@@ -113,9 +113,9 @@ bool consul_sees(const struct consul_read *read, const struct record *record)
 }
 
 bool consul_read_require(const struct consul_read *read, enum acl_resource resource,
-                         enum acl_access access, const char *name, struct store_error *error)
+                         enum acl_access access, const char *name, struct error *error)
 {
-        struct acl_error why;
+        struct error why;
 
         if (acl_require(read->identity, resource, access, name, &why))
                 return true;

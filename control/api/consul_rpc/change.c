@@ -211,13 +211,12 @@ static void find_delayed(const struct agent *agent, const struct command_txn *tx
 {
         for (uint32_t i = 0; i < txn->op_count; i++) {
                 const struct txn_op *op = &txn->ops[i];
-                struct store_error error;
+                struct error error;
 
                 if (op->kind != TXN_KV || op->verb != TXN_LOCK ||
                     !leader_delays_lock(agent->leader, op->kv.key))
                         continue;
-                store_error_set(&error, "failed to lock key \"%.200s\" due to lock delay",
-                                op->kv.key);
+                error_format(&error, "failed to lock key \"%.200s\" due to lock delay", op->kv.key);
                 fsm_result_add_error(result, i, &error);
         }
 }

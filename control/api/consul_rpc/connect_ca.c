@@ -60,10 +60,10 @@ static uint64_t roots_index(const struct consul_read *read)
 }
 
 // A restore may take the authority away from a call that waits.
-static void refuse_without_roots(const struct consul_read *read, struct store_error *error)
+static void refuse_without_roots(const struct consul_read *read, struct error *error)
 {
         if (index_in(read->store) == 0)
-                store_error_set(error, "CA has not finished initializing");
+                error_format(error, "CA has not finished initializing");
 }
 
 static void watch_roots(const struct consul_read *read)

@@ -164,7 +164,7 @@ struct consul_read_kind {
         // Checks the arguments. returns  an error text or NULL. May be NULL.
         const char *(*check)(const struct consul_query *query);
         // Sets @error when the store cannot answer. May be NULL.
-        void (*refuse)(const struct consul_read *read, struct store_error *error);
+        void (*refuse)(const struct consul_read *read, struct error *error);
         // The tables that the answer depends on: its index is the largest of theirs, and a change
         // in one of them wakes the call.
         unsigned tables;
@@ -193,7 +193,7 @@ bool consul_may_list(const struct consul_read *read, enum acl_resource resource,
 bool consul_sees(const struct consul_read *read, const struct record *record);
 // For consul_read_kind.refuse: asks for a right. returns  false with @error set.
 bool consul_read_require(const struct consul_read *read, enum acl_resource resource,
-                         enum acl_access access, const char *name, struct store_error *error);
+                         enum acl_access access, const char *name, struct error *error);
 // consul_call_when_readable() for the freshness that the arguments ask for.
 void consul_call_when_fresh(struct consul_call *call, void (*go_on)(struct consul_call *call));
 struct watch *consul_next_watch(const struct consul_read *read);

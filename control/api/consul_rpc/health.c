@@ -109,11 +109,11 @@ static const char *needs_service(const struct consul_query *query)
 }
 
 // Proxies and gateways tell where their destination is.
-static void refuse_destination(const struct consul_read *read, struct store_error *error)
+static void refuse_destination(const struct consul_read *read, struct error *error)
 {
         if ((read->query.options.connect || read->query.options.ingress) &&
             !acl_allows(read->identity, ACL_SERVICE, ACL_READ, read->query.service_name))
-                store_error_set(error, ACL_DENIED_TEXT);
+                error_format(error, ACL_DENIED_TEXT);
 }
 
 const struct consul_read_kind consul_health_nodes = {.refuse = refuse_destination,

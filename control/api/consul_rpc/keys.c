@@ -32,7 +32,7 @@ static void write_key(const struct consul_read *read, struct byte_buffer *b)
         consul_put_kv(b, row, true);
 }
 
-static void require_key(const struct consul_read *read, struct store_error *error)
+static void require_key(const struct consul_read *read, struct error *error)
 {
         consul_read_require(read, ACL_KEY, ACL_READ, read->query.key, error);
 }
@@ -74,7 +74,7 @@ static void write_tree(const struct consul_read *read, struct byte_buffer *b)
         consul_end_list(b, at, count);
 }
 
-static void require_prefix(const struct consul_read *read, struct store_error *error)
+static void require_prefix(const struct consul_read *read, struct error *error)
 {
         if (acl_govern_key_lists(read->service->agent))
                 consul_read_require(read, ACL_KEY, ACL_LIST, prefix_of(read), error);
@@ -168,7 +168,7 @@ static void write_session(const struct consul_read *read, struct byte_buffer *b)
                 consul_put_session(b, session);
 }
 
-static void check_session_id(const struct consul_read *read, struct store_error *error)
+static void check_session_id(const struct consul_read *read, struct error *error)
 {
         if (read->query.session_id[0] != '\0')
                 store_session_check_id(read->query.session_id, error);
@@ -211,7 +211,7 @@ static void write_coordinates(const struct consul_read *read, struct byte_buffer
 
 const struct consul_read_kind consul_coordinates = {.tables = CONSUL_TABLE(STORE_COORDINATES),
                                                     .write = write_coordinates};
-static void require_node(const struct consul_read *read, struct store_error *error)
+static void require_node(const struct consul_read *read, struct error *error)
 {
         consul_read_require(read, ACL_NODE, ACL_READ, read->query.node, error);
 }

@@ -31,14 +31,14 @@ static void write_query(const struct consul_read *read, struct byte_buffer *b)
         put_query(read, b, store_query_get(read->store, read->query.query_id));
 }
 
-static void refuse_missing(const struct consul_read *read, struct store_error *error)
+static void refuse_missing(const struct consul_read *read, struct error *error)
 {
         const struct query_record *record = store_query_get(read->store, read->query.query_id);
 
         if (record == NULL)
-                store_error_set(error, "Query not found");
+                error_format(error, "Query not found");
         else if (acl_governs_query(&record->query) && !acl_sees(read->identity, &record->head))
-                store_error_set(error, ACL_DENIED_TEXT);
+                error_format(error, ACL_DENIED_TEXT);
 }
 
 const struct consul_read_kind consul_query_get_kind = {
@@ -74,8 +74,8 @@ static void set_query(struct consul_call *call, enum query_op op, const json_t *
         char new_id[37] = "", wrong[JSON_SCHEMA_ERROR_MAX];
         const char *id = op == QUERY_CREATE ? new_id : json_text(query, "ID");
         struct query_change change = {.definition = NULL};
-        struct acl_error refusal;
-        struct store_error error;
+        struct error refusal;
+        struct error error;
         json_t *body;
 
         if (json_schema_apply(&api_query_schema, 0, query, &body, wrong) < 0) {
@@ -101,7 +101,7 @@ void consul_query_apply(struct consul_call *call)
 {
         struct consul_query_change request;
         struct query_change change;
-        struct store_error error;
+        struct error error;
 
         if (consul_query_change_get(call->args, call->arena, &request) < 0) {
                 consul_call_refuse(call, CONSUL_UNREADABLE_TEXT);

@@ -218,18 +218,18 @@ static bool is_up_to_date(const struct consul_read *read)
 
 // Decodes the arguments. @error  why the read is refused; "" if it is not.
 static void begin_read(const struct consul_call *call, struct consul_read *read,
-                       struct arena *arena, struct store_error *error)
+                       struct arena *arena, struct error *error)
 {
         const struct consul_read_kind *kind = read->kind;
         char text[FILTER_ERROR_MAX];
 
         error->text[0] = '\0';
         if (consul_query_get(call->args, arena, &read->query) < 0)
-                store_error_set(error, CONSUL_UNREADABLE_TEXT);
+                error_format(error, CONSUL_UNREADABLE_TEXT);
         else if (read->query.options.filter[0] != '\0' && kind->selectors != NULL &&
                  (acl_sees_any_of_catalog(read->identity) ? filter_compile : filter_compile_barred)(
                      read->query.options.filter, kind->selectors, &read->filter, text) < 0)
-                store_error_set(error, "Failed to create boolean expression evaluator: %s", text);
+                error_format(error, "Failed to create boolean expression evaluator: %s", text);
         else if (kind->refuse != NULL)
                 kind->refuse(read, error);
         filter_set_clock(read->filter, uv_hrtime);
@@ -248,7 +248,7 @@ static void proceed(struct consul_call *call, struct consul_waiting *waiting, bo
                                    .identity = call->identity,
                                    .is_filtered = &is_filtered};
         struct arena arena = ARENA_INIT;
-        struct store_error error;
+        struct error error;
 
         begin_read(call, &read, &arena, &error);
         if (error.text[0] == '\0' && may_wait && is_up_to_date(&read)) {

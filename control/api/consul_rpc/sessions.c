@@ -35,7 +35,7 @@ static void create(struct consul_call *call, const struct catalog_session *sessi
 static void destroy(struct consul_call *call, const char *id)
 {
         struct command command = {.type = COMMAND_SESSION_DESTROY, .session_destroy = id};
-        struct store_error error;
+        struct error error;
 
         if (id[0] == '\0') {
                 consul_call_refuse(call, "Must provide ID");
@@ -102,7 +102,7 @@ void consul_session_renew(struct consul_call *call)
         struct agent *agent = call->service->agent;
         const struct session_record *session;
         struct consul_query query;
-        struct store_error error;
+        struct error error;
 
         if (!consul_call_query(call, &query))
                 return;

@@ -70,13 +70,13 @@ static void write_topology(const struct consul_read *read, struct byte_buffer *b
         json_decref(topology);
 }
 
-static void refuse(const struct consul_read *read, struct store_error *error)
+static void refuse(const struct consul_read *read, struct error *error)
 {
         const char *name = read->query.service_name;
 
         if (consul_read_require(read, ACL_SERVICE, ACL_READ, name, error) &&
             !config_connect_enabled(read->service->agent->config))
-                store_error_set(
+                error_format(
                     error,
                     "failed to get sources for discovery chain target \"%.128s\": failed to fetch "
                     "discovery chain for \"%.128s\": no cluster ca config setup",

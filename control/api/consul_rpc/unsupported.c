@@ -13,7 +13,7 @@ void consul_refuse(struct consul_call *call)
 
 // --- The mesh.
 
-static void require_gateway(const struct consul_read *read, struct store_error *error)
+static void require_gateway(const struct consul_read *read, struct error *error)
 {
         if (*read->query.service_name != '\0')
                 consul_read_require(read, ACL_SERVICE, ACL_READ, read->query.service_name, error);
@@ -32,7 +32,7 @@ EMPTY(consul_federation_state, "State", CONSUL_NIL);
 EMPTY(consul_mesh_gateways, "DatacenterNodes", CONSUL_EMPTY_MAP);
 
 // The gateway is the first of Match.Entries.
-static void require_matched(const struct consul_read *read, struct store_error *error)
+static void require_matched(const struct consul_read *read, struct error *error)
 {
         struct msgpack_reader r =
             wire_reader_of(wire_member(wire_member(read->call->args, "Match"), "Entries"));

@@ -135,7 +135,7 @@ static void on_rights(void *arg, const char *error)
         struct grpc_job *job = arg;
         const struct acl_identity *identity = job->rights.identity;
         enum api_permission permission = job->endpoint->permission;
-        struct acl_error refusal;
+        struct error refusal;
 
         if (error != NULL)
                 finish(job, status_of(error, GRPC_UNAUTHENTICATED), error);

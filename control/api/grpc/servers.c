@@ -94,9 +94,9 @@ void grpc_refuse_envoy(struct task *task)
 
 static void on_operated(void *arg, const struct operator_answer *answer)
 {
-        struct store_error error;
+        struct error error;
 
-        store_error_set(&error, "%.*s", (int)answer->body_len, answer->body);
+        error_format(&error, "%.*s", (int)answer->body_len, answer->body);
         if (answer->status == 200)
                 task_resume(arg, NULL, json_null());
         else

@@ -89,7 +89,7 @@ static void serve_proposal(struct api_relay_server *remote, struct relay_incomin
         if (ret == 0)
                 return;
         fsm_result_init(&result);
-        store_error_set(&result.error, "%s", refusal != NULL ? refusal : strerror(-ret));
+        error_format(&result.error, "%s", refusal != NULL ? refusal : strerror(-ret));
         relay_incoming_on_cancel(incoming, NULL, NULL);
         answer_result(incoming, &result);
         fsm_result_fini(&result);

@@ -108,7 +108,7 @@ static void get_query(struct api *api, struct http_request *request, const char 
                                                .watch = watch_queries,
                                                .shows_consistency = true};
 
-        struct store_error error;
+        struct error error;
 
         if (!api_check_read(api, request))
                 return;
@@ -196,8 +196,8 @@ static void set_query(struct api *api, struct http_request *request, const char 
                       enum query_op op)
 {
         struct query_change change = {.definition = NULL};
-        struct acl_error refusal;
-        struct store_error error;
+        struct error refusal;
+        struct error error;
         json_t *body;
         size_t len;
 
@@ -250,7 +250,7 @@ void api_query_delete(struct http_request *request, void *app)
         const struct verb *verb = find_verb(http_request_rest(request));
         struct api *api = app;
         struct query_change change;
-        struct store_error error;
+        struct error error;
 
         if (verb != NULL)
                 run_verb(api, request, verb);

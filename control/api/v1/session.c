@@ -160,7 +160,7 @@ static void watch_session(struct api_read *read)
 static bool check_id(struct http_request *request, const char *prefix)
 {
         const char *id = http_request_rest(request);
-        struct store_error error;
+        struct error error;
 
         if (*id == '\0') {
                 http_reply_text(request, 400, "Missing session");

@@ -129,12 +129,12 @@ static bool refuse_delayed(const struct api *api, struct http_request *request,
 
         fsm_result_init(&result);
         for (uint32_t i = 0; i < command->txn.op_count; i++) {
-                struct store_error error;
+                struct error error;
 
                 if (!is_delayed(api, &command->txn.ops[i]))
                         continue;
-                store_error_set(&error, "failed to lock key \"%.200s\" due to lock delay",
-                                command->txn.ops[i].kv.key);
+                error_format(&error, "failed to lock key \"%.200s\" due to lock delay",
+                             command->txn.ops[i].kv.key);
                 fsm_result_add_error(&result, i, &error);
         }
         refused = result.txn_error_count > 0;

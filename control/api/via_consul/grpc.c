@@ -40,7 +40,7 @@ struct unary_call {
         uv_timer_t timer; // the deadline; brought forward when the stream ends
         json_t *answer;
         uint64_t index;
-        struct store_error error; // empty after a success
+        struct error error; // empty after a success
 };
 
 // --- The methods.
@@ -165,8 +165,8 @@ static void on_ended(void *arg, int code, const char *text)
         if (code == GRPC_OK)
                 *call->error.text = '\0';
         else
-                store_error_set(&call->error, "rpc error: code = %s desc = %s",
-                                grpc_code_name(code), text);
+                error_format(&call->error, "rpc error: code = %s desc = %s", grpc_code_name(code),
+                             text);
         uv_timer_start(&call->timer, reply, 0, 0);
 }
 
@@ -185,7 +185,7 @@ static void start(const struct api *api, struct http_request *request,
         char address[ROTATION_ADDRESS_MAX] = "";
 
         *call = (struct unary_call){.request = request, .method = method};
-        store_error_set(&call->error, "rpc error: the server did not answer in time");
+        error_format(&call->error, "rpc error: the server did not answer in time");
         uv_timer_init(&api->agent->loop, &call->timer);
         call->timer.data = call;
         if (timeout_ms > 0)

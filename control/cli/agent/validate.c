@@ -75,7 +75,7 @@ static void warn_of_tls(const struct config *config)
 static int validate(const struct config_input *input, bool quiet)
 {
         struct config_report report;
-        char why[MESH_ERROR_MAX];
+        char why[ERROR_TEXT_MAX];
         struct zone_set *zones = NULL;
         struct config *config;
         int ret = config_build(input, &config, &report);

@@ -48,7 +48,7 @@ static bool has_flag(const struct invocation *in, const char *name)
 // @written  the file's content. returns  it decoded, or NULL after reporting.
 static const json_t *load_entry(struct invocation *in, const char *path, const json_t **written)
 {
-        struct mesh_error error = {0};
+        struct error error = {0};
         const json_t *entry;
 
         *written = invocation_load(in, path, "Failed to load data:", MALFORMED);
@@ -142,7 +142,7 @@ static int read_entry(struct invocation *in)
 {
         const char *title = title_of(in, NULL),
                    *what = invocation_text(in, "Error reading config entry %s", title);
-        struct mesh_error error;
+        struct error error;
         struct json_writer w;
         json_t *entry;
 

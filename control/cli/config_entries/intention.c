@@ -130,7 +130,7 @@ static int submit(struct invocation *in, const json_t *intention)
 static int create_from_files(struct invocation *in)
 {
         json_t *list = invocation_own(in, json_array()), *intention;
-        struct mesh_error error = {0};
+        struct error error = {0};
 
         for (int i = 0; i < in->arg_count; i++) {
                 const json_t *written = invocation_load(in, in->args[i], "Error:", "Error:");

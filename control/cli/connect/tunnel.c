@@ -140,7 +140,7 @@ static json_t *peer_service(const struct tunnel_end *end, struct spiffe_id *id)
         const uint8_t *der =
             tls_session_peer_certificate(tls_stream_session(&end->socket.stream), &len);
         json_t *hosts = der != NULL ? pki_inspect_names(der, len) : NULL, *uri = NULL;
-        struct store_error error;
+        struct error error;
 
         if (ca_requested_identity(hosts, id, &error) == 0 && id->kind == SPIFFE_SERVICE)
                 uri = json_incref(json_array_get(json_object_get(hosts, "URIs"), 0));

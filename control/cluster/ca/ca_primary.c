@@ -17,16 +17,16 @@ struct rotation {
         struct pki_facts facts;
 };
 
-static int found_cluster(json_t *state, struct store_error *error)
+static int found_cluster(json_t *state, struct error *error)
 {
         const char *given = json_schema_string(json_object_get(state, "Config"), "cluster_id");
         uint8_t random[16];
         char id[UUID_SIZE];
 
         if (*given != '\0' && !uuid_is_valid(given))
-                return store_error_set(error, "cluster_id was supplied but was not a valid UUID");
+                return error_format(error, "cluster_id was supplied but was not a valid UUID");
         if (gnutls_rnd(GNUTLS_RND_RANDOM, random, sizeof(random)) < 0)
-                return store_error_set(error, "no random numbers");
+                return error_format(error, "no random numbers");
         uuid_make(random, id);
         for (size_t i = 0; given[i] != '\0'; i++)
                 id[i] = (char)tolower((unsigned char)given[i]);
@@ -34,7 +34,7 @@ static int found_cluster(json_t *state, struct store_error *error)
             json_object_update_new(state, json_pack("{sss[]}", "ClusterID", id, "Roots")), error);
 }
 
-static json_t *sign_root(const struct rotation *r, struct store_error *error)
+static json_t *sign_root(const struct rotation *r, struct error *error)
 {
         char name[CA_COMMON_NAME_SIZE];
         json_t *names = ca_own_names(r->state);
@@ -51,7 +51,7 @@ static json_t *sign_root(const struct rotation *r, struct store_error *error)
         return certificate;
 }
 
-static int make_root(struct rotation *r, struct store_error *error)
+static int make_root(struct rotation *r, struct error *error)
 {
         const char *given = r->settings.root_certificate;
 
@@ -62,20 +62,20 @@ static int make_root(struct rotation *r, struct store_error *error)
         if (r->certificate == NULL || ca_append_pem(r->certificate, given) < 0)
                 return -EINVAL;
         if (!pki_inspect(json_string_value(r->certificate), &r->facts))
-                return store_error_set(error, "no PEM-encoded data found");
+                return error_format(error, "no PEM-encoded data found");
         if (strstr(given, "PRIVATE KEY") != NULL)
-                return store_error_set(error, "RootCert is public and must not hold a key");
+                return error_format(error, "RootCert is public and must not hold a key");
         if (!r->facts.is_authority)
-                return store_error_set(error, "RootCert is not a CA certificate");
+                return error_format(error, "RootCert is not a CA certificate");
         if (r->facts.not_after_s <= r->now_s)
-                return store_error_set(error, "RootCert has expired");
+                return error_format(error, "RootCert has expired");
         if (!pki_key_matches(json_string_value(r->certificate), json_string_value(r->key)))
-                return store_error_set(error, "PrivateKey is not the key of RootCert");
+                return error_format(error, "PrivateKey is not the key of RootCert");
         return 0;
 }
 
 // The old root vouches for the new one, so that peers that know only the old accept new leaves.
-static int cross_sign(struct rotation *r, struct store_error *error)
+static int cross_sign(struct rotation *r, struct error *error)
 {
         const struct pki_order order = {.role = PKI_CROSS_SIGNED,
                                         .subject = json_string_value(r->certificate),
@@ -88,10 +88,10 @@ static int cross_sign(struct rotation *r, struct store_error *error)
         if (json_schema_bool(r->state, "ForceWithoutCrossSigning"))
                 return 0;
         if (json_schema_bool(r->state, CA_CANNOT_CROSS_SIGN) || *order.issuer_key == '\0')
-                return store_error_set(error,
-                                       "The current CA Provider does not support cross-signing. "
-                                       "You can try again with ForceWithoutCrossSigningSet but "
-                                       "this may cause disruption - see documentation for more.");
+                return error_format(error,
+                                    "The current CA Provider does not support cross-signing. "
+                                    "You can try again with ForceWithoutCrossSigningSet but "
+                                    "this may cause disruption - see documentation for more.");
         r->chain = json_pack("[o]", pki_issue(&order, error));
         return r->chain != NULL ? 0 : -EINVAL;
 }
@@ -110,15 +110,15 @@ static void prune(json_t *roots, const char *id, int64_t now_s)
         }
 }
 
-static int activate(const struct rotation *r, struct store_error *error)
+static int activate(const struct rotation *r, struct error *error)
 {
         json_t *roots = json_object_get(r->state, "Roots"), *old = ca_active_root(r->state);
         int ret = 0;
 
         prune(roots, r->facts.fingerprint, r->now_s);
         if (json_array_size(roots) >= CA_ROOTS_MAX)
-                return store_error_set(error, "too many rotations: %d roots are still trusted",
-                                       CA_ROOTS_MAX);
+                return error_format(error, "too many rotations: %d roots are still trusted",
+                                    CA_ROOTS_MAX);
         if (old != NULL)
                 ret = json_object_update_new(
                     old, json_pack("{sbsI}", "Active", false, "TrustedUntil",
@@ -136,13 +136,13 @@ static int activate(const struct rotation *r, struct store_error *error)
         return ca_stored(ret, error);
 }
 
-static int rotate(struct rotation *r, struct store_error *error)
+static int rotate(struct rotation *r, struct error *error)
 {
         const json_t *old = ca_active_root(r->state);
-        struct store_error why = {"out of memory"};
+        struct error why = {.text = "out of memory"};
 
         if (make_root(r, &why) < 0)
-                return store_error_set(error, "error generating CA root certificate: %s", why.text);
+                return error_format(error, "error generating CA root certificate: %s", why.text);
         if (strcmp(json_schema_string(old, "ID"), r->facts.fingerprint) == 0)
                 return 0;
         if (old != NULL && cross_sign(r, error) < 0)
@@ -150,7 +150,7 @@ static int rotate(struct rotation *r, struct store_error *error)
         return activate(r, error);
 }
 
-int ca_primary_update(json_t *state, int64_t now_s, struct store_error *error)
+int ca_primary_update(json_t *state, int64_t now_s, struct error *error)
 {
         struct rotation r = {.state = state, .now_s = now_s};
         int ret = ca_settings_of(state, &r.settings, error);

@@ -61,7 +61,7 @@ static int adopt_roots(json_t *state, const json_t *primary)
 }
 
 // Agents tell by the active root's SigningKeyID whether their leaves are current.
-static int publish_intermediate(json_t *state, struct store_error *error)
+static int publish_intermediate(json_t *state, struct error *error)
 {
         json_t *root = ca_active_root(state);
         struct pki_facts facts;
@@ -76,7 +76,7 @@ static int publish_intermediate(json_t *state, struct store_error *error)
         return ca_stored(ret, error);
 }
 
-static int request_intermediate(json_t *state, struct store_error *error)
+static int request_intermediate(json_t *state, struct error *error)
 {
         char name[CA_COMMON_NAME_SIZE];
         struct ca_settings settings;
@@ -92,29 +92,28 @@ static int request_intermediate(json_t *state, struct store_error *error)
         return json_object_set_new(state, "CSR", request) < 0 ? -EINVAL : 0;
 }
 
-int ca_secondary_update(json_t *state, const json_t *primary, int64_t now_s,
-                        struct store_error *error)
+int ca_secondary_update(json_t *state, const json_t *primary, int64_t now_s, struct error *error)
 {
         bool is_due = needs_intermediate(state, primary, now_s);
 
         json_object_del(state, CA_ROTATES);
         json_object_del(state, CA_CANNOT_CROSS_SIGN);
         if (ca_active_root(primary) == NULL)
-                return store_error_set(
+                return error_format(
                     error, "primary datacenter does not have an active root CA for Connect");
         if (ca_stored(adopt_roots(state, primary), error) < 0)
                 return -ENOMEM;
         return is_due ? request_intermediate(state, error) : publish_intermediate(state, error);
 }
 
-int ca_secondary_finish(json_t *state, const char *intermediate, struct store_error *error)
+int ca_secondary_finish(json_t *state, const char *intermediate, struct error *error)
 {
         json_object_del(state, "CSR");
         // The primary may have rotated its root between the two calls.
         if (!pki_is_signed_by(intermediate,
                               json_schema_string(ca_active_root(state), "RootCert")) ||
             !pki_key_matches(intermediate, json_schema_string(state, "SigningKey")))
-                return store_error_set(error, "could not verify intermediate cert against root");
+                return error_format(error, "could not verify intermediate cert against root");
         if (ca_stored(json_object_set_new(state, "SigningCert", json_string(intermediate)), error) <
             0)
                 return -ENOMEM;

@@ -80,58 +80,57 @@ static const struct setting *find(const char *key)
         return NULL;
 }
 
-static int check_ttls(const struct ca_settings *s, struct store_error *error)
+static int check_ttls(const struct ca_settings *s, struct error *error)
 {
         char first[DURATION_TEXT_MAX], second[DURATION_TEXT_MAX];
 
         if (s->root_ttl_s < s->intermediate_ttl_s)
-                return store_error_set(error,
-                                       "root cert TTL is set and is not greater than intermediate "
-                                       "cert ttl. root cert ttl: %s, intermediate cert ttl: %s",
-                                       duration_format(s->root_ttl_s * SECOND_NS, first),
-                                       duration_format(s->intermediate_ttl_s * SECOND_NS, second));
+                return error_format(error,
+                                    "root cert TTL is set and is not greater than intermediate "
+                                    "cert ttl. root cert ttl: %s, intermediate cert ttl: %s",
+                                    duration_format(s->root_ttl_s * SECOND_NS, first),
+                                    duration_format(s->intermediate_ttl_s * SECOND_NS, second));
         if (s->leaf_ttl_s < HOUR_S)
-                return store_error_set(error, "leaf cert TTL must be greater or equal than 1h0m0s");
+                return error_format(error, "leaf cert TTL must be greater or equal than 1h0m0s");
         if (s->leaf_ttl_s > YEAR_S)
-                return store_error_set(error, "leaf cert TTL must be less than 8760h0m0s");
+                return error_format(error, "leaf cert TTL must be less than 8760h0m0s");
         if (s->intermediate_ttl_s < 3 * HOUR_S)
-                return store_error_set(error,
-                                       "Intermediate Cert TTL must be greater or equal than 3h");
+                return error_format(error,
+                                    "Intermediate Cert TTL must be greater or equal than 3h");
         if (s->intermediate_ttl_s < 3 * s->leaf_ttl_s)
-                return store_error_set(
+                return error_format(
                     error,
                     "Intermediate Cert TTL must be greater or equal than 3 * LeafCertTTL (>=%s).",
                     duration_format(3 * s->leaf_ttl_s * SECOND_NS, first));
         return 0;
 }
 
-static int check_key(const char *type, double bits, struct store_error *error)
+static int check_key(const char *type, double bits, struct error *error)
 {
         bool is_rsa = strcmp(type, "rsa") == 0;
 
         if (!is_rsa && strcmp(type, "ec") != 0)
-                return store_error_set(error, "private key type must be either 'ec' or 'rsa'");
+                return error_format(error, "private key type must be either 'ec' or 'rsa'");
         if (is_rsa && bits != 2048 && bits != 4096)
-                return store_error_set(error, "RSA key length must be 2048 or 4096 bits");
+                return error_format(error, "RSA key length must be 2048 or 4096 bits");
         if (!is_rsa && bits != 224 && bits != 256 && bits != 384 && bits != 521)
-                return store_error_set(error,
-                                       "EC key length must be one of (224, 256, 384, 521) bits");
+                return error_format(error,
+                                    "EC key length must be one of (224, 256, 384, 521) bits");
         return 0;
 }
 
-static int refuse_value(const struct setting *setting, const json_t *value,
-                        struct store_error *error)
+static int refuse_value(const struct setting *setting, const json_t *value, struct error *error)
 {
         char why[160] = "unconvertible type";
 
         if (setting->read == read_duration && json_is_string(value))
                 duration_explain(json_string_value(value), why, sizeof(why));
-        return store_error_set(
+        return error_format(
             error, "error decoding config: 1 error(s) decoding:\n\n* error decoding '%s': %s",
             setting->name, why);
 }
 
-int ca_settings_read(const json_t *config, struct ca_settings *out, struct store_error *error)
+int ca_settings_read(const json_t *config, struct ca_settings *out, struct error *error)
 {
         const char *key;
         json_t *value;
@@ -153,8 +152,7 @@ int ca_settings_read(const json_t *config, struct ca_settings *out, struct store
                         return refuse_value(setting, value, error);
         }
         if (*out->private_key == '\0' && *out->root_certificate != '\0')
-                return store_error_set(error,
-                                       "must provide a private key when providing a root cert");
+                return error_format(error, "must provide a private key when providing a root cert");
         if (!out->skips_validation && check_ttls(out, error) < 0)
                 return -EINVAL;
         return check_key(out->key_type, out->key_bits, error);

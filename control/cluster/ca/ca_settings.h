@@ -23,7 +23,7 @@ struct ca_settings {
  * be texts, and unknown keys are kept without effect.
  * returns  0, or -EINVAL with Consul's text.
  */
-int ca_settings_read(const json_t *config, struct ca_settings *out, struct store_error *error);
+int ca_settings_read(const json_t *config, struct ca_settings *out, struct error *error);
 
 /** Whether two settings ask for the same key and root; otherwise a change rotates them. */
 bool ca_settings_same_key(const struct ca_settings *a, const struct ca_settings *b);

@@ -4,25 +4,24 @@
 
 #include "control/cluster/ca/ca_internal.h"
 
-int ca_requested_identity(const json_t *names, struct spiffe_id *out, struct store_error *error)
+int ca_requested_identity(const json_t *names, struct spiffe_id *out, struct error *error)
 {
         const json_t *uris = json_object_get(names, "URIs");
         const char *uri = json_string_value(json_array_get(uris, 0));
 
         *out = (struct spiffe_id){0};
         if (json_array_size(uris) != 1)
-                return store_error_set(error, "CSR SAN contains an invalid number of URIs: %zu",
-                                       json_array_size(uris));
+                return error_format(error, "CSR SAN contains an invalid number of URIs: %zu",
+                                    json_array_size(uris));
         if (json_array_size(json_object_get(names, "Emails")) > 0)
-                return store_error_set(error, "CSR SAN does not allow specifying email addresses");
+                return error_format(error, "CSR SAN does not allow specifying email addresses");
         if (strncmp(uri, "spiffe:", 7) != 0)
-                return store_error_set(error, "SPIFFE ID must have 'spiffe' scheme");
+                return error_format(error, "SPIFFE ID must have 'spiffe' scheme");
         if (!spiffe_parse(uri, out))
-                return store_error_set(error, "SPIFFE ID is not in the expected format: %.300s",
-                                       uri);
+                return error_format(error, "SPIFFE ID is not in the expected format: %.300s", uri);
         if (strcmp(out->partition, "default") != 0 || strcmp(out->name_space, "default") != 0)
-                return store_error_set(error,
-                                       "Namespaces and partitions are a Consul Enterprise feature");
+                return error_format(error,
+                                    "Namespaces and partitions are a Consul Enterprise feature");
         return 0;
 }
 
@@ -44,36 +43,36 @@ static bool names_a_server(const char *name, const char *domain)
 }
 
 static int check_leaf(const struct spiffe_id *id, const char *trust_domain,
-                      const struct ca_request *request, struct store_error *error)
+                      const struct ca_request *request, struct error *error)
 {
         const json_t *name;
         size_t i;
 
         if (id->kind == SPIFFE_AUTHORITY)
-                return store_error_set(
+                return error_format(
                     error, "SPIFFE ID in CSR must be a service, mesh-gateway, or agent ID");
         if (strcmp(id->datacenter, request->datacenter) != 0)
-                return store_error_set(
-                    error, "SPIFFE ID in CSR from a different datacenter: %s, we are %s",
-                    id->datacenter, request->datacenter);
+                return error_format(error,
+                                    "SPIFFE ID in CSR from a different datacenter: %s, we are %s",
+                                    id->datacenter, request->datacenter);
         // A new agent cannot know the trust domain yet.
         if (id->kind != SPIFFE_AGENT && strcasecmp(id->host, trust_domain) != 0)
-                return store_error_set(
-                    error, "SPIFFE ID in CSR from a different trust domain: %s, we are %s",
-                    id->host, trust_domain);
+                return error_format(error,
+                                    "SPIFFE ID in CSR from a different trust domain: %s, we are %s",
+                                    id->host, trust_domain);
         json_array_foreach(json_object_get(request->names, "DNSNames"), i, name)
         {
                 if (names_a_server(json_string_value(name), request->domain))
-                        return store_error_set(
-                            error, "CSR SAN does not allow the name of a server: %.200s",
-                            json_string_value(name));
+                        return error_format(error,
+                                            "CSR SAN does not allow the name of a server: %.200s",
+                                            json_string_value(name));
         }
         return 0;
 }
 
 // Completes an order with the issuer and the period, and signs.
 static json_t *issue(const json_t *state, struct pki_order *order, int64_t now_s,
-                     struct store_error *error)
+                     struct error *error)
 {
         struct ca_settings settings;
         struct pki_facts issuer;
@@ -83,7 +82,7 @@ static json_t *issue(const json_t *state, struct pki_order *order, int64_t now_s
         if (ca_settings_of(state, &settings, error) < 0)
                 return NULL;
         if (pki_inspect(order->issuer, &issuer) && issuer.not_after_s <= now_s) {
-                store_error_set(error, "the CA's signing certificate has expired");
+                error_format(error, "the CA's signing certificate has expired");
                 return NULL;
         }
         order->not_before_s = now_s - CA_BACKDATED_S;
@@ -131,15 +130,14 @@ static json_t *describe_leaf(const json_t *state, json_t *leaf, const struct spi
             id->kind == SPIFFE_GATEWAY ? "mesh-gateway" : id->name, members[id->kind].uri, uri);
 }
 
-json_t *ca_sign_leaf(const json_t *state, const struct ca_request *request,
-                     struct store_error *error)
+json_t *ca_sign_leaf(const json_t *state, const struct ca_request *request, struct error *error)
 {
         struct pki_order order = {.role = PKI_LEAF, .subject = request->csr};
         char domain[SPIFFE_PART_SIZE], uri[SPIFFE_URI_SIZE];
         json_t *names, *leaf, *issued;
         struct spiffe_id id;
 
-        store_error_set(error, "SPIFFE ID in CSR cannot be encoded");
+        error_format(error, "SPIFFE ID in CSR cannot be encoded");
         if (ca_requested_identity(request->names, &id, error) < 0 ||
             check_leaf(&id, ca_trust_domain(state, domain), request, error) < 0 ||
             !spiffe_format(id.kind, domain, id.datacenter, id.name, uri))
@@ -155,7 +153,7 @@ json_t *ca_sign_leaf(const json_t *state, const struct ca_request *request,
 }
 
 json_t *ca_sign_intermediate(const json_t *state, const struct ca_request *request,
-                             struct store_error *error)
+                             struct error *error)
 {
         char domain[SPIFFE_PART_SIZE], name[CA_COMMON_NAME_SIZE];
         struct pki_order order = {.role = PKI_INTERMEDIATE,
@@ -168,9 +166,8 @@ json_t *ca_sign_intermediate(const json_t *state, const struct ca_request *reque
                 return NULL;
         ca_trust_domain(state, domain);
         if (id.kind != SPIFFE_AUTHORITY || strcasecmp(id.host, domain) != 0) {
-                store_error_set(error,
-                                "incoming CSR domain \"%s\" is not valid for our domain \"%s\"",
-                                id.host, domain);
+                error_format(error, "incoming CSR domain \"%s\" is not valid for our domain \"%s\"",
+                             id.host, domain);
                 return NULL;
         }
         order.names = names = ca_own_names(state);

@@ -24,9 +24,9 @@ const char *ca_trust_domain(const json_t *state, char out[SPIFFE_PART_SIZE])
         return out;
 }
 
-int ca_stored(int ret, struct store_error *error)
+int ca_stored(int ret, struct error *error)
 {
-        return ret < 0 ? store_error_set(error, "out of memory") : 0;
+        return ret < 0 ? error_format(error, "out of memory") : 0;
 }
 
 int ca_append_pem(json_t *text, const char *pem)
@@ -49,17 +49,17 @@ json_t *ca_trusted_pem(const json_t *state)
         return text;
 }
 
-int ca_settings_of(const json_t *state, struct ca_settings *out, struct store_error *error)
+int ca_settings_of(const json_t *state, struct ca_settings *out, struct error *error)
 {
-        struct store_error why;
+        struct error why;
 
         if (ca_settings_read(json_object_get(state, "Config"), out, &why) == 0)
                 return 0;
-        store_error_set(error, "error configuring provider: %s", why.text);
+        error_format(error, "error configuring provider: %s", why.text);
         return -EINVAL;
 }
 
-json_t *ca_key_for(const struct ca_settings *settings, struct store_error *error)
+json_t *ca_key_for(const struct ca_settings *settings, struct error *error)
 {
         if (*settings->private_key != '\0')
                 return json_string(settings->private_key);
@@ -83,18 +83,18 @@ const char *ca_common_name(const json_t *state, const char *prefix, char out[CA_
         return out;
 }
 
-static int check_provider(const char *provider, struct store_error *error)
+static int check_provider(const char *provider, struct error *error)
 {
         if (strcmp(provider, "vault") == 0 || strcmp(provider, "aws-pca") == 0)
-                return store_error_set(
+                return error_format(
                     error,
                     "could not initialize provider: Lictor has no CA provider \"%s\"; give the "
                     "provider \"consul\" a PrivateKey and RootCert instead",
                     provider);
         if (strcmp(provider, "consul") != 0)
-                return store_error_set(
-                    error, "could not initialize provider: unknown CA provider \"%.80s\"",
-                    provider);
+                return error_format(error,
+                                    "could not initialize provider: unknown CA provider \"%.80s\"",
+                                    provider);
         return 0;
 }
 
@@ -115,7 +115,7 @@ static json_t *provider_state(const json_t *state, const json_t *config)
         return texts;
 }
 
-int ca_configure(json_t *state, const json_t *configuration, struct store_error *error)
+int ca_configure(json_t *state, const json_t *configuration, struct error *error)
 {
         const json_t *given_state = json_object_get(configuration, "State");
         json_t *config = json_object_get(configuration, "Config");
@@ -124,7 +124,7 @@ int ca_configure(json_t *state, const json_t *configuration, struct store_error 
 
         if (json_object_size(given_state) > 0 &&
             !json_equal(given_state, json_object_get(state, "State")))
-                return store_error_set(error, CA_READ_ONLY_TEXT);
+                return error_format(error, CA_READ_ONLY_TEXT);
         if (check_provider(json_schema_string(configuration, "Provider"), error) < 0 ||
             ca_settings_of(configuration, &after, error) < 0)
                 return -EINVAL;

@@ -36,21 +36,20 @@ json_t *ca_active_root(const json_t *state);
 const char *ca_trust_domain(const json_t *state, char out[SPIFFE_PART_SIZE]);
 
 /** Take a configuration; if it asks for another key, the next ca_*_update() rotates. */
-int ca_configure(json_t *state, const json_t *configuration, struct store_error *error);
+int ca_configure(json_t *state, const json_t *configuration, struct error *error);
 
 /** Make or rotate the root as configured, and drop retired roots whose leaves have expired. */
-int ca_primary_update(json_t *state, int64_t now_s, struct store_error *error);
+int ca_primary_update(json_t *state, int64_t now_s, struct error *error);
 
 /**
  * Take the primary datacenter's roots. If a new intermediate is due, the state gets the member CSR,
  * and ca_secondary_finish() must follow with the primary's answer to it.
  */
-int ca_secondary_update(json_t *state, const json_t *primary, int64_t now_s,
-                        struct store_error *error);
-int ca_secondary_finish(json_t *state, const char *intermediate, struct store_error *error);
+int ca_secondary_update(json_t *state, const json_t *primary, int64_t now_s, struct error *error);
+int ca_secondary_finish(json_t *state, const char *intermediate, struct error *error);
 
 /** The one identity among the names of a request. */
-int ca_requested_identity(const json_t *names, struct spiffe_id *out, struct store_error *error);
+int ca_requested_identity(const json_t *names, struct spiffe_id *out, struct error *error);
 
 struct ca_request {
         const char *csr;
@@ -60,12 +59,11 @@ struct ca_request {
 };
 
 /** Sign a leaf. returns  Consul's IssuedCert without times and indexes; NULL with an error. */
-json_t *ca_sign_leaf(const json_t *state, const struct ca_request *request,
-                     struct store_error *error);
+json_t *ca_sign_leaf(const json_t *state, const struct ca_request *request, struct error *error);
 
 /** Sign a secondary datacenter's intermediate. returns  its PEM; NULL with an error. */
 json_t *ca_sign_intermediate(const json_t *state, const struct ca_request *request,
-                             struct store_error *error);
+                             struct error *error);
 
 /** The certificates of the member Roots as one text. returns  a new reference. */
 json_t *ca_trusted_pem(const json_t *state);

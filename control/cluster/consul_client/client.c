@@ -140,9 +140,9 @@ static void on_proposed(void *arg, const char *error, struct pack_slice body)
 
         fsm_result_init(&result);
         if (error != NULL)
-                store_error_set(&result.error, "%s", error);
+                error_format(&result.error, "%s", error);
         else if (consul_command_get(proposal->answer, body, &result) < 0)
-                store_error_set(&result.error, "%s", UNREADABLE_TEXT);
+                error_format(&result.error, "%s", UNREADABLE_TEXT);
         if (proposal->done != NULL)
                 proposal->done(proposal->arg, &result);
         fsm_result_fini(&result);

@@ -91,7 +91,7 @@ static void suspect_node(const struct mirror_rows *rows, const char *node)
 static void clear_id(struct mirror_rows *rows, const struct node_record *record)
 {
         struct catalog_node node = record->node;
-        struct store_error error;
+        struct error error;
 
         node.id = "";
         rows->refused += store_set_node(rows->store, &node, &error) < 0;
@@ -103,7 +103,7 @@ static void set_node(struct mirror_rows *rows, const struct catalog_node *node)
         const struct node_record *by_name = store_node_get(rows->store, node->name);
         const struct node_record *by_id =
             *node->id != '\0' ? store_node_get_by_id(rows->store, node->id) : NULL;
-        struct store_error error;
+        struct error error;
 
         if (by_id != NULL && by_id != by_name)
                 clear_id(rows, by_id);
@@ -168,7 +168,7 @@ static void set_checks(struct mirror_rows *rows, const struct mirror_instance *f
         struct row_set kept = {0}, gone = {0};
         const char *node = from->node.name;
         const struct check_record *record;
-        struct store_error error;
+        struct error error;
         struct store_iter it;
 
         for (size_t i = 0; i < from->check_count; i++) {
@@ -232,7 +232,7 @@ static void change_instance(struct mirror_rows *rows, const struct mirror_instan
         // An instance keeps its ID when it is registered again as another service.
         bool is_anothers =
             known != NULL && !text_equal_fold(known->service.name, from->service.name);
-        struct store_error error;
+        struct error error;
 
         if (from->is_gone) {
                 if (known != NULL && !is_anothers)
@@ -317,7 +317,7 @@ static void note_check(struct mirror_rows *rows, const struct catalog_check *che
 {
         const struct check_record *known = store_check_get(rows->store, check->node, check->id);
         bool is_stored = known != NULL && strcmp(known->check.status, check->status) == 0;
-        struct store_error error;
+        struct error error;
 
         if (*check->service_id != '\0')
                 rows->suspect(rows->arg, check->service_name, false);

@@ -30,7 +30,7 @@ static void set_query(struct store *store, json_t *definition)
 {
         char error[QUERY_ERROR_MAX];
         struct arena arena = ARENA_INIT;
-        struct store_error refusal;
+        struct error refusal;
         struct catalog_query query;
 
         json_object_del(definition, "CreateIndex");

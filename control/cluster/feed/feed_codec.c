@@ -164,7 +164,7 @@ size_t feed_rows_encode(const struct store_change changes[], size_t count, struc
 static int set_row(struct store *store, enum store_table table, struct msgpack_reader *r,
                    struct arena *arena)
 {
-        struct store_error error;
+        struct error error;
         struct catalog_node node;
         struct catalog_service service;
         struct catalog_check check;

@@ -105,10 +105,10 @@ static void on_abandoned(void *arg, void *proposal, int why)
         (void)arg;
         fsm_result_init(&result);
         if (why == -EDQUOT)
-                store_error_set(&result.error, "the disks of too many servers are full: the change "
-                                               "may still take effect when they have room");
+                error_format(&result.error, "the disks of too many servers are full: the change "
+                                            "may still take effect when they have room");
         else
-                store_error_set(&result.error, "leadership lost while committing log");
+                error_format(&result.error, "leadership lost while committing log");
         finish(proposal, &result);
         fsm_result_fini(&result);
 }

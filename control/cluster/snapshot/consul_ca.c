@@ -41,7 +41,7 @@ static json_t *pick(const json_t *from, const char *const names[])
 static int64_t grace_s(const json_t *state)
 {
         struct ca_settings settings;
-        struct store_error error;
+        struct error error;
 
         if (ca_settings_read(json_object_get(state, "Config"), &settings, &error) < 0)
                 return 2 * LEAF_TTL_DEFAULT_S;
@@ -178,7 +178,7 @@ static void put_provider(struct byte_buffer *b, const json_t *state, const struc
         const char *signer = json_text(state, "SigningCert");
         const json_t *active = ca_active_root(state);
         struct ca_settings settings;
-        struct store_error error;
+        struct error error;
         struct pki_facts facts;
         bool is_primary;
 

@@ -125,7 +125,7 @@ int consul_rows_session(struct consul_rows *rows, const json_t *value)
 {
         struct catalog_session session = CATALOG_SESSION_INIT;
         struct arena arena = ARENA_INIT;
-        struct store_error error;
+        struct error error;
         int ret;
 
         session.id = json_schema_string(value, "ID");

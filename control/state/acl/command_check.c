@@ -16,7 +16,7 @@ struct checker {
         const struct store *store;
         const struct txn_op *earlier_ops; // of the same transaction
         uint32_t earlier_count;
-        struct acl_error error;
+        struct error error;
 };
 
 static bool writes(struct checker *c, enum acl_resource resource, const char *name)
@@ -26,13 +26,13 @@ static bool writes(struct checker *c, enum acl_resource resource, const char *na
 
 static bool refuse(struct checker *c, const char *text)
 {
-        snprintf(c->error.text, ACL_ERROR_MAX, "%s", text);
+        snprintf(c->error.text, ERROR_TEXT_MAX, "%s", text);
         return false;
 }
 
 static bool refuse_unknown(struct checker *c, const char *kind, const char *id)
 {
-        snprintf(c->error.text, ACL_ERROR_MAX, "Unknown %s ID '%.200s'", kind, id);
+        snprintf(c->error.text, ERROR_TEXT_MAX, "Unknown %s ID '%.200s'", kind, id);
         return false;
 }
 
@@ -105,7 +105,7 @@ static bool writes_owner(struct checker *c, const struct catalog_check *check)
         // The service may be ahead in the log, under any name.
         if (acl_allows_all(c->identity, ACL_SERVICE, ACL_WRITE, ""))
                 return true;
-        snprintf(c->error.text, ACL_ERROR_MAX, "Unknown service ID '%.200s' for check ID '%.200s'",
+        snprintf(c->error.text, ERROR_TEXT_MAX, "Unknown service ID '%.200s' for check ID '%.200s'",
                  check->service_id, check->id);
         return false;
 }
@@ -283,12 +283,12 @@ static void narrow_hidden_tree(const struct checker *c, struct txn_op *op)
 static void check_txn(struct checker *c, const struct command_txn *txn, struct fsm_result *result)
 {
         for (c->earlier_ops = txn->ops; c->earlier_count < txn->op_count; c->earlier_count++) {
-                struct store_error error;
+                struct error error;
 
                 narrow_hidden_tree(c, &txn->ops[c->earlier_count]);
                 if (allows_op(c, &txn->ops[c->earlier_count]))
                         continue;
-                store_error_set(&error, "%s", c->error.text);
+                error_format(&error, "%s", c->error.text);
                 fsm_result_add_error(result, c->earlier_count, &error);
         }
 }
@@ -304,12 +304,12 @@ int acl_check_command(const struct acl_identity *identity, const struct store *s
         if (command->type == COMMAND_TXN)
                 check_txn(&c, &command->txn, result);
         else if (!allows_command(&c, command))
-                store_error_set(&result->error, "%s", c.error.text);
+                error_format(&result->error, "%s", c.error.text);
         return fsm_result_ok(result) ? 0 : -EACCES;
 }
 
 bool acl_check_template(const struct acl_identity *identity, const json_t *definition,
-                        struct acl_error *error)
+                        struct error *error)
 {
         return *json_text(json_object_get(definition, "Template"), "Type") == '\0' ||
                acl_require(identity, ACL_QUERY, ACL_WRITE, json_text(definition, "Name"), error);

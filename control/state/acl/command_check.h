@@ -23,7 +23,7 @@ int acl_check_command(const struct acl_identity *identity, const struct store *s
 
 /** The right to write a query template, to be asked before its pattern is compiled. */
 bool acl_check_template(const struct acl_identity *identity, const json_t *definition,
-                        struct acl_error *error);
+                        struct error *error);
 
 /** propose_command() after that check. The rows of the result are not filtered. */
 void acl_propose(const struct acl_identity *identity, const struct store *store,

@@ -198,7 +198,7 @@ bool acl_is_management(const struct acl_identity *identity)
 }
 
 bool acl_refuse(const struct acl_identity *identity, enum acl_resource resource,
-                enum acl_access access, const char *name, struct acl_error *error)
+                enum acl_access access, const char *name, struct error *error)
 {
         const char *accessor = acl_identity_accessor(identity);
         bool is_anonymous = strcmp(accessor, ACL_ANONYMOUS_ACCESSOR) == 0;
@@ -208,7 +208,7 @@ bool acl_refuse(const struct acl_identity *identity, enum acl_resource resource,
                 snprintf(who, sizeof(who), "token with AccessorID '%.128s'", accessor);
         if (acl_resource_has_names(resource) && *name != '\0')
                 snprintf(what, sizeof(what), " on \"%.600s\"", name);
-        snprintf(error->text, ACL_ERROR_MAX, ACL_DENIED_TEXT ": %s lacks permission '%s:%s'%s%s",
+        snprintf(error->text, ERROR_TEXT_MAX, ACL_DENIED_TEXT ": %s lacks permission '%s:%s'%s%s",
                  who, acl_resource_name(resource), acl_access_name(access), what,
                  is_anonymous ? ". The anonymous token is used implicitly when a request does not "
                                 "specify a token."
@@ -217,7 +217,7 @@ bool acl_refuse(const struct acl_identity *identity, enum acl_resource resource,
 }
 
 bool acl_require(const struct acl_identity *identity, enum acl_resource resource,
-                 enum acl_access access, const char *name, struct acl_error *error)
+                 enum acl_access access, const char *name, struct error *error)
 {
         return acl_allows(identity, resource, access, name) ||
                acl_refuse(identity, resource, access, name, error);

@@ -65,10 +65,10 @@ const struct acl_rule *acl_deciding_rule_below(const struct acl_identity *identi
 
 /** acl_allows(), which also sets @error when it returns false. */
 bool acl_require(const struct acl_identity *identity, enum acl_resource resource,
-                 enum acl_access access, const char *name, struct acl_error *error);
+                 enum acl_access access, const char *name, struct error *error);
 /** Set the text for a missing right. @name  may be a phrase, "any service". returns  false. */
 bool acl_refuse(const struct acl_identity *identity, enum acl_resource resource,
-                enum acl_access access, const char *name, struct acl_error *error);
+                enum acl_access access, const char *name, struct error *error);
 /** Whether an error text is about a missing right or an unknown token, which HTTP sends as 403. */
 bool acl_is_refusal(const char *text);
 

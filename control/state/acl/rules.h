@@ -7,12 +7,7 @@
 #include <stddef.h>
 
 #include "control/base/bytes/arena.h"
-
-#define ACL_ERROR_MAX 1024
-
-struct acl_error {
-        char text[ACL_ERROR_MAX]; // in Consul's words
-};
+#include "control/base/bytes/error.h"
 
 enum acl_resource {
         // With names.
@@ -58,7 +53,7 @@ struct acl_rules {
  * returns  0, or -EINVAL with @error set and nothing added.
  */
 int acl_rules_parse(struct acl_rules *rules, const char *text, size_t length, const char *source,
-                    struct acl_error *error);
+                    struct error *error);
 /** Add one rule; its texts are copied. */
 void acl_rules_add(struct acl_rules *rules, const struct acl_rule *rule);
 void acl_rules_fini(struct acl_rules *rules);

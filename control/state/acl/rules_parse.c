@@ -26,7 +26,7 @@ static const struct {
 
 struct parser {
         struct acl_rules *rules;
-        struct acl_error *error;
+        struct error *error;
         const char *keyword;  // "service_prefix"
         struct acl_rule rule; // what is known of the current one
 };
@@ -38,7 +38,7 @@ static bool has_intentions(const struct parser *p)
 
 static bool refuse_type(const struct parser *p, const char *expected)
 {
-        snprintf(p->error->text, ACL_ERROR_MAX, SYNTAX_TEXT "root.%s: expected %s", p->keyword,
+        snprintf(p->error->text, ERROR_TEXT_MAX, SYNTAX_TEXT "root.%s: expected %s", p->keyword,
                  expected);
         return false;
 }
@@ -46,7 +46,7 @@ static bool refuse_type(const struct parser *p, const char *expected)
 static bool refuse_rule(const struct parser *p, const char *field, const char *policy,
                         const char *intentions)
 {
-        snprintf(p->error->text, ACL_ERROR_MAX, "Invalid %s %s: &acl.%s:%s, Policy:%s%s%s%s}",
+        snprintf(p->error->text, ERROR_TEXT_MAX, "Invalid %s %s: &acl.%s:%s, Policy:%s%s%s%s}",
                  p->keyword, field, go_rules[p->rule.resource].head, GO_QUOTED(p->rule.name),
                  GO_QUOTED(policy), has_intentions(p) ? ", Intentions:" : "",
                  has_intentions(p) ? GO_QUOTED(intentions) : "",
@@ -137,7 +137,7 @@ static bool parse_unnamed(const struct parser *p, const char *access)
                 return refuse_type(p, "a string");
         if (*access == '\0' || add(p, p->rule.resource, access))
                 return true;
-        snprintf(p->error->text, ACL_ERROR_MAX, "Invalid %s policy: %s", p->keyword,
+        snprintf(p->error->text, ERROR_TEXT_MAX, "Invalid %s policy: %s", p->keyword,
                  GO_QUOTED(access));
         return false;
 }
@@ -151,7 +151,7 @@ static bool parse_keyword(struct parser *p, json_t *value)
         // A no-break space would make a keyword unknown, and its deny rule would be lost.
         for (const char *c = p->keyword; *c != '\0'; c++) {
                 if ((unsigned char)*c >= 0x80) {
-                        snprintf(p->error->text, ACL_ERROR_MAX,
+                        snprintf(p->error->text, ERROR_TEXT_MAX,
                                  SYNTAX_TEXT "illegal char in a keyword, which must be ASCII");
                         return false;
                 }
@@ -188,7 +188,7 @@ static char *blank_trailing_commas(const char *text, size_t length)
         return copy;
 }
 
-static json_t *read_tree(const char *text, size_t length, struct acl_error *error)
+static json_t *read_tree(const char *text, size_t length, struct error *error)
 {
         struct hcl_error hcl;
         json_error_t json;
@@ -204,19 +204,19 @@ static json_t *read_tree(const char *text, size_t length, struct acl_error *erro
                 tree = json_read(strict, length, JSON_REJECT_DUPLICATES | JSON_READ_LOCATE, &json);
                 free(strict);
                 if (tree == NULL)
-                        snprintf(error->text, ACL_ERROR_MAX, SYNTAX_TEXT "%d:%d: %s", json.line,
+                        snprintf(error->text, ERROR_TEXT_MAX, SYNTAX_TEXT "%d:%d: %s", json.line,
                                  json.column, json.text);
                 return tree;
         }
         tree = hcl_read(text, length, &hcl);
         if (tree == NULL)
-                snprintf(error->text, ACL_ERROR_MAX, SYNTAX_TEXT "At %u:%u: %s", hcl.line,
+                snprintf(error->text, ERROR_TEXT_MAX, SYNTAX_TEXT "At %u:%u: %s", hcl.line,
                          hcl.column, hcl.text);
         return tree;
 }
 
 int acl_rules_parse(struct acl_rules *rules, const char *text, size_t length, const char *source,
-                    struct acl_error *error)
+                    struct error *error)
 {
         struct parser p = {.rules = rules, .error = error, .rule.source = source};
         json_t *tree = read_tree(text, length, error), *value;

@@ -179,7 +179,7 @@ enum txn_verb txn_verb_of(const char *word);
 
 struct txn_error {
         uint32_t op_index;
-        struct store_error error;
+        struct error error;
 };
 
 struct txn_result_row {
@@ -190,10 +190,10 @@ struct txn_result_row {
 
 /** The result of applying a command. */
 struct fsm_result {
-        uint64_t index;           /* the log index; 0 when the command was not logged */
-        char given_id[37];        /* the ID of a created query or session; else "" */
-        bool refused;             /* a key's cas, lock or unlock did not apply: not an error */
-        struct store_error error; /* text[0] is 0 on success; a failed transaction keeps it empty */
+        uint64_t index;     /* the log index; 0 when the command was not logged */
+        char given_id[37];  /* the ID of a created query or session; else "" */
+        bool refused;       /* a key's cas, lock or unlock did not apply: not an error */
+        struct error error; /* text[0] is 0 on success; a failed transaction keeps it empty */
         struct txn_error *txn_errors; /* failed operations of a transaction; with any of them
                                          nothing is changed */
         uint32_t txn_error_count;
@@ -210,7 +210,7 @@ static inline bool fsm_result_ok(const struct fsm_result *r)
 }
 
 /** Add the error of one operation of a transaction. @error  copied. */
-void fsm_result_add_error(struct fsm_result *r, uint32_t op_index, const struct store_error *error);
+void fsm_result_add_error(struct fsm_result *r, uint32_t op_index, const struct error *error);
 
 /**
  * Fill in defaults and refuse invalid commands, as Consul does before it logs them.

@@ -75,34 +75,33 @@ bool txn_op_is_read(const struct txn_op *op)
         }
 }
 
-static int prepare_node(const struct catalog_node *node, bool need_address,
-                        struct store_error *error)
+static int prepare_node(const struct catalog_node *node, bool need_address, struct error *error)
 {
         if (*node->name == '\0')
-                return store_error_set(error, "Must provide node");
+                return error_format(error, "Must provide node");
         if (*node->address == '\0' && need_address)
-                return store_error_set(error, "Must provide address if SkipNodeUpdate is not set");
+                return error_format(error, "Must provide address if SkipNodeUpdate is not set");
         if (*node->id && !uuid_is_valid(node->id))
-                return store_error_set(error, "Bad node ID: %s",
-                                       strlen(node->id) != UUID_SIZE - 1
-                                           ? "uuid string is wrong length"
-                                           : "uuid is improperly formatted");
+                return error_format(error, "Bad node ID: %s",
+                                    strlen(node->id) != UUID_SIZE - 1
+                                        ? "uuid string is wrong length"
+                                        : "uuid is improperly formatted");
         return 0;
 }
 
-static int check_service_meta(const struct catalog_service *service, struct store_error *error)
+static int check_service_meta(const struct catalog_service *service, struct error *error)
 {
         if (service->meta.count > META_PAIRS_MAX)
-                return store_error_set(error,
-                                       "Invalid Service Meta for node %.100s and serviceID "
-                                       "%.100s: " META_TOO_MANY,
-                                       service->node, service->id);
+                return error_format(error,
+                                    "Invalid Service Meta for node %.100s and serviceID "
+                                    "%.100s: " META_TOO_MANY,
+                                    service->node, service->id);
         for (uint32_t i = 0; i < service->meta.count; i++) {
                 const struct text_pair *pair = &service->meta.pairs[i];
                 const char *fault = meta_fault(service->kind, pair->key, pair->value);
 
                 if (fault != NULL)
-                        return store_error_set(
+                        return error_format(
                             error,
                             "Invalid Service Meta for node %.100s and serviceID %.100s: Couldn't "
                             "load metadata pair ('%.60s', '%.60s'): %s",
@@ -111,19 +110,19 @@ static int check_service_meta(const struct catalog_service *service, struct stor
         return 0;
 }
 
-static int prepare_service(struct catalog_service *service, struct store_error *error)
+static int prepare_service(struct catalog_service *service, struct error *error)
 {
         if (*service->id == '\0')
                 service->id = service->name;
         if (*service->id && *service->name == '\0')
-                return store_error_set(
+                return error_format(
                     error,
                     "Must provide service name (Service.Service) when service ID is provided");
         if (*service->name == '\0')
-                return store_error_set(error, "Must provide service name");
+                return error_format(error, "Must provide service name");
         if (strcmp(service->address, "0.0.0.0") == 0 || strcmp(service->address, "::") == 0 ||
             strcmp(service->address, "[::]") == 0)
-                return store_error_set(error, "Invalid service address");
+                return error_format(error, "Invalid service address");
         if (service->weight_passing == 0 && service->weight_warning == 0) {
                 service->weight_passing = 1;
                 service->weight_warning = 1;
@@ -131,18 +130,18 @@ static int prepare_service(struct catalog_service *service, struct store_error *
         return 0;
 }
 
-static int prepare_check(struct catalog_check *check, struct store_error *error)
+static int prepare_check(struct catalog_check *check, struct error *error)
 {
         if (*check->id == '\0')
                 check->id = check->name;
         if (*check->id == '\0')
-                return store_error_set(error, "Must provide check name or ID");
+                return error_format(error, "Must provide check name or ID");
         if (*check->status == '\0')
                 check->status = "critical";
         return 0;
 }
 
-static int prepare_register(struct command_register *reg, struct store_error *error)
+static int prepare_register(struct command_register *reg, struct error *error)
 {
         const char *node = reg->node.name;
 
@@ -156,15 +155,15 @@ static int prepare_register(struct command_register *reg, struct store_error *er
                         return fsm_name_failure(error, "service");
         }
         if (reg->check_count > COMMAND_CHECKS_MAX)
-                return store_error_set(error, "Too many checks (%u > %d)", reg->check_count,
-                                       COMMAND_CHECKS_MAX);
+                return error_format(error, "Too many checks (%u > %d)", reg->check_count,
+                                    COMMAND_CHECKS_MAX);
         for (uint32_t i = 0; i < reg->check_count; i++) {
                 struct catalog_check *check = &reg->checks[i];
 
                 if (*check->node && strcmp(check->node, node) != 0)
-                        return store_error_set(
-                            error, "check node \"%.100s\" does not match node \"%.100s\"",
-                            check->node, node);
+                        return error_format(error,
+                                            "check node \"%.100s\" does not match node \"%.100s\"",
+                                            check->node, node);
                 check->node = node;
                 if (prepare_check(check, error) < 0)
                         return -EINVAL;
@@ -172,12 +171,12 @@ static int prepare_register(struct command_register *reg, struct store_error *er
         return 0;
 }
 
-static int prepare_op(struct txn_op *op, struct store_error *error)
+static int prepare_op(struct txn_op *op, struct error *error)
 {
         bool writes = op->verb == TXN_SET || op->verb == TXN_CAS;
 
         if (op->kind >= TXN_KIND_COUNT)
-                return store_error_set(error, "unknown operation");
+                return error_format(error, "unknown operation");
         if (!txn_op_is_possible(op))
                 return fsm_refuse_verb(op, error);
         switch (op->kind) {
@@ -185,7 +184,7 @@ static int prepare_op(struct txn_op *op, struct store_error *error)
                 return prepare_node(&op->node, false, error);
         case TXN_SERVICE:
                 if (*op->service.node == '\0')
-                        return store_error_set(error, "Must provide node");
+                        return error_format(error, "Must provide node");
                 if (op->verb == TXN_GET)
                         return 0;
                 if (prepare_service(&op->service, error) < 0)
@@ -193,23 +192,23 @@ static int prepare_op(struct txn_op *op, struct store_error *error)
                 return writes ? check_service_meta(&op->service, error) : 0;
         case TXN_CHECK:
                 if (*op->check.node == '\0')
-                        return store_error_set(error, "Must provide node");
+                        return error_format(error, "Must provide node");
                 return prepare_check(&op->check, error);
         case TXN_KV:
                 if (op->verb == TXN_GET_TREE)
                         op->index = 0;
                 return *op->kv.key || op->verb == TXN_DELETE_TREE
                            ? 0
-                           : store_error_set(error, "Must provide key");
+                           : error_format(error, "Must provide key");
         case TXN_SESSION:
-                return *op->session_id ? 0 : store_error_set(error, "Must provide ID");
+                return *op->session_id ? 0 : error_format(error, "Must provide ID");
         case TXN_KIND_COUNT:
                 break;
         }
-        return store_error_set(error, "unknown operation");
+        return error_format(error, "unknown operation");
 }
 
-int fsm_refuse_verb(const struct txn_op *op, struct store_error *error)
+int fsm_refuse_verb(const struct txn_op *op, struct error *error)
 {
         static const char *const kinds[] = {[TXN_NODE] = "Node",
                                             [TXN_SERVICE] = "Service",
@@ -217,32 +216,31 @@ int fsm_refuse_verb(const struct txn_op *op, struct store_error *error)
                                             [TXN_KV] = "KV",
                                             [TXN_SESSION] = "Session"};
 
-        return store_error_set(error, "unknown %s verb \"%.100s\"", kinds[op->kind],
-                               op->verb_text != NULL ? op->verb_text : "");
+        return error_format(error, "unknown %s verb \"%.100s\"", kinds[op->kind],
+                            op->verb_text != NULL ? op->verb_text : "");
 }
 
-static int prepare_session(struct catalog_session *session, struct store_error *error)
+static int prepare_session(struct catalog_session *session, struct error *error)
 {
         if (*session->id == '\0')
-                return store_error_set(error, "Must provide ID");
+                return error_format(error, "Must provide ID");
         if (*session->node == '\0')
-                return store_error_set(error, "Must provide Node");
+                return error_format(error, "Must provide Node");
         if (*session->behavior == '\0')
                 session->behavior = "release";
         if (strcmp(session->behavior, "release") != 0 && strcmp(session->behavior, "delete") != 0)
-                return store_error_set(error, "Invalid Behavior setting '%.100s'",
-                                       session->behavior);
+                return error_format(error, "Invalid Behavior setting '%.100s'", session->behavior);
         return 0;
 }
 
 static int prepare_txn(struct command_txn *txn, struct fsm_result *result)
 {
         if (txn->op_count > COMMAND_TXN_MAX)
-                return store_error_set(&result->error,
-                                       "Transaction contains too many operations (%u > %d)",
-                                       txn->op_count, COMMAND_TXN_MAX);
+                return error_format(&result->error,
+                                    "Transaction contains too many operations (%u > %d)",
+                                    txn->op_count, COMMAND_TXN_MAX);
         for (uint32_t i = 0; i < txn->op_count; i++) {
-                struct store_error error = {""};
+                struct error error = {0};
 
                 if (prepare_op(&txn->ops[i], &error) < 0)
                         fsm_result_add_error(result, i, &error);
@@ -252,7 +250,7 @@ static int prepare_txn(struct command_txn *txn, struct fsm_result *result)
 
 int command_prepare(struct command *command, struct fsm_result *result)
 {
-        struct store_error *error = &result->error;
+        struct error *error = &result->error;
 
         switch (command->type) {
         case COMMAND_NOOP:
@@ -260,32 +258,31 @@ int command_prepare(struct command *command, struct fsm_result *result)
         case COMMAND_REGISTER:
                 return prepare_register(&command->reg, error);
         case COMMAND_DEREGISTER:
-                return *command->dereg.node ? 0 : store_error_set(error, "Must provide node");
+                return *command->dereg.node ? 0 : error_format(error, "Must provide node");
         case COMMAND_TXN:
                 return prepare_txn(&command->txn, result);
         case COMMAND_QUERY_SET:
                 if (*command->query_set.query.id == '\0')
-                        return store_error_set(error, "Must provide a query ID");
+                        return error_format(error, "Must provide a query ID");
                 if (*command->query_set.query.service == '\0')
-                        return store_error_set(
-                            error, "Invalid prepared query: Must provide a Service name "
-                                   "to query");
+                        return error_format(error,
+                                            "Invalid prepared query: Must provide a Service name "
+                                            "to query");
                 return 0;
         case COMMAND_QUERY_DELETE:
-                return *command->query_delete.id
-                           ? 0
-                           : store_error_set(error, "Must provide a query ID");
+                return *command->query_delete.id ? 0
+                                                 : error_format(error, "Must provide a query ID");
         case COMMAND_KV:
                 return prepare_op(&command->kv, error);
         case COMMAND_SESSION_CREATE:
                 return prepare_session(&command->session_create, error);
         case COMMAND_SESSION_DESTROY:
-                return *command->session_destroy ? 0 : store_error_set(error, "Must provide ID");
+                return *command->session_destroy ? 0 : error_format(error, "Must provide ID");
         case COMMAND_SETTING:
                 return *command->setting.setting.name &&
                                strlen(command->setting.setting.value) <= SETTING_VALUE_MAX
                            ? 0
-                           : store_error_set(error, "a setting needs a name and a short value");
+                           : error_format(error, "a setting needs a name and a short value");
         case COMMAND_DOCUMENTS:
                 return command_documents_prepare(&command->documents, error);
         case COMMAND_TOMBSTONE_REAP:
@@ -295,7 +292,7 @@ int command_prepare(struct command *command, struct fsm_result *result)
         case COMMAND_TYPE_COUNT:
                 break;
         }
-        return store_error_set(error, "unknown command type %d", (int)command->type);
+        return error_format(error, "unknown command type %d", (int)command->type);
 }
 
 void fsm_result_init(struct fsm_result *r)
@@ -312,7 +309,7 @@ void fsm_result_fini(struct fsm_result *r)
         fsm_result_init(r);
 }
 
-void fsm_result_add_error(struct fsm_result *r, uint32_t op_index, const struct store_error *error)
+void fsm_result_add_error(struct fsm_result *r, uint32_t op_index, const struct error *error)
 {
         r->txn_errors =
             memory_resize(r->txn_errors, (r->txn_error_count + 1) * sizeof(*r->txn_errors));

@@ -3,7 +3,7 @@
 #include <errno.h>
 #include <string.h>
 
-static int prepare_op(struct document_op *op, struct store_error *error)
+static int prepare_op(struct document_op *op, struct error *error)
 {
         struct document *document = &op->document;
 
@@ -12,18 +12,18 @@ static int prepare_op(struct document_op *op, struct store_error *error)
         if (document->json == NULL)
                 document->json = "";
         if (*document->kind == '\0' || (*document->name == '\0' && op->verb != DOCUMENT_CHECK_KIND))
-                return store_error_set(error, "a document needs a kind and a name");
+                return error_format(error, "a document needs a kind and a name");
         if (strlen(document->json) > DOCUMENT_JSON_MAX)
-                return store_error_set(error, "%.64s \"%.128s\" exceeds %u bytes", document->kind,
-                                       document->name, DOCUMENT_JSON_MAX);
+                return error_format(error, "%.64s \"%.128s\" exceeds %u bytes", document->kind,
+                                    document->name, DOCUMENT_JSON_MAX);
         return 0;
 }
 
-int command_documents_prepare(struct command_documents *command, struct store_error *error)
+int command_documents_prepare(struct command_documents *command, struct error *error)
 {
         if (command->op_count > COMMAND_DOCUMENTS_MAX)
-                return store_error_set(error, "more than %d documents in one change",
-                                       COMMAND_DOCUMENTS_MAX);
+                return error_format(error, "more than %d documents in one change",
+                                    COMMAND_DOCUMENTS_MAX);
         for (uint32_t i = 0; i < command->op_count; i++)
                 if (prepare_op(&command->ops[i], error) < 0)
                         return -EINVAL;
@@ -44,7 +44,7 @@ void command_documents_encode(const struct command_documents *command, struct by
 int command_documents_decode(struct msgpack_reader *r, struct arena *arena,
                              struct command_documents *out)
 {
-        struct store_error error = {""};
+        struct error error = {0};
 
         if (msgpack_get_array(r, &out->op_count) < 0 || out->op_count > COMMAND_DOCUMENTS_MAX)
                 return -EBADMSG;

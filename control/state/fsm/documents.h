@@ -32,7 +32,7 @@ struct command_documents {
 };
 
 /** As command_prepare(). returns  0 or -EINVAL. */
-int command_documents_prepare(struct command_documents *command, struct store_error *error);
+int command_documents_prepare(struct command_documents *command, struct error *error);
 
 /** Append the operations of a prepared command; read them back. returns  0 or -EBADMSG. */
 void command_documents_encode(const struct command_documents *command, struct byte_buffer *out);

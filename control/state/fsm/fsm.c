@@ -26,23 +26,22 @@ void fsm_destroy(struct fsm *fsm)
         free(fsm);
 }
 
-int fsm_name_failure(struct store_error *error, const char *what)
+int fsm_name_failure(struct error *error, const char *what)
 {
-        struct store_error cause = *error;
+        struct error cause = *error;
 
-        return store_error_set(error, "failed inserting %s: %.480s", what, cause.text);
+        return error_format(error, "failed inserting %s: %.480s", what, cause.text);
 }
 
-static int name_failed_check(struct store_error *error, const char *node)
+static int name_failed_check(struct error *error, const char *node)
 {
-        struct store_error cause = *error;
+        struct error cause = *error;
 
-        return store_error_set(error, "failed inserting check: %.200s on node \"%.200s\"",
-                               cause.text, node);
+        return error_format(error, "failed inserting check: %.200s on node \"%.200s\"", cause.text,
+                            node);
 }
 
-static int apply_register(struct store *s, const struct command_register *reg,
-                          struct store_error *error)
+static int apply_register(struct store *s, const struct command_register *reg, struct error *error)
 {
         bool known = store_node_get(s, reg->node.name) != NULL;
 
@@ -66,32 +65,31 @@ static void apply_deregister(struct store *s, const struct command_deregister *d
                 store_delete_node(s, dereg->node);
 }
 
-static int refuse_unknown_query(struct store_error *error, const char *id)
+static int refuse_unknown_query(struct error *error, const char *id)
 {
-        return store_error_set(error, "Cannot modify non-existent prepared query: '%.100s'", id);
+        return error_format(error, "Cannot modify non-existent prepared query: '%.100s'", id);
 }
 
-static int apply_query_set(struct store *s, const struct command *command,
-                           struct store_error *error)
+static int apply_query_set(struct store *s, const struct command *command, struct error *error)
 {
         const struct catalog_query *query = &command->query_set.query;
         bool known = store_query_get(s, query->id) != NULL;
 
         if (command->query_set.create && known)
-                return store_error_set(error, "prepared query '%.100s' already exists", query->id);
+                return error_format(error, "prepared query '%.100s' already exists", query->id);
         if (!command->query_set.create && !known)
                 return refuse_unknown_query(error, query->id);
         return store_set_query(s, query, error);
 }
 
 static int apply_session_create(struct store *s, const struct catalog_session *session,
-                                struct store_error *error)
+                                struct error *error)
 {
-        struct store_error cause = {""};
+        struct error cause = {0};
 
         if (store_create_session(s, session, &cause) == 0)
                 return 0;
-        return store_error_set(error, "apply failed: %.480s", cause.text);
+        return error_format(error, "apply failed: %.480s", cause.text);
 }
 
 static void apply_setting(struct store *s, const struct command_setting *setting,
@@ -171,12 +169,12 @@ void fsm_apply(struct fsm *fsm, uint64_t index, const uint8_t *bytes, size_t len
         }
         store_begin(fsm->store, index);
         if (ret == -ENOTSUP)
-                store_error_set(&result->error,
-                                "log entry %llu has version %u and type %u, which are unknown",
-                                (unsigned long long)index, bytes[0], bytes[1]);
+                error_format(&result->error,
+                             "log entry %llu has version %u and type %u, which are unknown",
+                             (unsigned long long)index, bytes[0], bytes[1]);
         else if (ret < 0)
-                store_error_set(&result->error, "log entry %llu is damaged",
-                                (unsigned long long)index);
+                error_format(&result->error, "log entry %llu is damaged",
+                             (unsigned long long)index);
         else
                 ret = apply_command(fsm->store, &command, result);
         if (ret < 0) {

@@ -30,17 +30,17 @@ void fsm_apply_restore(struct fsm *fsm, uint64_t index, const struct command_res
 void fsm_expire_restore(struct fsm *fsm, uint64_t index);
 
 /** Put "failed inserting @what: " before an error. returns  -EINVAL. */
-int fsm_name_failure(struct store_error *error, const char *what);
+int fsm_name_failure(struct error *error, const char *what);
 
 /** Whether the verb exists for the operation's kind of row. */
 bool txn_op_is_possible(const struct txn_op *op);
 
 /** Set the error for a verb that does not. returns  -EINVAL. */
-int fsm_refuse_verb(const struct txn_op *op, struct store_error *error);
+int fsm_refuse_verb(const struct txn_op *op, struct error *error);
 
 /** Run an operation on a key in a transaction; adds its row to @result. */
 int fsm_run_kv_op(struct store *s, const struct txn_op *op, struct fsm_result *result,
-                  struct store_error *error);
+                  struct error *error);
 
 /** Run a single one: a failed condition sets `refused` and is no error. */
 int fsm_apply_kv(struct store *s, const struct txn_op *op, struct fsm_result *result);

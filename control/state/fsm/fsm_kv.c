@@ -19,7 +19,7 @@ static struct quoted quote(const char *key)
 }
 
 static enum store_kv_outcome write_key(struct store *s, const struct txn_op *op,
-                                       struct store_error *error)
+                                       struct error *error)
 {
         switch (op->verb) {
         case TXN_SET:
@@ -53,22 +53,21 @@ int fsm_apply_kv(struct store *s, const struct txn_op *op, struct fsm_result *re
         return outcome == STORE_KV_FAILED ? -EINVAL : 0;
 }
 
-static int check_key(const struct kv_record *row, const struct txn_op *op,
-                     struct store_error *error)
+static int check_key(const struct kv_record *row, const struct txn_op *op, struct error *error)
 {
         const char *what = op->verb == TXN_CHECK_INDEX ? "index" : "session";
         struct quoted key = quote(op->kv.key);
 
         if (row == NULL)
-                return store_error_set(error, "failed to check %s, key %s doesn't exist", what,
-                                       key.text);
+                return error_format(error, "failed to check %s, key %s doesn't exist", what,
+                                    key.text);
         if (op->verb == TXN_CHECK_INDEX && row->head.modify_index != op->index)
-                return store_error_set(
+                return error_format(
                     error, "failed index check for key %s, current modify index %llu != %llu",
                     key.text, (unsigned long long)row->head.modify_index,
                     (unsigned long long)op->index);
         if (op->verb == TXN_CHECK_SESSION && strcmp(kv_record_session(row), op->kv.session) != 0)
-                return store_error_set(
+                return error_format(
                     error,
                     "failed session check for key %s, current session \"%.60s\" != \"%.60s\"",
                     key.text, kv_record_session(row), op->kv.session);
@@ -87,7 +86,7 @@ static void add_empty(const char *key, struct fsm_result *result)
 }
 
 static int read_key(struct store *s, const struct txn_op *op, struct fsm_result *result,
-                    struct store_error *error)
+                    struct error *error)
 {
         const struct kv_record *row = store_kv_get(s, op->kv.key);
         struct store_iter it;
@@ -95,8 +94,7 @@ static int read_key(struct store *s, const struct txn_op *op, struct fsm_result 
         switch (op->verb) {
         case TXN_GET:
                 if (row == NULL)
-                        return store_error_set(error, "key %s doesn't exist",
-                                               quote(op->kv.key).text);
+                        return error_format(error, "key %s doesn't exist", quote(op->kv.key).text);
                 fsm_add_row(result, TXN_KV, &row->head, false);
                 return 0;
         case TXN_GET_OR_EMPTY:
@@ -111,7 +109,7 @@ static int read_key(struct store *s, const struct txn_op *op, struct fsm_result 
                         fsm_add_row(result, TXN_KV, &row->head, false);
                 return 0;
         case TXN_CHECK_NOT_EXISTS:
-                return row != NULL ? store_error_set(error, "key %s exists", quote(op->kv.key).text)
+                return row != NULL ? error_format(error, "key %s exists", quote(op->kv.key).text)
                                    : 0;
         case TXN_CHECK_INDEX:
         case TXN_CHECK_SESSION:
@@ -124,28 +122,27 @@ static int read_key(struct store *s, const struct txn_op *op, struct fsm_result 
         }
 }
 
-static int explain_refusal(const struct txn_op *op, struct store_error *error)
+static int explain_refusal(const struct txn_op *op, struct error *error)
 {
         struct quoted key = quote(op->kv.key);
 
         switch (op->verb) {
         case TXN_LOCK:
-                return store_error_set(error, "failed to lock key %s, lock is already held",
-                                       key.text);
+                return error_format(error, "failed to lock key %s, lock is already held", key.text);
         case TXN_UNLOCK:
-                return store_error_set(error,
-                                       "failed to unlock key %s, lock isn't held, or is held by "
-                                       "another session",
-                                       key.text);
+                return error_format(error,
+                                    "failed to unlock key %s, lock isn't held, or is held by "
+                                    "another session",
+                                    key.text);
         case TXN_DELETE_CAS:
-                return store_error_set(error, "failed to delete key %s, index is stale", key.text);
+                return error_format(error, "failed to delete key %s, index is stale", key.text);
         default:
-                return store_error_set(error, "failed to set key %s, index is stale", key.text);
+                return error_format(error, "failed to set key %s, index is stale", key.text);
         }
 }
 
 int fsm_run_kv_op(struct store *s, const struct txn_op *op, struct fsm_result *result,
-                  struct store_error *error)
+                  struct error *error)
 {
         const struct kv_record *row;
 

@@ -37,15 +37,15 @@ static void pass(struct fsm *fsm, uint64_t index)
 }
 
 static int stage(struct fsm *fsm, uint64_t index, const struct command_restore *piece,
-                 struct store_error *error)
+                 struct error *error)
 {
         bool same = fsm->staged != NULL && strcmp(fsm->staged_id, piece->id) == 0 &&
                     fsm->staged_total == piece->total;
 
         if (strlen(piece->id) >= RESTORE_ID_SIZE)
-                return store_error_set(error, "the id of a restore is too long");
+                return error_format(error, "the id of a restore is too long");
         if (!same && piece->offset > 0)
-                return store_error_set(error, "the restore was interrupted by another one");
+                return error_format(error, "the restore was interrupted by another one");
         if (!same) {
                 fsm_forget_restore(fsm);
                 fsm->staged = memory_get(piece->total);
@@ -56,7 +56,7 @@ static int stage(struct fsm *fsm, uint64_t index, const struct command_restore *
         if (piece->offset + piece->len <= fsm->staged_len)
                 return 0;
         if (piece->offset != fsm->staged_len)
-                return store_error_set(error, "a piece of the restore is missing");
+                return error_format(error, "a piece of the restore is missing");
         memcpy(fsm->staged + fsm->staged_len, piece->bytes, piece->len);
         fsm->staged_len += piece->len;
         return 0;
@@ -70,7 +70,7 @@ static bool is_restored(const struct fsm *fsm, const struct command_restore *pie
 bool fsm_restore_begin(struct fsm *fsm, uint64_t index, const uint8_t *bytes, size_t len,
                        struct fsm_restore *out)
 {
-        struct store_error error;
+        struct error error;
         struct command command;
         bool complete;
 
@@ -130,8 +130,8 @@ void fsm_apply_restore(struct fsm *fsm, uint64_t index, const struct command_res
         }
         ret = restore(fsm, index);
         if (ret < 0) {
-                store_error_set(&result->error, "failed to restore snapshot: %s",
-                                ret == -ENOTSUP ? "a newer version wrote it" : "it is damaged");
+                error_format(&result->error, "failed to restore snapshot: %s",
+                             ret == -ENOTSUP ? "a newer version wrote it" : "it is damaged");
                 pass(fsm, index);
         } else {
                 memcpy(fsm->restored_id, fsm->staged_id, sizeof(fsm->restored_id));

@@ -50,7 +50,7 @@ static struct title title_of(const struct txn_op *op)
         return t;
 }
 
-static int set(struct store *s, const struct txn_op *op, struct store_error *error)
+static int set(struct store *s, const struct txn_op *op, struct error *error)
 {
         switch (op->kind) {
         case TXN_NODE:
@@ -70,12 +70,11 @@ static int set(struct store *s, const struct txn_op *op, struct store_error *err
 // Consul drops the error when a node or a check of the right index cannot be set, and leaves the
 // row.
 static int compare_and_set(struct store *s, const struct txn_op *op, uint64_t index,
-                           struct store_error *error)
+                           struct error *error)
 {
         // Index 0 asks that there be none yet.
         if (index != op->index)
-                return store_error_set(error, "failed to set %s, index is stale",
-                                       title_of(op).text);
+                return error_format(error, "failed to set %s, index is stale", title_of(op).text);
         if (set(s, op, error) < 0) {
                 if (op->kind == TXN_SERVICE)
                         return -EINVAL;
@@ -96,7 +95,7 @@ static void remove_row(struct store *s, union store_row row, enum txn_kind kind)
                 store_delete_check(s, row.check->check.node, row.check->check.id);
 }
 
-static int run_op(struct store *s, const struct txn_op *op, struct store_error *error)
+static int run_op(struct store *s, const struct txn_op *op, struct error *error)
 {
         union store_row row = find(s, op);
         uint64_t index = row.record != NULL ? row.record->modify_index : 0;
@@ -105,15 +104,15 @@ static int run_op(struct store *s, const struct txn_op *op, struct store_error *
         case TXN_GET:
                 return row.record != NULL
                            ? 0
-                           : store_error_set(error, "%s doesn't exist", title_of(op).text);
+                           : error_format(error, "%s doesn't exist", title_of(op).text);
         case TXN_CAS:
                 return compare_and_set(s, op, index, error);
         case TXN_SET:
                 return set(s, op, error);
         case TXN_DELETE_CAS:
                 if (row.record == NULL || index != op->index)
-                        return store_error_set(error, "failed to delete %s, index is stale",
-                                               title_of(op).text);
+                        return error_format(error, "failed to delete %s, index is stale",
+                                            title_of(op).text);
                 remove_row(s, row, op->kind);
                 return 0;
         case TXN_DELETE:
@@ -139,7 +138,7 @@ void fsm_add_row(struct fsm_result *result, enum txn_kind kind, const struct rec
 }
 
 static void run_in_order(struct store *s, const struct txn_op *op, struct fsm_result *result,
-                         struct store_error *error)
+                         struct error *error)
 {
         union store_row row;
 
@@ -161,7 +160,7 @@ static void run_in_order(struct store *s, const struct txn_op *op, struct fsm_re
 void fsm_run_txn(struct store *s, const struct command_txn *txn, struct fsm_result *result)
 {
         for (uint32_t i = 0; i < txn->op_count; i++) {
-                struct store_error error = {""};
+                struct error error = {0};
 
                 run_in_order(s, &txn->ops[i], result, &error);
                 if (error.text[0] != '\0')
@@ -182,7 +181,7 @@ void fsm_read_txn(struct fsm *fsm, const struct command_txn *txn, struct fsm_res
         result->index = store_applied_index(fsm->store);
         for (uint32_t i = 0; i < txn->op_count; i++)
                 if (!txn_op_is_read(&txn->ops[i])) {
-                        store_error_set(&result->error, "operation %u is not a read", i);
+                        error_format(&result->error, "operation %u is not a read", i);
                         return;
                 }
         fsm_run_txn(fsm->store, txn, result);

@@ -126,7 +126,7 @@ void propose_command(struct log_proposer *p, struct command *command, propose_do
         if (ret == 0) {
                 ret = propose_prepared(p, command, done, arg);
                 if (ret < 0)
-                        store_error_set(&result.error, "%s", refusal(ret));
+                        error_format(&result.error, "%s", refusal(ret));
         }
         if (ret < 0 && done != NULL)
                 done(arg, &result);

@@ -7,6 +7,17 @@
 #include "control/state/fsm/fsm_internal.h"
 #include "control/state/records/record_codec.h"
 
+// Agents of release 0.2.0 cannot read a result with a longer text.
+#define ERROR_LEN_MAX 511
+
+static void put_error(struct byte_buffer *out, const struct error *error)
+{
+        char text[ERROR_LEN_MAX + 1];
+
+        error_set(text, sizeof(text), "%s", error->text);
+        msgpack_put_text(out, text);
+}
+
 static void put_row(const struct txn_result_row *row, struct byte_buffer *out)
 {
         struct kv_entry entry;
@@ -43,27 +54,26 @@ void fsm_result_encode(const struct fsm_result *result, struct byte_buffer *out)
         msgpack_put_array(out, 5);
         msgpack_put_uint(out, result->index);
         msgpack_put_bool(out, result->refused);
-        msgpack_put_text(out, result->error.text);
+        put_error(out, &result->error);
         msgpack_put_array(out, result->txn_error_count);
         for (uint32_t i = 0; i < result->txn_error_count; i++) {
                 msgpack_put_array(out, 2);
                 msgpack_put_uint(out, result->txn_errors[i].op_index);
-                msgpack_put_text(out, result->txn_errors[i].error.text);
+                put_error(out, &result->txn_errors[i].error);
         }
         msgpack_put_array(out, result->txn_row_count);
         for (uint32_t i = 0; i < result->txn_row_count; i++)
                 put_row(&result->txn_rows[i], out);
 }
 
-static int get_error_text(struct msgpack_reader *r, struct store_error *error)
+static int get_error_text(struct msgpack_reader *r, struct error *error)
 {
         const char *text;
         size_t len;
 
         if (msgpack_get_text(r, &text, &len) < 0 || len >= sizeof(error->text))
                 return -EBADMSG;
-        memcpy(error->text, text, len);
-        error->text[len] = 0;
+        error_receive(error, text, len);
         return 0;
 }
 
@@ -73,7 +83,7 @@ static int get_txn_errors(struct msgpack_reader *r, struct fsm_result *out)
         int ret = msgpack_get_array(r, &count);
 
         for (uint32_t i = 0; ret == 0 && i < count; i++) {
-                struct store_error error;
+                struct error error;
                 uint64_t op_index;
 
                 if (msgpack_get_array(r, &fields) < 0 || fields != 2 ||

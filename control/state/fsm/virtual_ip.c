@@ -166,7 +166,7 @@ static struct catalog_service tagged(struct catalog_service service, const char 
 }
 
 int virtual_ip_set_service(struct store *s, const struct catalog_service *service,
-                           struct store_error *error)
+                           struct error *error)
 {
         struct arena arena = ARENA_INIT;
         const char *name = served_by(service, &arena);
@@ -215,7 +215,7 @@ static void gather(struct holders *holders, union store_row row, struct arena *a
 static void open_pool(struct store *s, struct arena *arena)
 {
         struct holders holders = {0};
-        struct store_error ignored;
+        struct error ignored;
         struct store_iter it;
         union store_row row;
 

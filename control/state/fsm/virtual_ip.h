@@ -20,7 +20,7 @@
 
 /** store_set_service(), with the tagged address where it is due. */
 int virtual_ip_set_service(struct store *s, const struct catalog_service *service,
-                           struct store_error *error);
+                           struct error *error);
 /** Assign and release addresses for the changes of the open command, before its commit. */
 void virtual_ip_settle(struct store *s);
 /** catalog_service_equal(), but for a virtual address that servers have added to @known. */

@@ -65,7 +65,7 @@ static void overlay(json_t *to, const json_t *from, const char *names)
 static json_t *proxy_of(const struct catalog_service *service)
 {
         json_t *given = json_read_text(service->proxy_json), *proxy;
-        struct mesh_error ignored;
+        struct error ignored;
 
         proxy = shape_decode(proxy_shape, given, SHAPE_FROM_ANY, &ignored);
         json_decref(given);

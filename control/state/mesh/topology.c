@@ -24,7 +24,7 @@ static json_t *chain_of(struct survey *s, const char *service)
 {
         const struct chain_request request = {
             .service = service, .datacenter = s->request->datacenter, .trust_domain = ""};
-        struct mesh_error error = {0};
+        struct error error = {0};
 
         if (json_object_get(s->chains, service) == NULL)
                 json_object_set_new(s->chains, service, chain_compile(&s->view, &request, &error));

@@ -10,16 +10,16 @@
 
 #define CANONICAL (JSON_COMPACT | JSON_SORT_KEYS | JSON_ENCODE_ANY)
 
-static void append(struct mesh_error *error, const char *text)
+static void append(struct error *error, const char *text)
 {
         char *end = strchr(error->text, '\0');
 
-        while (*text != '\0' && end < error->text + MESH_ERROR_MAX - 1)
+        while (*text != '\0' && end < error->text + ERROR_TEXT_MAX - 1)
                 *end++ = *text++;
         *end = '\0';
 }
 
-bool mesh_fail(struct mesh_error *error, const char *format, ...)
+bool mesh_fail(struct error *error, const char *format, ...)
 {
         va_list args;
 
@@ -30,9 +30,9 @@ bool mesh_fail(struct mesh_error *error, const char *format, ...)
         return false;
 }
 
-bool mesh_fail_within(struct mesh_error *error, const char *format, ...)
+bool mesh_fail_within(struct error *error, const char *format, ...)
 {
-        const struct mesh_error cause = *error;
+        const struct error cause = *error;
         va_list args;
 
         va_start(args, format);
@@ -42,9 +42,9 @@ bool mesh_fail_within(struct mesh_error *error, const char *format, ...)
         return false;
 }
 
-void mesh_add_fault(struct mesh_error *error, const char *format, ...)
+void mesh_add_fault(struct error *error, const char *format, ...)
 {
-        char line[MESH_ERROR_MAX];
+        char line[ERROR_TEXT_MAX];
         va_list args;
 
         va_start(args, format);
@@ -56,7 +56,7 @@ void mesh_add_fault(struct mesh_error *error, const char *format, ...)
         append(error, "\n");
 }
 
-bool mesh_sum_up(struct mesh_error *error)
+bool mesh_sum_up(struct error *error)
 {
         unsigned count = error->fault_count;
 

@@ -10,27 +10,19 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "control/base/bytes/error.h"
 #include "control/base/json/json_text.h"
 
-#define MESH_ERROR_MAX 1000
-
-/* Zeroed before use. Longer texts are cut. */
-struct mesh_error {
-        char text[MESH_ERROR_MAX];
-        unsigned fault_count; /* added and not yet summed up */
-};
-
 /** Set the error; put a prefix before the one that is set. returns  false. */
-bool mesh_fail(struct mesh_error *error, const char *format, ...)
-    __attribute__((format(printf, 2, 3)));
-bool mesh_fail_within(struct mesh_error *error, const char *format, ...)
+bool mesh_fail(struct error *error, const char *format, ...) __attribute__((format(printf, 2, 3)));
+bool mesh_fail_within(struct error *error, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 
 /** Add one of several faults; make them one error, "2 errors occurred: ...". returns  true for
  * none. */
-void mesh_add_fault(struct mesh_error *error, const char *format, ...)
+void mesh_add_fault(struct error *error, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
-bool mesh_sum_up(struct mesh_error *error);
+bool mesh_sum_up(struct error *error);
 
 /** Whether a value is absent, null, false, 0 or empty. */
 bool mesh_is_zero(const json_t *value);

@@ -33,15 +33,15 @@ enum query_op {
  * returns  0, or -EINVAL with @error set; @out is to be ended with query_change_fini in any case.
  */
 int query_change_set(struct query_change *out, enum query_op op, const struct store *store,
-                     const json_t *body, const char *id, struct store_error *error);
+                     const json_t *body, const char *id, struct error *error);
 
 /** Likewise the command that deletes a query; the ID is borrowed. */
-int query_change_delete(struct query_change *out, const char *id, struct store_error *error);
+int query_change_delete(struct query_change *out, const char *id, struct error *error);
 
 /** Free what the command points to. */
 void query_change_fini(struct query_change *change);
 
 /** Whether a text can be a query's ID. returns  0, or -EINVAL with @error set. */
-int query_id_check(const char *id, struct store_error *error);
+int query_id_check(const char *id, struct error *error);
 
 #endif

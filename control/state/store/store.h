@@ -61,10 +61,10 @@ const struct kv_record *store_kv_get(const struct store *s, const char *key);
 const struct document_record *store_document_get(const struct store *s, const char *kind,
                                                  const char *name);
 
-struct store_error;
+struct error;
 
 /** Check that a text can be a session's id. returns  0, or -EINVAL with Consul's error. */
-int store_session_check_id(const char *id, struct store_error *error);
+int store_session_check_id(const char *id, struct error *error);
 
 /* ---- Sets, in ascending order of their keys. ---- */
 

@@ -23,7 +23,7 @@ static bool name_is_reserved(const struct store *s, const struct node_record *ho
 // Finds the create index of the row to update, by id, else by name; deletes a renamed node's old
 // row.
 static int find_node(struct store *s, const struct catalog_node *node, uint64_t *create_index,
-                     struct store_error *error)
+                     struct error *error)
 {
         const struct node_record *by_name = store_node_get(s, node->name);
         const struct node_record *by_id = *node->id ? store_node_get_by_id(s, node->id) : NULL;
@@ -35,7 +35,7 @@ static int find_node(struct store *s, const struct catalog_node *node, uint64_t 
 
                 if (renamed)
                         snprintf(of, sizeof(of), " (%.60s)", node->address);
-                return store_error_set(
+                return error_format(
                     error,
                     "Error while renaming Node ID: \"%.40s\"%s: Node name %.100s is "
                     "reserved by node %.40s with name %.100s (%.60s)",
@@ -51,7 +51,7 @@ static int find_node(struct store *s, const struct catalog_node *node, uint64_t 
         return 0;
 }
 
-int store_set_node(struct store *s, const struct catalog_node *node, struct store_error *error)
+int store_set_node(struct store *s, const struct catalog_node *node, struct error *error)
 {
         union store_row before, after;
         uint64_t create_index = 0;
@@ -75,15 +75,14 @@ static void mend_weights(struct catalog_service *service)
         service->weight_passing = service->weight_warning = 1;
 }
 
-int store_set_service(struct store *s, const struct catalog_service *service,
-                      struct store_error *error)
+int store_set_service(struct store *s, const struct catalog_service *service, struct error *error)
 {
         const struct node_record *node = store_node_get(s, service->node);
         struct catalog_service value = *service;
         union store_row before, after;
 
         if (node == NULL)
-                return store_error_set(error, "Missing node registration");
+                return error_format(error, "Missing node registration");
         value.node = node->node.name;
         mend_weights(&value);
         before.service = store_service_get(s, value.node, value.id);
@@ -96,7 +95,7 @@ int store_set_service(struct store *s, const struct catalog_service *service,
         return 0;
 }
 
-int store_set_check(struct store *s, const struct catalog_check *check, struct store_error *error)
+int store_set_check(struct store *s, const struct catalog_check *check, struct error *error)
 {
         const struct node_record *node = store_node_get(s, check->node);
         struct catalog_check value = *check;
@@ -104,7 +103,7 @@ int store_set_check(struct store *s, const struct catalog_check *check, struct s
         union store_row before;
 
         if (node == NULL)
-                return store_error_set(error, "Missing node registration");
+                return error_format(error, "Missing node registration");
         value.node = node->node.name;
         value.service_name = "";
         value.service_tags = (struct text_list){NULL, 0};
@@ -113,7 +112,7 @@ int store_set_check(struct store *s, const struct catalog_check *check, struct s
                     store_service_get(s, check->node, check->service_id);
 
                 if (service == NULL)
-                        return store_error_set(error, "Missing service registration");
+                        return error_format(error, "Missing service registration");
                 value.service_name = service->service.name;
                 value.service_tags = service->service.tags;
         }
@@ -133,16 +132,16 @@ int store_set_check(struct store *s, const struct catalog_check *check, struct s
         return 0;
 }
 
-int store_set_query(struct store *s, const struct catalog_query *query, struct store_error *error)
+int store_set_query(struct store *s, const struct catalog_query *query, struct error *error)
 {
         const struct query_record *named = store_query_find(s, query->name);
         union store_row before, after;
 
         if (named != NULL && !text_equal_fold(named->query.id, query->id))
-                return store_error_set(error, "name '%.200s' aliases an existing query name",
-                                       query->name);
+                return error_format(error, "name '%.200s' aliases an existing query name",
+                                    query->name);
         if (*query->session && store_session_get(s, query->session) == NULL)
-                return store_error_set(error, "invalid session \"%.100s\"", query->session);
+                return error_format(error, "invalid session \"%.100s\"", query->session);
         before.query = store_query_get(s, query->id);
         if (before.query != NULL && catalog_query_equal(&before.query->query, query))
                 return 0;

@@ -96,21 +96,21 @@ enum store_kv_outcome store_kv_cas(struct store *s, const struct kv_entry *entry
 }
 
 enum store_kv_outcome store_kv_lock(struct store *s, const struct kv_entry *entry,
-                                    struct store_error *error)
+                                    struct error *error)
 {
         const struct kv_record *old = store_kv_get(s, entry->key);
         const struct session_record *session;
         struct kv_entry value = *entry;
 
         if (*entry->session == '\0') {
-                store_error_set(error, "missing session");
+                error_format(error, "missing session");
                 return STORE_KV_FAILED;
         }
         if (store_session_check_id(entry->session, error) < 0)
                 return STORE_KV_FAILED;
         session = store_session_get(s, entry->session);
         if (session == NULL) {
-                store_error_set(error, "invalid session \"%.100s\"", entry->session);
+                error_format(error, "invalid session \"%.100s\"", entry->session);
                 return STORE_KV_FAILED;
         }
         // In the session's own spelling, by which its locks are found when it ends.
@@ -128,13 +128,13 @@ enum store_kv_outcome store_kv_lock(struct store *s, const struct kv_entry *entr
 }
 
 enum store_kv_outcome store_kv_unlock(struct store *s, const struct kv_entry *entry,
-                                      struct store_error *error)
+                                      struct error *error)
 {
         const struct kv_record *old = store_kv_get(s, entry->key);
         struct kv_entry value = *entry;
 
         if (*entry->session == '\0') {
-                store_error_set(error, "missing session");
+                error_format(error, "missing session");
                 return STORE_KV_FAILED;
         }
         if (old == NULL || !text_equal_fold(kv_record_session(old), entry->session))

@@ -29,18 +29,17 @@ const struct session_record *store_next_session(struct store_iter *it)
         return btree_cursor_next(&it->cursor, NULL, NULL);
 }
 
-int store_session_check_id(const char *id, struct store_error *error)
+int store_session_check_id(const char *id, struct error *error)
 {
         char text[80];
         const char *fault = uuid_lookup_fault(id, text);
 
-        return fault == NULL
-                   ? 0
-                   : store_error_set(error, "failed session lookup: index error: %s", fault);
+        return fault == NULL ? 0
+                             : error_format(error, "failed session lookup: index error: %s", fault);
 }
 
 static int check_lists(const struct store *s, const struct catalog_session *session,
-                       struct store_error *error)
+                       struct error *error)
 {
         const struct text_list *const lists[] = {&session->checks, &session->node_checks,
                                                  &session->service_checks};
@@ -51,33 +50,33 @@ static int check_lists(const struct store *s, const struct catalog_session *sess
                         const struct check_record *check = store_check_get(s, session->node, id);
 
                         if (id[0] == '\0')
-                                return store_error_set(error, "failed check lookup: index error: "
-                                                              "object is missing a value for "
-                                                              "this index");
+                                return error_format(error, "failed check lookup: index error: "
+                                                           "object is missing a value for "
+                                                           "this index");
                         if (check == NULL)
-                                return store_error_set(error, "Missing check '%.200s' registration",
-                                                       id);
+                                return error_format(error, "Missing check '%.200s' registration",
+                                                    id);
                         if (store_health_of(check->check.status) == STORE_CRITICAL)
-                                return store_error_set(error, "Check '%.200s' is in critical state",
-                                                       id);
+                                return error_format(error, "Check '%.200s' is in critical state",
+                                                    id);
                 }
         }
         return 0;
 }
 
 int store_create_session(struct store *s, const struct catalog_session *session,
-                         struct store_error *error)
+                         struct error *error)
 {
         const struct node_record *node = store_node_get(s, session->node);
         struct catalog_session value = *session;
         union store_row after;
 
         if (node == NULL)
-                return store_error_set(error, "Missing node registration");
+                return error_format(error, "Missing node registration");
         if (check_lists(s, session, error) < 0)
                 return -EINVAL;
         if (store_session_get(s, session->id) != NULL)
-                return store_error_set(error, "Session \"%.40s\" exists", session->id);
+                return error_format(error, "Session \"%.40s\" exists", session->id);
         value.node = node->node.name;
         after.session = session_record_create(&value, s->open_index, s->open_index);
         store_put(s, STORE_SESSIONS, NO_ROW, after);

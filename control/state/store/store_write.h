@@ -14,15 +14,8 @@
  */
 
 #include "control/base/bytes/ascii.h"
+#include "control/base/bytes/error.h"
 #include "control/state/store/store.h"
-
-/* An error for the client, in Consul's words where possible; "" means success. */
-struct store_error {
-        char text[512];
-};
-
-/** See error_set(). */
-#define store_error_set(error, ...) error_set((error)->text, sizeof((error)->text), __VA_ARGS__)
 
 /** Begin a command, then commit or abort it. @index  in the log, greater than 0. */
 void store_begin(struct store *s, uint64_t index);
@@ -60,11 +53,10 @@ uint64_t store_index_offset(const struct store *s);
  * Insert or update one row. Values as command_prepare leaves them; borrowed.
  * returns  0, or -EINVAL with @error filled (conflicting node id or name, unknown node or service).
  */
-int store_set_node(struct store *s, const struct catalog_node *node, struct store_error *error);
-int store_set_service(struct store *s, const struct catalog_service *service,
-                      struct store_error *error);
-int store_set_check(struct store *s, const struct catalog_check *check, struct store_error *error);
-int store_set_query(struct store *s, const struct catalog_query *query, struct store_error *error);
+int store_set_node(struct store *s, const struct catalog_node *node, struct error *error);
+int store_set_service(struct store *s, const struct catalog_service *service, struct error *error);
+int store_set_check(struct store *s, const struct catalog_check *check, struct error *error);
+int store_set_query(struct store *s, const struct catalog_query *query, struct error *error);
 
 /**
  * Change one key. A plain write keeps the holder of the key's lock; the value's session and lock
@@ -78,10 +70,10 @@ enum store_kv_outcome { STORE_KV_DONE, STORE_KV_REFUSED, STORE_KV_FAILED /* @err
 enum store_kv_outcome store_kv_cas(struct store *s, const struct kv_entry *entry, uint64_t index);
 /** Write and lock; refused when another session has the lock. */
 enum store_kv_outcome store_kv_lock(struct store *s, const struct kv_entry *entry,
-                                    struct store_error *error);
+                                    struct error *error);
 /** Write and unlock; refused when the entry's session does not have the lock. */
 enum store_kv_outcome store_kv_unlock(struct store *s, const struct kv_entry *entry,
-                                      struct store_error *error);
+                                      struct error *error);
 void store_kv_delete(struct store *s, const char *key);
 /** Refused when the key exists with another modify index. */
 enum store_kv_outcome store_kv_delete_cas(struct store *s, const char *key, uint64_t index);
@@ -92,7 +84,7 @@ void store_kv_reap(struct store *s, uint64_t index);
 
 /** Refused for an unknown node, and if one of the session's checks is missing or critical. */
 int store_create_session(struct store *s, const struct catalog_session *session,
-                         struct store_error *error);
+                         struct error *error);
 
 /** End a session and release or delete its locked keys. returns  whether there was one. */
 bool store_destroy_session(struct store *s, const char *id);

@@ -60,7 +60,7 @@ static json_t *entry_from_wire(const json_t *name, const json_t *value)
 {
         const struct entry_kind *kind =
             json_is_string(name) ? entry_kind_find(json_string_value(name), NULL) : NULL;
-        struct mesh_error ignored;
+        struct error ignored;
         json_t *inner, *entry;
 
         if (kind == NULL || value == NULL)
@@ -157,7 +157,7 @@ json_t *mesh_wire_get(struct pack_slice bytes, const struct mesh_message *messag
 {
         struct msgpack_reader r = wire_reader_of(bytes);
         json_t *whole, *values, *map, *item, *out = NULL;
-        struct mesh_error ignored;
+        struct error ignored;
 
         if (wire_get_binary_json(&r, &whole) < 0)
                 return NULL;

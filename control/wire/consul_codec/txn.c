@@ -290,12 +290,12 @@ static int get_errors(struct pack_slice list, struct arena *arena, struct fsm_re
                 return -EBADMSG;
         for (; count > 0; count--) {
                 struct packed_error packed = {0, ""};
-                struct store_error error;
+                struct error error;
 
                 if (wire_get(&r, fields, COUNT(fields), arena, &packed) < 0 ||
                     packed.op_index >= COMMAND_TXN_MAX)
                         return -EBADMSG;
-                store_error_set(&error, "%s", packed.what);
+                error_format(&error, "%s", packed.what);
                 fsm_result_add_error(result, (uint32_t)packed.op_index, &error);
         }
         return 0;

@@ -130,7 +130,7 @@ static int sign(gnutls_x509_crt_t crt, const struct pki_order *order, gnutls_x50
         return ret < 0 ? ret : gnutls_x509_crt_sign2(crt, issuer, key, GNUTLS_DIG_SHA256, 0);
 }
 
-json_t *pki_issue(const struct pki_order *order, struct store_error *error)
+json_t *pki_issue(const struct pki_order *order, struct error *error)
 {
         gnutls_x509_crt_t crt = NULL, issuer = NULL;
         gnutls_x509_privkey_t key = NULL;

@@ -1,12 +1,12 @@
 #include "control/wire/pki/pki_internal.h"
 
-json_t *pki_result(int ret, gnutls_datum_t *take_pem, const char *doing, struct store_error *error)
+json_t *pki_result(int ret, gnutls_datum_t *take_pem, const char *doing, struct error *error)
 {
         json_t *text = ret < 0 ? NULL : json_stringn((const char *)take_pem->data, take_pem->size);
 
         if (text == NULL)
-                store_error_set(error, "error %s: %s", doing,
-                                gnutls_strerror(ret < 0 ? ret : GNUTLS_E_MEMORY_ERROR));
+                error_format(error, "error %s: %s", doing,
+                             gnutls_strerror(ret < 0 ? ret : GNUTLS_E_MEMORY_ERROR));
         gnutls_free(take_pem->data);
         return text;
 }
@@ -21,7 +21,7 @@ int pki_load_key(const char *pem, gnutls_x509_privkey_t *out)
                                                      GNUTLS_PKCS_PLAIN);
 }
 
-json_t *pki_key_create(const char *type, unsigned bits, struct store_error *error)
+json_t *pki_key_create(const char *type, unsigned bits, struct error *error)
 {
         gnutls_x509_privkey_t key = NULL;
         gnutls_datum_t pem = {0};

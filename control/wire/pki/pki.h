@@ -19,14 +19,14 @@
 #define PKI_NAMES_MAX 256
 
 /** Generate a private key. @type  "ec" or "rsa". */
-json_t *pki_key_create(const char *type, unsigned bits, struct store_error *error);
+json_t *pki_key_create(const char *type, unsigned bits, struct error *error);
 
 /** Make a certificate request. @common_name  that of an authority; NULL for a leaf. */
 json_t *pki_request_create(const char *key, const json_t *names, const char *common_name,
-                           struct store_error *error);
+                           struct error *error);
 
 /** The names of a request, whose signature must be valid and whose key must not be weak. */
-json_t *pki_request_names(const char *request, struct store_error *error);
+json_t *pki_request_names(const char *request, struct error *error);
 
 enum pki_role {
         PKI_ROOT,         /* signs itself */
@@ -46,7 +46,7 @@ struct pki_order {
 };
 
 /** Sign a certificate, with a random serial number. */
-json_t *pki_issue(const struct pki_order *order, struct store_error *error);
+json_t *pki_issue(const struct pki_order *order, struct error *error);
 
 struct pki_facts {
         char fingerprint[PKI_ID_SIZE]; /* SHA-1 */

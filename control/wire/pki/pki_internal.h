@@ -30,6 +30,6 @@ int pki_names_encode(const json_t *names, gnutls_datum_t *out);
 json_t *pki_names_decode(const gnutls_datum_t *extension);
 
 // Turns an exported text into a result, or @ret into an error that begins with @doing.
-json_t *pki_result(int ret, gnutls_datum_t *take_pem, const char *doing, struct store_error *error);
+json_t *pki_result(int ret, gnutls_datum_t *take_pem, const char *doing, struct error *error);
 
 #endif

@@ -31,7 +31,7 @@ static int describe(gnutls_x509_crq_t crq, const json_t *names, const char *comm
 }
 
 json_t *pki_request_create(const char *key, const json_t *names, const char *common_name,
-                           struct store_error *error)
+                           struct error *error)
 {
         gnutls_x509_privkey_t loaded = NULL;
         gnutls_x509_crq_t crq = NULL;
@@ -69,7 +69,7 @@ static bool has_sound_key(gnutls_x509_crq_t crq)
         return algorithm == GNUTLS_PK_ECDSA && bits >= EC_BITS_MIN;
 }
 
-json_t *pki_request_names(const char *request, struct store_error *error)
+json_t *pki_request_names(const char *request, struct error *error)
 {
         gnutls_datum_t extension = {0};
         gnutls_x509_crq_t crq = NULL;
@@ -77,20 +77,20 @@ json_t *pki_request_names(const char *request, struct store_error *error)
         unsigned critical;
 
         if (strstr(request, "-----BEGIN ") == NULL) {
-                store_error_set(error, "no PEM-encoded data found");
+                error_format(error, "no PEM-encoded data found");
         } else if (pki_load_request(request, &crq) < 0) {
-                store_error_set(error, "first PEM-block should be CERTIFICATE REQUEST type");
+                error_format(error, "first PEM-block should be CERTIFICATE REQUEST type");
         } else if (!has_sound_key(crq)) {
-                store_error_set(error, "CSR key must be EC of at least %d bits, or RSA of %d to %d",
-                                EC_BITS_MIN, RSA_BITS_MIN, RSA_BITS_MAX);
+                error_format(error, "CSR key must be EC of at least %d bits, or RSA of %d to %d",
+                             EC_BITS_MIN, RSA_BITS_MIN, RSA_BITS_MAX);
         } else if (gnutls_x509_crq_verify(crq, 0) < 0) {
-                store_error_set(error, "CSR is not signed by its key");
+                error_format(error, "CSR is not signed by its key");
         } else {
                 gnutls_x509_crq_get_extension_by_oid2(crq, GNUTLS_X509EXT_OID_SAN, 0, &extension,
                                                       &critical);
                 names = pki_names_decode(&extension);
                 if (names == NULL)
-                        store_error_set(error, "CSR SAN contains invalid or too many names");
+                        error_format(error, "CSR SAN contains invalid or too many names");
         }
         gnutls_free(extension.data);
         gnutls_x509_crq_deinit(crq);

@@ -23,9 +23,9 @@ static void on_proposed(void *arg, enum relay_error error, const uint8_t *bytes,
                 if (error == RELAY_OK)
                         fsm_result_fini(&result);
                 fsm_result_init(&result);
-                store_error_set(&result.error, "%s",
-                                error != RELAY_OK ? relay_error_text(error, true)
-                                                  : "the server's answer cannot be read");
+                error_format(&result.error, "%s",
+                             error != RELAY_OK ? relay_error_text(error, true)
+                                               : "the server's answer cannot be read");
         }
         if (proposal->done != NULL)
                 proposal->done(proposal->arg, &result);

@@ -43,7 +43,7 @@ const struct query_options *api_options(const struct http_request *request)
 }
 
 static bool has_permission(const struct http_request *request, const struct acl_identity *identity,
-                           struct acl_error *error)
+                           struct error *error)
 {
         const struct api_caller *caller = api_caller_of(request);
 
@@ -73,7 +73,7 @@ static void on_resolved(void *request, const struct acl_identity *identity, cons
 {
         struct api_caller *caller = api_caller_of(request);
         const struct api_caller before = *caller;
-        struct acl_error refusal;
+        struct error refusal;
 
         caller->identity = acl_identity_hold(identity);
         acl_identity_release(before.identity);
@@ -187,7 +187,7 @@ static void end_endless(void *take_stream)
 static void on_rights_changed(void *arg, const char *error)
 {
         struct endless *stream = arg;
-        struct acl_error refusal;
+        struct error refusal;
 
         if (error == NULL && has_permission(stream->request, stream->hold.identity, &refusal))
                 return;

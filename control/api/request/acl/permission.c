@@ -19,7 +19,7 @@ static const struct {
 // DNS traffic cannot be filtered by name. It also holds clients' cookies and their lookups outside
 // the zone, which a token for monitoring is not to see.
 static bool admits_traffic(const struct acl_identity *identity, const char *node,
-                           struct acl_error *error)
+                           struct error *error)
 {
         static const struct {
                 enum acl_resource resource;
@@ -37,7 +37,7 @@ static bool admits_traffic(const struct acl_identity *identity, const char *node
 }
 
 bool api_permission_admits(enum api_permission permission, const struct acl_identity *identity,
-                           const char *node, struct acl_error *error)
+                           const char *node, struct error *error)
 {
         if (permission == UNDECLARED) {
                 snprintf(error->text, sizeof(error->text),

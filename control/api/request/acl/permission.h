@@ -45,7 +45,7 @@ enum api_permission {
 
 /** Whether the handler may run; if not, @error is set. @node  this agent's name. */
 bool api_permission_admits(enum api_permission permission, const struct acl_identity *identity,
-                           const char *node, struct acl_error *error);
+                           const char *node, struct error *error);
 
 /** Whether a permission is one to change the replicated state. */
 bool api_permission_writes(enum api_permission permission);

@@ -73,7 +73,7 @@ void api_reply_refusal(struct http_request *request, const char *text)
 bool api_require(struct http_request *request, enum acl_resource resource, enum acl_access access,
                  const char *name)
 {
-        struct acl_error error;
+        struct error error;
 
         if (acl_require(api_identity(request), resource, access, name, &error))
                 return true;

@@ -64,7 +64,7 @@ void api_acl_replication(struct http_request *request, void *app)
 
 static void authorize_here(struct http_request *request, const json_t *questions)
 {
-        struct acl_error error;
+        struct error error;
         json_t *answers = acl_authorize(api_identity(request), questions, &error);
 
         if (answers != NULL)

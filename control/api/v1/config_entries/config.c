@@ -84,7 +84,7 @@ static void change(struct api *api, struct http_request *request, const struct m
 
 void api_config_put(struct http_request *request, void *app)
 {
-        struct mesh_error error = {0};
+        struct error error = {0};
         json_t *body = api_mesh_body(request, NULL, SHAPE_FROM_USER, &error);
         json_t *entry = body != NULL ? entry_decode(body, &error) : NULL;
 
@@ -99,7 +99,7 @@ void api_config_put(struct http_request *request, void *app)
 void api_config_delete(struct http_request *request, void *app)
 {
         json_t *entry = named_by(request);
-        struct mesh_error error = {0};
+        struct error error = {0};
 
         if (!mesh_has(entry, "Name"))
                 http_reply_text(request, 404, "Must provide both a kind and name to delete");
@@ -120,7 +120,7 @@ void api_discovery_chain(struct http_request *request, void *app)
 {
         static SHAPE(overrides, OBJECT("OverrideMeshGateway", entry_mode_shape),
                      TEXT("OverrideProtocol"), DURATION("OverrideConnectTimeout"));
-        struct mesh_error error = {0};
+        struct error error = {0};
         json_t *args = http_request_method(request) == HTTP_POST
                            ? api_mesh_body(request, overrides, SHAPE_FROM_ANY, &error)
                            : json_object();
@@ -170,7 +170,7 @@ static json_t *show_assigned(struct http_request *request, const json_t *reply)
 void api_virtual_ip_assign(struct http_request *request, void *app)
 {
         static SHAPE(shape, TEXT("Datacenter"), TEXT("Service"), TEXTS("ManualVIPs"));
-        struct mesh_error error = {0};
+        struct error error = {0};
         json_t *args = api_mesh_body(request, shape, SHAPE_FROM_BODY, &error);
 
         if (args != NULL)

@@ -122,7 +122,7 @@ void api_mesh_ask(struct api *api, struct http_request *request, const struct me
 }
 
 json_t *api_mesh_body(const struct http_request *request, const struct shape_field *shape,
-                      enum shape_source source, struct mesh_error *error)
+                      enum shape_source source, struct error *error)
 {
         static const struct json_schema any_object = {.open = true};
         size_t len;

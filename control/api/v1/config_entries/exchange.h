@@ -18,6 +18,6 @@ void api_mesh_ask(struct api *api, struct http_request *request, const struct me
 /** The body, which is an object; with a @shape, decoded. returns  a new reference, or NULL with
  * @error. */
 json_t *api_mesh_body(const struct http_request *request, const struct shape_field *shape,
-                      enum shape_source source, struct mesh_error *error);
+                      enum shape_source source, struct error *error);
 
 #endif

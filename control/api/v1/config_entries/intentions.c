@@ -88,7 +88,7 @@ static json_t *read_body(struct http_request *request)
             {"destination", "DestinationPartition", "DestinationNS"},
             {"source", "SourcePartition", "SourceNS"}};
         bool creates = http_request_method(request) == HTTP_POST;
-        struct mesh_error error = {0};
+        struct error error = {0};
         json_t *body = api_mesh_body(request, intention_shape, SHAPE_FROM_BODY, &error);
 
         if (body == NULL) {

@@ -86,7 +86,7 @@ static void on_leaf(struct task *task)
 static void on_resolved(void *arg, const struct acl_identity *identity, const char *error)
 {
         struct task *task = arg;
-        struct acl_error refusal;
+        struct error refusal;
 
         if (error == NULL &&
             !acl_require(identity, ACL_SERVICE, ACL_WRITE, task_text(task, "Service"), &refusal))

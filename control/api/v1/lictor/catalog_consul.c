@@ -17,7 +17,7 @@ static bool is_of_service(const struct catalog_read *read)
 // The store refuses a check whose service is hidden from the token, which is as it should be.
 static void load_node(struct store *store, const struct consul_node *node)
 {
-        struct store_error error;
+        struct error error;
 
         (void)store_set_node(store, &node->node, &error);
         for (size_t i = 0; i < node->service_count; i++)

@@ -103,7 +103,7 @@ static void add_failures(const struct asking *asking, const struct key_answer *a
 }
 
 // Joins errors into one text, in the format of Consul. returns  to be freed; NULL without errors.
-static char *error_of(const json_t *lines)
+static char *error_text_of(const json_t *lines)
 {
         size_t count = json_array_size(lines), size = 64, used, i;
         const json_t *line;
@@ -149,7 +149,7 @@ static void finish_one(struct asking *asking)
                 json_array_extend(pools, json_object_get(answer, "Pools"));
                 json_array_extend(failures, json_object_get(answer, "Failures"));
         }
-        error = error_of(failures);
+        error = error_text_of(failures);
         asking->done(asking->arg,
                      &(struct keyring_outcome){asking->is_list, error, pools, failures});
         free(error);

@@ -62,7 +62,7 @@ static void fail(struct leader_call *take_call, const char *text)
         switch (take_call->kind) {
         case FORWARD_PROPOSE:
                 fsm_result_init(&result);
-                store_error_set(&result.error, "%s", text);
+                error_format(&result.error, "%s", text);
                 if (take_call->done.proposed != NULL)
                         take_call->done.proposed(take_call->arg, &result);
                 fsm_result_fini(&result);

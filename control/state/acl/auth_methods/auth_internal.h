@@ -9,7 +9,7 @@
 #include "control/state/acl/auth_methods/auth_type.h"
 
 // Set an error. returns  false; AUTH_REFUSED.
-bool auth_invalid(struct acl_error *error, const char *format, ...)
+bool auth_invalid(struct error *error, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 #define auth_refuse(attempt, ...)                                                                  \
         (auth_invalid(&(attempt)->error, __VA_ARGS__), (enum auth_step)AUTH_REFUSED)

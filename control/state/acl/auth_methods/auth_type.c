@@ -9,7 +9,7 @@
 #include "control/base/text/strconv.h"
 #include "control/state/acl/auth_methods/auth_internal.h"
 
-bool auth_invalid(struct acl_error *error, const char *format, ...)
+bool auth_invalid(struct error *error, const char *format, ...)
 {
         va_list args;
 
@@ -131,7 +131,7 @@ static json_t *convert_loose(const struct json_schema *schema, const char *name,
         return json_incref(value);
 }
 
-json_t *auth_config_of(const json_t *method, struct acl_error *error)
+json_t *auth_config_of(const json_t *method, struct error *error)
 {
         const struct auth_type *type = auth_type_of(method);
         char text[JSON_SCHEMA_ERROR_MAX];
@@ -164,7 +164,7 @@ json_t *auth_config_of(const json_t *method, struct acl_error *error)
         return config;
 }
 
-bool auth_method_check(const json_t *method, struct acl_error *error)
+bool auth_method_check(const json_t *method, struct error *error)
 {
         const struct auth_type *type = auth_type_of(method);
         json_t *config = auth_config_of(method, error);
@@ -177,7 +177,7 @@ bool auth_method_check(const json_t *method, struct acl_error *error)
 json_t *auth_complete_fields(const json_t *method, const json_t *fields, const char *value)
 {
         const struct auth_type *type = auth_type_of(method);
-        struct acl_error error;
+        struct error error;
         json_t *config = auth_config_of(method, &error);
         json_t *all = type != NULL ? type->variables(config, value) : NULL;
 
@@ -187,7 +187,7 @@ json_t *auth_complete_fields(const json_t *method, const json_t *fields, const c
 }
 
 int auth_selects_within(const json_t *method, const char *selector, const json_t *fields,
-                        struct pattern_budget *budget, struct acl_error *error)
+                        struct pattern_budget *budget, struct error *error)
 {
         const struct auth_type *type = auth_type_of(method);
         struct filter *filter;
@@ -209,7 +209,7 @@ int auth_selects_within(const json_t *method, const char *selector, const json_t
 }
 
 int auth_selects(const json_t *method, const char *selector, const json_t *fields,
-                 struct acl_error *error)
+                 struct error *error)
 {
         struct pattern_budget budget = PATTERN_BUDGET(PATTERN_REQUEST_STEPS);
 
@@ -233,7 +233,7 @@ static const char *find_variable(const json_t *fields, const char *name, const c
 }
 
 const char *auth_interpolate(const char *text, const json_t *fields, bool lower_case,
-                             struct arena *arena, struct acl_error *error)
+                             struct arena *arena, struct error *error)
 {
         struct byte_buffer out = BYTE_BUFFER_INIT;
         const char *start = text, *mark, *result = NULL;

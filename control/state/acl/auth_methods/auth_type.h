@@ -26,9 +26,9 @@ struct auth_attempt {
         json_t *fields; /* AUTH_ACCEPTED */
         json_t *
             request; /* AUTH_ASKS: {"URL", "Headers": [lines], "Body" of a POST, "CA", "Retries"} */
-        struct acl_error error; /* AUTH_REFUSED */
-        bool has_keys;          /* the replies are a key set, good for other bearer tokens */
-        bool lacks_key;         /* none of its keys fits */
+        struct error error; /* AUTH_REFUSED */
+        bool has_keys;      /* the replies are a key set, good for other bearer tokens */
+        bool lacks_key;     /* none of its keys fits */
 };
 
 struct pattern_budget;
@@ -37,7 +37,7 @@ struct auth_type {
         const char *name;
         struct json_schema schema;
         const char *const *selectors; /* as filter_compile() takes them */
-        bool (*check)(const json_t *config, struct acl_error *error);
+        bool (*check)(const json_t *config, struct error *error);
         json_t *(*variables)(const json_t *config,
                              const char *value); /* fields, all with one value */
         enum auth_step (*step)(
@@ -49,20 +49,20 @@ extern const struct auth_type auth_jwt, auth_kubernetes, auth_aws_iam;
 /** A method's type; NULL for an unknown one. */
 const struct auth_type *auth_type_of(const json_t *method);
 /** A method's configuration in its schema's form. returns  a new reference, or NULL and @error. */
-json_t *auth_config_of(const json_t *method, struct acl_error *error);
+json_t *auth_config_of(const json_t *method, struct error *error);
 /** Whether a method's configuration is valid, as far as that shows without requests. */
-bool auth_method_check(const json_t *method, struct acl_error *error);
+bool auth_method_check(const json_t *method, struct error *error);
 
 /** @fields, which may be NULL, and @value for the variables they lack. returns  a new reference. */
 json_t *auth_complete_fields(const json_t *method, const json_t *fields, const char *value);
 /** Whether a selector holds; an empty one does. returns  1, 0, or a negative errno and @error. */
 int auth_selects(const json_t *method, const char *selector, const json_t *fields,
-                 struct acl_error *error);
+                 struct error *error);
 /** Likewise within a login's budget. returns  also -E2BIG and @error if it cannot be decided. */
 int auth_selects_within(const json_t *method, const char *selector, const json_t *fields,
-                        struct pattern_budget *budget, struct acl_error *error);
+                        struct pattern_budget *budget, struct error *error);
 /** Replace each ${variable} by its field. returns  a text in the arena, or NULL and @error. */
 const char *auth_interpolate(const char *text, const json_t *fields, bool lower_case,
-                             struct arena *arena, struct acl_error *error);
+                             struct arena *arena, struct error *error);
 
 #endif

@@ -13,7 +13,7 @@
  * EnableIAMEntityDetails iam:GetRole or iam:GetUser.
  * returns  a new array of them in the form of auth_attempt.request, or NULL and @error.
  */
-json_t *aws_requests_of(const json_t *config, const char *bearer, struct acl_error *error);
+json_t *aws_requests_of(const json_t *config, const char *bearer, struct error *error);
 
 struct aws_principal {
         char partition[32], account[32];

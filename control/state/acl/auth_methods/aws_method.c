@@ -57,7 +57,7 @@ const char *aws_element(const char *xml, const char *name, struct arena *arena)
         return end != NULL ? arena_text(arena, begin, (size_t)(end - begin)) : "";
 }
 
-static bool check_endpoint(const json_t *config, const char *name, struct acl_error *error)
+static bool check_endpoint(const json_t *config, const char *name, struct error *error)
 {
         const char *url = json_text(config, name);
         char first;
@@ -66,7 +66,7 @@ static bool check_endpoint(const json_t *config, const char *name, struct acl_er
                auth_invalid(error, "%s is invalid: url is invalid: \"%s\"", name, url);
 }
 
-static bool check(const json_t *config, struct acl_error *error)
+static bool check(const json_t *config, struct error *error)
 {
         const json_t *bound = json_object_get(config, "BoundIAMPrincipalARNs");
         bool has_details = json_schema_bool(config, "EnableIAMEntityDetails");

@@ -97,7 +97,7 @@ static bool asks_for(const char *form, const char *action, const char *name)
         return *form == '\0' && actions == 1 && names == (name != NULL);
 }
 
-static bool check_server_id(const json_t *config, const json_t *headers, struct acl_error *error)
+static bool check_server_id(const json_t *config, const json_t *headers, struct error *error)
 {
         static const char name[] = "x-consul-iam-serverid", mark[] = "SignedHeaders=";
         const char *wanted = json_text(config, "ServerIDHeaderValue"),
@@ -143,7 +143,7 @@ static bool is_allowed_header(const json_t *config, const char *name)
 }
 
 static bool check_request(const json_t *config, const struct signed_request *request, bool is_sts,
-                          struct acl_error *error)
+                          struct error *error)
 {
         const char *body = request->body, *name;
         const json_t *value;
@@ -167,7 +167,7 @@ static bool check_request(const json_t *config, const struct signed_request *req
 }
 
 static bool add_request(json_t *requests, const json_t *config,
-                        const struct signed_request *request, struct acl_error *error)
+                        const struct signed_request *request, struct error *error)
 {
         bool is_sts = json_array_size(requests) == 0;
         const char *endpoint = json_text(config, is_sts ? "STSEndpoint" : "IAMEndpoint"), *name;
@@ -200,7 +200,7 @@ static bool add_request(json_t *requests, const json_t *config,
                auth_invalid(error, "out of memory");
 }
 
-json_t *aws_requests_of(const json_t *config, const char *bearer, struct acl_error *error)
+json_t *aws_requests_of(const json_t *config, const char *bearer, struct error *error)
 {
         json_t *token = auth_read_json(bearer), *requests = json_array();
         struct arena arena = ARENA_INIT;

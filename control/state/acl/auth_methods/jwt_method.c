@@ -25,7 +25,7 @@ static bool has(const json_t *config, const char *name)
         return *json_text(config, name) != '\0';
 }
 
-static bool check_ca(const json_t *config, const char *ca, const char *url, struct acl_error *error)
+static bool check_ca(const json_t *config, const char *ca, const char *url, struct error *error)
 {
         if (!has(config, ca))
                 return true;
@@ -36,7 +36,7 @@ static bool check_ca(const json_t *config, const char *ca, const char *url, stru
                             ca);
 }
 
-static bool check_mappings(const json_t *config, const char *name, struct acl_error *error)
+static bool check_mappings(const json_t *config, const char *name, struct error *error)
 {
         json_t *seen = json_object();
         const char *source, *twice = NULL;
@@ -53,7 +53,7 @@ static bool check_mappings(const json_t *config, const char *name, struct acl_er
                auth_invalid(error, "%s contains multiple mappings for key \"%s\"", name, twice);
 }
 
-static bool check(const json_t *config, struct acl_error *error)
+static bool check(const json_t *config, struct error *error)
 {
         const json_t *keys = json_object_get(config, "JWTValidationPubKeys"), *item;
         size_t i;

@@ -22,7 +22,7 @@ static const char *jwt_fault(const char *text)
         return fault;
 }
 
-static bool check(const json_t *config, struct acl_error *error)
+static bool check(const json_t *config, struct error *error)
 {
         const char *ca = json_text(config, "CACert"), *own = json_text(config, "ServiceAccountJWT");
         const char *fault = jwt_fault(own);

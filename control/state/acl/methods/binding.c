@@ -51,7 +51,7 @@ enum acl_outcome acl_set_auth_method(struct acl_request *r)
 {
         json_t *method = acl_take_object(r, "AuthMethod");
         const char *name = json_text(method, "Name");
-        struct acl_error error;
+        struct error error;
 
         if (method == NULL)
                 return ACL_FAILED;
@@ -78,7 +78,7 @@ struct target {
 };
 
 static bool find_target(struct acl_request *r, const json_t *rule, const json_t *fields,
-                        struct target *out, struct acl_error *error)
+                        struct target *out, struct error *error)
 {
         out->type = json_text(rule, "BindType");
         out->name = auth_interpolate(json_text(rule, "BindName"), fields, true, &r->arena, error);
@@ -100,7 +100,7 @@ static enum acl_outcome check_rule(struct acl_request *r, const json_t *rule, co
 {
         const char *type = json_text(rule, "BindType");
         bool is_templated = strcmp(type, "templated-policy") == 0;
-        struct acl_error error;
+        struct error error;
         struct target target;
 
         if (auth_selects(method, json_text(rule, "Selector"), fields, &error) < 0)
@@ -163,7 +163,7 @@ static void add_item(json_t *token, const char *list, json_t *take_item)
 static enum acl_outcome bind_rule(struct acl_request *r, const json_t *rule,
                                   const json_t *variables, struct pattern_budget *budget)
 {
-        struct acl_error error;
+        struct error error;
         struct target to;
         int holds = auth_selects_within(r->input_for, json_text(rule, "Selector"), r->input, budget,
                                         &error);

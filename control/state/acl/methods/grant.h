@@ -35,7 +35,7 @@ json_t *acl_grant_fault(const json_t *grant, const char *datacenter);
 /* Rules that cannot be parsed. Consul may have stored them. */
 struct acl_fault {
         const char *source;
-        struct acl_error error;
+        struct error error;
 };
 
 /* Compiles grants. Those with equal rules share an authorizer. */

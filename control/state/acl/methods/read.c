@@ -193,7 +193,7 @@ enum acl_outcome acl_read_status(struct acl_request *r)
 }
 
 static json_t *authorize_one(const struct acl_identity *identity, const json_t *question,
-                             struct acl_error *error)
+                             struct error *error)
 {
         const char *name = json_text(question, "Resource"), *level = json_text(question, "Access");
         const char *segment = json_text(question, "Segment");
@@ -223,7 +223,7 @@ static json_t *authorize_one(const struct acl_identity *identity, const json_t *
 }
 
 json_t *acl_authorize(const struct acl_identity *identity, const json_t *questions,
-                      struct acl_error *error)
+                      struct error *error)
 {
         json_t *answers = json_array();
         const json_t *question;

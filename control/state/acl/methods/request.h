@@ -67,7 +67,7 @@ struct acl_request {
 
         /* Results, zero at first. An answer's indexes of 0 stand for the index of the change. */
         json_t *answer;
-        struct acl_error error;
+        struct error error;
         struct document_op *ops;
         size_t op_count, op_capacity;
         struct arena arena;
@@ -100,6 +100,6 @@ extern const struct json_schema acl_schemas[ACL_KIND_COUNT], acl_login_schema, a
 
 /** Answer a list of {Resource, Segment, Access}. returns  a new array, or NULL with @error. */
 json_t *acl_authorize(const struct acl_identity *identity, const json_t *questions,
-                      struct acl_error *error);
+                      struct error *error);
 
 #endif

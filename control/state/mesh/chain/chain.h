@@ -23,10 +23,10 @@ extern const struct shape_field chain_shape[];
 
 /** Compile a chain. returns  a new reference, or NULL with @error. */
 json_t *chain_compile(struct mesh_view *view, const struct chain_request *request,
-                      struct mesh_error *error);
+                      struct error *error);
 
 /** Whether all entries still agree after one has been set or deleted in the view. */
 bool chain_check_change(struct mesh_view *view, const char *kind, const char *name,
-                        struct mesh_error *error);
+                        struct error *error);
 
 #endif

@@ -13,7 +13,7 @@ struct target {
 struct compiler {
         struct mesh_view *view;
         const struct chain_request *request;
-        struct mesh_error *error;
+        struct error *error;
         json_t *nodes, *targets;
         json_t *protocol;   // of all services so far
         json_t *customized; // the overrides that have made a difference

@@ -289,7 +289,7 @@ static json_t *finish(struct compiler *c, const char *start)
 }
 
 json_t *chain_compile(struct mesh_view *view, const struct chain_request *request,
-                      struct mesh_error *error)
+                      struct error *error)
 {
         struct compiler c = {.view = view,
                              .request = request,

@@ -11,7 +11,7 @@
 // Each affected service costs a search through all entries; for more, checking all is cheaper.
 #define AFFECTED_MAX 64
 
-static json_t *compile(struct mesh_view *view, const char *service, struct mesh_error *error)
+static json_t *compile(struct mesh_view *view, const char *service, struct error *error)
 {
         const struct chain_request request = {service, TRIAL_DATACENTER, "consul", NULL};
 
@@ -74,7 +74,7 @@ static const char *way_out(const json_t *resolver)
         return NULL;
 }
 
-static bool check_stays(struct mesh_view *view, const char *service, struct mesh_error *error)
+static bool check_stays(struct mesh_view *view, const char *service, struct error *error)
 {
         json_t *reached = entry_links(mesh_view_get(view, ENTRY_ROUTER, service)), *mark;
         const char *name, *fault = NULL;
@@ -106,7 +106,7 @@ static const json_t *only_target(const json_t *chain)
 }
 
 // Peers check the identity of a TCP service themselves, so it cannot become another.
-static bool check_identity(struct mesh_view *view, const json_t *chain, struct mesh_error *error)
+static bool check_identity(struct mesh_view *view, const json_t *chain, struct error *error)
 {
         const char *service = json_text(chain, "ServiceName"), *id;
         const json_t *target = only_target(chain);
@@ -136,8 +136,7 @@ static bool check_identity(struct mesh_view *view, const json_t *chain, struct m
 
 // --- Chains, and what depends on their protocols.
 
-static bool check_permissions(const json_t *intentions, const json_t *chain,
-                              struct mesh_error *error)
+static bool check_permissions(const json_t *intentions, const json_t *chain, struct error *error)
 {
         const json_t *source;
 
@@ -152,7 +151,7 @@ static bool check_permissions(const json_t *intentions, const json_t *chain,
         return true;
 }
 
-static bool check_service(struct mesh_view *view, const char *service, struct mesh_error *error)
+static bool check_service(struct mesh_view *view, const char *service, struct error *error)
 {
         json_t *chain = compile(view, service, error);
         bool ok = chain != NULL &&
@@ -166,7 +165,7 @@ static bool check_service(struct mesh_view *view, const char *service, struct me
 
 // @is_new  otherwise a TCP listener may go on with a service that has got a protocol but no routes.
 static bool check_listener(struct mesh_view *view, const json_t *listener, const char *service,
-                           bool is_new, struct mesh_error *error)
+                           bool is_new, struct error *error)
 {
         json_t *chain = compile(view, service, error);
         bool ok = chain != NULL;
@@ -183,7 +182,7 @@ static bool check_listener(struct mesh_view *view, const json_t *listener, const
 }
 
 static bool check_ingress(struct mesh_view *view, const json_t *gateway, bool is_new,
-                          struct mesh_error *error)
+                          struct error *error)
 {
         const json_t *listener, *service;
 
@@ -198,7 +197,7 @@ static bool check_ingress(struct mesh_view *view, const json_t *gateway, bool is
         return true;
 }
 
-static bool check_all(struct mesh_view *view, struct mesh_error *error)
+static bool check_all(struct mesh_view *view, struct error *error)
 {
         json_t *entries =
                    list_kinds(view, CHAIN_KINDS " " ENTRY_INGRESS " " ENTRY_INTENTIONS, NULL),
@@ -215,7 +214,7 @@ static bool check_all(struct mesh_view *view, struct mesh_error *error)
 
 // Adds the services whose entries lead to one to a set, and checks the gateways that do.
 static bool add_referrers(struct mesh_view *view, const char *service, json_t *affected,
-                          struct mesh_error *error)
+                          struct error *error)
 {
         json_t *entries = list_kinds(view, CHAIN_KINDS " " ENTRY_INGRESS, service), *entry;
         bool ok = true;
@@ -233,7 +232,7 @@ static bool add_referrers(struct mesh_view *view, const char *service, json_t *a
         return ok;
 }
 
-static bool check_affected(struct mesh_view *view, const char *service, struct mesh_error *error)
+static bool check_affected(struct mesh_view *view, const char *service, struct error *error)
 {
         json_t *affected = json_object(), *mark;
         bool ok = true;
@@ -275,7 +274,7 @@ static json_t *providers_of(const json_t *intentions)
 }
 
 static bool check_providers_exist(struct mesh_view *view, const json_t *intentions,
-                                  struct mesh_error *error)
+                                  struct error *error)
 {
         json_t *names = providers_of(intentions), *mark;
         const char *name;
@@ -291,8 +290,7 @@ static bool check_providers_exist(struct mesh_view *view, const json_t *intentio
         return mesh_sum_up(error);
 }
 
-static bool check_provider_unused(struct mesh_view *view, const char *name,
-                                  struct mesh_error *error)
+static bool check_provider_unused(struct mesh_view *view, const char *name, struct error *error)
 {
         json_t *entries = mesh_view_list(view, ENTRY_INTENTIONS, name), *entry;
         bool ok = true;
@@ -311,7 +309,7 @@ static bool check_provider_unused(struct mesh_view *view, const char *name,
         return ok;
 }
 
-static bool check_gateway(struct mesh_view *view, const json_t *entry, struct mesh_error *error)
+static bool check_gateway(struct mesh_view *view, const json_t *entry, struct error *error)
 {
         const char *other =
             mesh_is(entry, "Kind", ENTRY_INGRESS) ? ENTRY_TERMINATING : ENTRY_INGRESS;
@@ -325,7 +323,7 @@ static bool check_gateway(struct mesh_view *view, const json_t *entry, struct me
 }
 
 bool chain_check_change(struct mesh_view *view, const char *kind, const char *name,
-                        struct mesh_error *error)
+                        struct error *error)
 {
         const json_t *entry = mesh_view_get(view, kind, name), *former;
 

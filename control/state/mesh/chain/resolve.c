@@ -73,7 +73,7 @@ static struct target moved(struct target t, const json_t *to)
 
 static bool fail_circle(struct compiler *c, json_t *path, const char *again)
 {
-        char text[MESH_ERROR_MAX] = "";
+        char text[ERROR_TEXT_MAX] = "";
         const char *id;
         json_t *mark;
 

@@ -57,7 +57,7 @@ static bool is_listener_name(const char *name)
         return true;
 }
 
-static bool check_listener(const json_t *listener, struct mesh_error *error)
+static bool check_listener(const json_t *listener, struct error *error)
 {
         const json_t *tls = json_object_get(listener, "TLS"), *item;
         json_int_t port = mesh_int(listener, "Port");
@@ -93,7 +93,7 @@ static bool check_listener(const json_t *listener, struct mesh_error *error)
 }
 
 // Listeners may share a port if they differ in name only.
-static bool check_port(json_t *listener, json_t *by_port, struct mesh_error *error)
+static bool check_port(json_t *listener, json_t *by_port, struct error *error)
 {
         char port[24];
         const json_t *other;
@@ -109,7 +109,7 @@ static bool check_port(json_t *listener, json_t *by_port, struct mesh_error *err
         return true;
 }
 
-static bool check_gateway(json_t *entry, struct mesh_error *error)
+static bool check_gateway(json_t *entry, struct error *error)
 {
         const json_t *listeners = json_object_get(entry, "Listeners");
         json_t *listener = json_array_get(listeners, mesh_find_repeat(listeners, "Name")), *by_port;
@@ -127,12 +127,12 @@ static bool check_gateway(json_t *entry, struct mesh_error *error)
         return ok && entry_check_meta(entry, error);
 }
 
-static bool check_bound(json_t *entry, struct mesh_error *error)
+static bool check_bound(json_t *entry, struct error *error)
 {
         return entry_check_meta(entry, error);
 }
 
-static bool check_route(const json_t *entry, struct mesh_error *error)
+static bool check_route(const json_t *entry, struct error *error)
 {
         const json_t *parent;
 
@@ -148,7 +148,7 @@ static bool check_route(const json_t *entry, struct mesh_error *error)
 }
 
 static bool check_conditions(const json_t *match, const char *member, bool has_affixes,
-                             struct mesh_error *error)
+                             struct error *error)
 {
         const json_t *item;
 
@@ -165,7 +165,7 @@ static bool check_conditions(const json_t *match, const char *member, bool has_a
         return true;
 }
 
-static bool check_match(json_t *match, struct mesh_error *error)
+static bool check_match(json_t *match, struct error *error)
 {
         const json_t *path = json_object_get(match, "Path");
 
@@ -187,7 +187,7 @@ static bool check_match(json_t *match, struct mesh_error *error)
         return true;
 }
 
-static bool check_http(json_t *entry, struct mesh_error *error)
+static bool check_http(json_t *entry, struct error *error)
 {
         json_t *rule, *item;
 
@@ -212,7 +212,7 @@ static bool check_http(json_t *entry, struct mesh_error *error)
         return check_route(entry, error);
 }
 
-static bool check_tcp(json_t *entry, struct mesh_error *error)
+static bool check_tcp(json_t *entry, struct error *error)
 {
         if (mesh_at(entry, "Services", 1) != NULL)
                 return mesh_fail(error, "tcp-route currently only supports one service");

@@ -18,7 +18,7 @@ static gnutls_datum_t datum_of(const char *text)
 }
 
 static bool check_pair(const json_t *entry, gnutls_x509_privkey_t key,
-                       gnutls_x509_crt_t certificate, struct mesh_error *error)
+                       gnutls_x509_crt_t certificate, struct error *error)
 {
         const gnutls_datum_t key_pem = datum_of(json_text(entry, "PrivateKey"));
         const gnutls_datum_t certificate_pem = datum_of(json_text(entry, "Certificate"));
@@ -40,7 +40,7 @@ static bool check_pair(const json_t *entry, gnutls_x509_privkey_t key,
         return true;
 }
 
-static bool check_certificate(json_t *entry, struct mesh_error *error)
+static bool check_certificate(json_t *entry, struct error *error)
 {
         gnutls_x509_privkey_t key = NULL;
         gnutls_x509_crt_t certificate = NULL;

@@ -19,7 +19,7 @@ static SHAPE(exports_shape, HEAD_FIELDS, OBJECTS("Services", export_shape), TAIL
 static SHAPE(group_shape, HEAD_FIELDS, FLAG("DefaultForFailover"), FLAG("IncludeLocal"),
              SHOWN_OBJECTS("Members", consumer_shape), TAIL_FIELDS);
 
-static bool check_mesh(json_t *entry, struct mesh_error *error)
+static bool check_mesh(json_t *entry, struct error *error)
 {
         const json_t *tls = json_object_get(entry, "TLS");
 
@@ -44,7 +44,7 @@ static const char *consumer_fault(const json_t *consumer)
                                               : NULL;
 }
 
-static bool check_exports(json_t *entry, struct mesh_error *error)
+static bool check_exports(json_t *entry, struct error *error)
 {
         const json_t *service, *consumer;
 
@@ -67,7 +67,7 @@ static bool check_exports(json_t *entry, struct mesh_error *error)
         return entry_check_meta(entry, error);
 }
 
-static bool check_group(json_t *entry, struct mesh_error *error)
+static bool check_group(json_t *entry, struct error *error)
 {
         (void)entry;
         return mesh_fail(error, "sameness-groups are an enterprise-only feature");

@@ -65,14 +65,14 @@ static const struct {
 };
 
 static void check_balance(const json_t *object, const char *member, const char *direction,
-                          struct mesh_error *error)
+                          struct error *error)
 {
         if (mesh_has(object, member) && !mesh_is(object, member, "exact_balance"))
                 mesh_add_fault(error, "invalid value for balance_%s_connections: %s", direction,
                                json_text(object, member));
 }
 
-static bool check_upstream(json_t *upstream, bool named, struct mesh_error *error)
+static bool check_upstream(json_t *upstream, bool named, struct error *error)
 {
         if (mesh_int(upstream, "ConnectTimeoutMs") < 0)
                 json_object_del(upstream, "ConnectTimeoutMs");
@@ -94,9 +94,9 @@ static bool check_upstream(json_t *upstream, bool named, struct mesh_error *erro
         return mesh_sum_up(error);
 }
 
-static void check_upstreams(const json_t *upstreams, struct mesh_error *error)
+static void check_upstreams(const json_t *upstreams, struct error *error)
 {
-        struct mesh_error cause = {0};
+        struct error cause = {0};
         json_t *item;
 
         for (size_t i = 0; (item = mesh_at(upstreams, "Overrides", i)) != NULL; i++) {
@@ -110,7 +110,7 @@ static void check_upstreams(const json_t *upstreams, struct mesh_error *error)
                 mesh_add_fault(error, "error in upstream defaults: %s", cause.text);
 }
 
-static void check_destination(const json_t *destination, struct mesh_error *error)
+static void check_destination(const json_t *destination, struct error *error)
 {
         json_t *seen = json_object(), *item;
         json_int_t port = mesh_int(destination, "Port");
@@ -133,7 +133,7 @@ static void check_destination(const json_t *destination, struct mesh_error *erro
         json_decref(seen);
 }
 
-static bool check_tls_mode(const json_t *entry, struct mesh_error *error)
+static bool check_tls_mode(const json_t *entry, struct error *error)
 {
         if (!mesh_has(entry, "MutualTLSMode") ||
             mesh_is(entry, "MutualTLSMode", "strict permissive"))
@@ -144,7 +144,7 @@ static bool check_tls_mode(const json_t *entry, struct mesh_error *error)
             json_text(entry, "MutualTLSMode"));
 }
 
-static bool check_service(json_t *entry, struct mesh_error *error)
+static bool check_service(json_t *entry, struct error *error)
 {
         if (!entry_check_name(entry, error))
                 return false;
@@ -166,7 +166,7 @@ static bool check_service(json_t *entry, struct mesh_error *error)
         return check_tls_mode(entry, error) && mesh_sum_up(error);
 }
 
-static bool check_logs(const json_t *logs, struct mesh_error *error)
+static bool check_logs(const json_t *logs, struct error *error)
 {
         bool to_file = mesh_is(logs, "Type", "file");
         const char *text = mesh_text_or(logs, "JSONFormat", "null");
@@ -187,7 +187,7 @@ static bool check_logs(const json_t *logs, struct mesh_error *error)
         return true;
 }
 
-static bool check_proxy(json_t *entry, struct mesh_error *error)
+static bool check_proxy(json_t *entry, struct error *error)
 {
         size_t dir_len = strlen(json_text(json_object_get(entry, "Config"), SOCKET_DIR_KEY));
         const json_t *policy = json_object_get(entry, "FailoverPolicy");

@@ -29,12 +29,12 @@ extern const struct entry_kind entry_api_gateway, entry_bound_gateway, entry_exp
     entry_resolver, entry_router, entry_splitter, entry_tcp_route, entry_terminating;
 
 // --- rules.c
-bool entry_check_name(const json_t *entry, struct mesh_error *error);
-bool entry_check_meta(const json_t *entry, struct mesh_error *error);
-bool entry_check_locality(const json_t *entry, struct mesh_error *error);
-bool entry_check_tls(const json_t *tls, struct mesh_error *error);
+bool entry_check_name(const json_t *entry, struct error *error);
+bool entry_check_meta(const json_t *entry, struct error *error);
+bool entry_check_locality(const json_t *entry, struct error *error);
+bool entry_check_tls(const json_t *tls, struct error *error);
 // MATCH_FIELDS. Errors are to follow the match's place; @joint stands before a member's name.
-bool entry_check_match(const json_t *match, char joint, struct mesh_error *error);
+bool entry_check_match(const json_t *match, char joint, struct error *error);
 bool entry_is_domain(const char *name);
 // Lower-case letters and digits, with hyphens between them.
 bool entry_is_label(const char *text, size_t len);
@@ -42,6 +42,6 @@ bool entry_is_label(const char *text, size_t len);
 bool entry_has_inner_wildcard(const char *host);
 
 // --- extensions.c
-void entry_add_extension_faults(const json_t *entry, struct mesh_error *error);
+void entry_add_extension_faults(const json_t *entry, struct error *error);
 
 #endif

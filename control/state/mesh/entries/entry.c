@@ -13,7 +13,7 @@ const struct entry_kind *const entry_kinds[] = {
 };
 const size_t entry_kind_count = sizeof(entry_kinds) / sizeof(entry_kinds[0]);
 
-const struct entry_kind *entry_kind_find(const char *name, struct mesh_error *error)
+const struct entry_kind *entry_kind_find(const char *name, struct error *error)
 {
         for (size_t i = 0; i < entry_kind_count; i++) {
                 if (strcmp(entry_kinds[i]->name, name) == 0)
@@ -34,7 +34,7 @@ const char *entry_name(const json_t *entry)
         return mesh_is(entry, "Kind", ENTRY_MESH) ? ENTRY_MESH : json_text(entry, "Name");
 }
 
-json_t *entry_decode(const json_t *in, struct mesh_error *error)
+json_t *entry_decode(const json_t *in, struct error *error)
 {
         const json_t *name = json_object_get(in, mesh_has(in, "Kind") ? "Kind" : "kind");
         const struct entry_kind *kind = NULL;
@@ -54,7 +54,7 @@ json_t *entry_decode(const json_t *in, struct mesh_error *error)
         return entry;
 }
 
-bool entry_check(json_t *entry, struct mesh_error *error)
+bool entry_check(json_t *entry, struct error *error)
 {
         return entry_kind_of(entry)->check(entry, error) && entry_check_name(entry, error);
 }

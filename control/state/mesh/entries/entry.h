@@ -38,7 +38,7 @@ enum entry_guard {
 struct entry_kind {
         const char *name;
         const struct shape_field *shape;
-        bool (*check)(json_t *entry, struct mesh_error *error); /* also normalises */
+        bool (*check)(json_t *entry, struct error *error); /* also normalises */
         enum entry_guard read, write;
 };
 
@@ -47,19 +47,19 @@ extern const struct entry_kind *const entry_kinds[];
 extern const size_t entry_kind_count;
 
 /** A kind by its name. returns  NULL for an unknown one, with @error unless that is NULL. */
-const struct entry_kind *entry_kind_find(const char *name, struct mesh_error *error);
+const struct entry_kind *entry_kind_find(const char *name, struct error *error);
 /** The kind of a decoded entry; its name, which the mesh entry has not as a member. */
 const struct entry_kind *entry_kind_of(const json_t *entry);
 const char *entry_name(const json_t *entry);
 
 /** Decode what a user wrote. returns  a new reference, or NULL with @error. */
-json_t *entry_decode(const json_t *in, struct mesh_error *error);
+json_t *entry_decode(const json_t *in, struct error *error);
 /** Normalise a decoded entry in place, and validate it. */
-bool entry_check(json_t *entry, struct mesh_error *error);
+bool entry_check(json_t *entry, struct error *error);
 /** Likewise service-intentions whose sources keep the IDs of the older API. */
-bool entry_check_legacy(json_t *entry, struct mesh_error *error);
+bool entry_check_legacy(json_t *entry, struct error *error);
 /** Add the faults of an object's Meta to an error. */
-void entry_add_meta_faults(const json_t *object, struct mesh_error *error);
+void entry_add_meta_faults(const json_t *object, struct error *error);
 
 /** The text to store: equal for equal entries, without indexes. To be freed; NULL without memory.
  */

@@ -12,7 +12,7 @@ static SHAPE(arguments_shape, TEXT("ARN"), TEXT("Script"), TEXT("Listener"),
              FIELD("ProxyType", TEXT, 0, .fallback = "connect-proxy"));
 
 // Such as ">= 1.16, < 2".
-static bool check_constraint(const json_t *extension, const char *member, struct mesh_error *error)
+static bool check_constraint(const json_t *extension, const char *member, struct error *error)
 {
         const char *at = json_text(extension, member);
 
@@ -27,7 +27,7 @@ static bool check_constraint(const json_t *extension, const char *member, struct
         return true;
 }
 
-static bool check_arguments(const json_t *extension, struct mesh_error *error)
+static bool check_arguments(const json_t *extension, struct error *error)
 {
         json_t *arguments;
 
@@ -56,7 +56,7 @@ static bool check_arguments(const json_t *extension, struct mesh_error *error)
         return mesh_sum_up(error);
 }
 
-static bool check_extension(const json_t *extension, struct mesh_error *error)
+static bool check_extension(const json_t *extension, struct error *error)
 {
         if (!mesh_has(extension, "Name"))
                 return mesh_fail(error, ": Name is required");
@@ -67,12 +67,12 @@ static bool check_extension(const json_t *extension, struct mesh_error *error)
                mesh_fail_within(error, "[%s]: ", json_text(extension, "Name"));
 }
 
-void entry_add_extension_faults(const json_t *entry, struct mesh_error *error)
+void entry_add_extension_faults(const json_t *entry, struct error *error)
 {
         const json_t *extension;
 
         for (size_t i = 0; (extension = mesh_at(entry, "EnvoyExtensions", i)) != NULL; i++) {
-                struct mesh_error cause = {0};
+                struct error cause = {0};
 
                 if (!check_extension(extension, &cause))
                         mesh_add_fault(error, "invalid EnvoyExtensions[%zu]%s", i, cause.text);

@@ -84,7 +84,7 @@ static const char *service_fault(const json_t *entry, const json_t *listener, co
                    : NO_CLUSTER_TEXT;
 }
 
-static bool check_host(const json_t *entry, const char *host, struct mesh_error *error)
+static bool check_host(const json_t *entry, const char *host, struct error *error)
 {
         if (strcmp(host, "*") == 0)
                 return !mesh_has(json_object_get(entry, "TLS"), "Enabled") ||
@@ -101,7 +101,7 @@ static bool check_host(const json_t *entry, const char *host, struct mesh_error 
 
 // @hosts  an empty set.
 static bool check_listener(const json_t *entry, const json_t *listener, json_t *hosts,
-                           struct mesh_error *error)
+                           struct error *error)
 {
         size_t repeat = mesh_find_repeat(json_object_get(listener, "Services"), "Name");
         json_int_t port = mesh_int(listener, "Port");
@@ -144,7 +144,7 @@ static bool check_listener(const json_t *entry, const json_t *listener, json_t *
         return entry_check_tls(json_object_get(listener, "TLS"), error);
 }
 
-static bool check_ingress(json_t *entry, struct mesh_error *error)
+static bool check_ingress(json_t *entry, struct error *error)
 {
         size_t repeat = mesh_find_repeat(json_object_get(entry, "Listeners"), "Port");
         bool ok =
@@ -164,7 +164,7 @@ static bool check_ingress(json_t *entry, struct mesh_error *error)
         return ok;
 }
 
-static bool check_terminating(json_t *entry, struct mesh_error *error)
+static bool check_terminating(json_t *entry, struct error *error)
 {
         size_t repeat = mesh_find_repeat(json_object_get(entry, "Services"), "Name");
         const json_t *service;

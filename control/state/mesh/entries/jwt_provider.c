@@ -37,13 +37,13 @@ static SHAPE(provider_shape, HEAD_FIELDS, OPTION("JSONWebKeySet", keys_shape), T
              OPTION("CacheConfig", cache_shape), TAIL_FIELDS);
 
 // An object whose members are alternatives, if it is there.
-static bool check_choice(const json_t *object, const char *choices, struct mesh_error *error)
+static bool check_choice(const json_t *object, const char *choices, struct error *error)
 {
         return object == NULL || json_object_size(object) == 1 ||
                mesh_fail(error, "must specify exactly one of%s", choices);
 }
 
-static bool check_local(const json_t *local, struct mesh_error *error)
+static bool check_local(const json_t *local, struct error *error)
 {
         const char *text = json_text(local, "JWKS");
         uint8_t *bytes = memory_get(strlen(text));
@@ -55,7 +55,7 @@ static bool check_local(const json_t *local, struct mesh_error *error)
                (len >= 0 || mesh_fail(error, "JWKS must be valid base64 encoded string"));
 }
 
-static bool check_remote(const json_t *remote, struct mesh_error *error)
+static bool check_remote(const json_t *remote, struct error *error)
 {
         const json_t *backoff =
             json_object_get(json_object_get(remote, "RetryPolicy"), "RetryPolicyBackOff");
@@ -87,7 +87,7 @@ static bool check_remote(const json_t *remote, struct mesh_error *error)
                             error);
 }
 
-static void check_location(const json_t *location, struct mesh_error *error)
+static void check_location(const json_t *location, struct error *error)
 {
         static const char *const places[][2] = {
             {"Header", "header"}, {"QueryParam", "query param"}, {"Cookie", "cookie"}};
@@ -106,7 +106,7 @@ static void check_location(const json_t *location, struct mesh_error *error)
         }
 }
 
-static bool check_provider(json_t *entry, struct mesh_error *error)
+static bool check_provider(json_t *entry, struct error *error)
 {
         const json_t *keys = json_object_get(entry, "JSONWebKeySet"), *location;
 

@@ -35,7 +35,7 @@ static bool has_subset(const json_t *entry, const char *name)
         return mesh_has(json_object_get(entry, "Subsets"), name);
 }
 
-static bool check_subsets(const json_t *entry, struct mesh_error *error)
+static bool check_subsets(const json_t *entry, struct error *error)
 {
         const char *name;
         json_t *subset;
@@ -66,7 +66,7 @@ static bool check_subsets(const json_t *entry, struct mesh_error *error)
                mesh_fail(error, "DefaultSubset \"%s\" is not a valid subset", name);
 }
 
-static bool check_edition(const json_t *target, struct mesh_error *error)
+static bool check_edition(const json_t *target, struct error *error)
 {
         static const char *const members[] = {"Partition", "Namespace", "SamenessGroup"};
 
@@ -80,7 +80,7 @@ static bool check_edition(const json_t *target, struct mesh_error *error)
 
 // What redirects, failovers and their targets have in common. @prefix  of members' names in errors.
 static bool check_target(const json_t *entry, const json_t *target, const char *prefix,
-                         struct mesh_error *error)
+                         struct error *error)
 {
         static const char *const exclusive[][2] = {{"Peer", "ServiceSubset"},
                                                    {"Peer", "Datacenter"},
@@ -101,7 +101,7 @@ static bool check_target(const json_t *entry, const json_t *target, const char *
         return true;
 }
 
-static bool check_redirect(const json_t *entry, struct mesh_error *error)
+static bool check_redirect(const json_t *entry, struct error *error)
 {
         const json_t *redirect = json_object_get(entry, "Redirect");
 
@@ -120,7 +120,7 @@ static bool check_redirect(const json_t *entry, struct mesh_error *error)
 }
 
 static bool check_failover(const json_t *entry, const char *subset, const json_t *failover,
-                           struct mesh_error *error)
+                           struct error *error)
 {
         const json_t *target;
 
@@ -141,7 +141,7 @@ static bool check_failover(const json_t *entry, const char *subset, const json_t
                mesh_fail(error, ".Datacenters: found empty datacenter");
 }
 
-static bool check_hash_policy(const json_t *policy, struct mesh_error *error)
+static bool check_hash_policy(const json_t *policy, struct error *error)
 {
         const char *field = json_text(policy, "Field");
         bool has_field = *field != '\0', has_value = mesh_has(policy, "FieldValue");
@@ -164,7 +164,7 @@ static bool check_hash_policy(const json_t *policy, struct mesh_error *error)
                mesh_fail(error, "a session cookie cannot have an associated TTL");
 }
 
-static bool check_balancer(const json_t *balancer, struct mesh_error *error)
+static bool check_balancer(const json_t *balancer, struct error *error)
 {
         static const char *const settings[][2] = {{"RingHashConfig", "ring_hash"},
                                                   {"LeastRequestConfig", "least_request"}};
@@ -193,7 +193,7 @@ static bool check_balancer(const json_t *balancer, struct mesh_error *error)
         return true;
 }
 
-static bool check_timeout(const json_t *entry, const char *member, struct mesh_error *error)
+static bool check_timeout(const json_t *entry, const char *member, struct error *error)
 {
         char text[DURATION_TEXT_MAX];
 
@@ -202,7 +202,7 @@ static bool check_timeout(const json_t *entry, const char *member, struct mesh_e
                          duration_format(mesh_int(entry, member), text));
 }
 
-static bool check_resolver(json_t *entry, struct mesh_error *error)
+static bool check_resolver(json_t *entry, struct error *error)
 {
         const char *subset;
         json_t *failover;

@@ -21,7 +21,7 @@ static SHAPE(router_shape, HEAD_FIELDS, SHOWN_OBJECTS("Routes", entry_route_shap
 SHAPE(entry_split_shape, FIELD("Weight", FLOAT, SHAPE_SHOWN), TARGET_FIELDS, HEADER_FIELDS);
 static SHAPE(splitter_shape, HEAD_FIELDS, SHOWN_OBJECTS("Splits", entry_split_shape), TAIL_FIELDS);
 
-static bool check_route(const json_t *route, struct mesh_error *error)
+static bool check_route(const json_t *route, struct error *error)
 {
         const json_t *http = json_object_get(json_object_get(route, "Match"), "HTTP");
         const json_t *destination = json_object_get(route, "Destination"), *item;
@@ -39,7 +39,7 @@ static bool check_route(const json_t *route, struct mesh_error *error)
         return true;
 }
 
-static bool check_router(json_t *entry, struct mesh_error *error)
+static bool check_router(json_t *entry, struct error *error)
 {
         const json_t *route;
 
@@ -52,7 +52,7 @@ static bool check_router(json_t *entry, struct mesh_error *error)
         return true;
 }
 
-static bool check_distinct(const json_t *entry, struct mesh_error *error)
+static bool check_distinct(const json_t *entry, struct error *error)
 {
         json_t *splits = json_deep_copy(json_object_get(entry, "Splits")), *split;
         bool distinct;
@@ -72,7 +72,7 @@ static bool check_distinct(const json_t *entry, struct mesh_error *error)
         return distinct;
 }
 
-static bool check_splitter(json_t *entry, struct mesh_error *error)
+static bool check_splitter(json_t *entry, struct error *error)
 {
         double sum = 0;
         json_t *split;

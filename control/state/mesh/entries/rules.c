@@ -14,12 +14,12 @@ SHAPE(entry_headers_shape, TEXT_MAP("Add"), TEXT_MAP("Set"), TEXTS("Remove"));
 SHAPE(entry_header_match_shape, SHOWN_TEXT("Name"), FLAG("Present"), TEXT("Exact"), TEXT("Prefix"),
       TEXT("Suffix"), TEXT("Regex"), FLAG("Invert"));
 
-bool entry_check_name(const json_t *entry, struct mesh_error *error)
+bool entry_check_name(const json_t *entry, struct error *error)
 {
         return *entry_name(entry) != '\0' || mesh_fail(error, "Name is required");
 }
 
-void entry_add_meta_faults(const json_t *object, struct mesh_error *error)
+void entry_add_meta_faults(const json_t *object, struct error *error)
 {
         json_t *meta = json_object_get(object, "Meta"), *value;
         const char *key;
@@ -37,19 +37,19 @@ void entry_add_meta_faults(const json_t *object, struct mesh_error *error)
         }
 }
 
-bool entry_check_meta(const json_t *entry, struct mesh_error *error)
+bool entry_check_meta(const json_t *entry, struct error *error)
 {
         entry_add_meta_faults(entry, error);
         return mesh_sum_up(error);
 }
 
-bool entry_check_locality(const json_t *entry, struct mesh_error *error)
+bool entry_check_locality(const json_t *entry, struct error *error)
 {
         return !mesh_has(json_object_get(entry, "PrioritizeByLocality"), "Mode") ||
                mesh_fail(error, "Prioritize-by-locality requires Consul Enterprise ");
 }
 
-static bool check_tls_version(const char *version, struct mesh_error *error)
+static bool check_tls_version(const char *version, struct error *error)
 {
         if (*version == '\0' || mesh_is_among(version, "TLS_AUTO " TLS_VERSIONS))
                 return true;
@@ -75,7 +75,7 @@ static bool is_cipher_suite(const char *name)
         return false;
 }
 
-bool entry_check_tls(const json_t *tls, struct mesh_error *error)
+bool entry_check_tls(const json_t *tls, struct error *error)
 {
         const char *min = mesh_text_or(tls, "TLSMinVersion", json_text(tls, "MinVersion"));
         const char *max = mesh_text_or(tls, "TLSMaxVersion", json_text(tls, "MaxVersion"));
@@ -103,8 +103,7 @@ bool entry_check_tls(const json_t *tls, struct mesh_error *error)
         return ok || mesh_fail_within(error, "no matching Envoy TLS cipher suite found for ");
 }
 
-static bool check_path(const json_t *match, const char *member, char joint,
-                       struct mesh_error *error)
+static bool check_path(const json_t *match, const char *member, char joint, struct error *error)
 {
         return *mesh_text_or(match, member, "/") == '/' ||
                mesh_fail(error, "%c%s doesn't start with '/': \"%s\"", joint, member,
@@ -112,7 +111,7 @@ static bool check_path(const json_t *match, const char *member, char joint,
 }
 
 static bool check_conditions(const json_t *match, const char *member, const char *choices,
-                             char joint, struct mesh_error *error)
+                             char joint, struct error *error)
 {
         const json_t *item;
 
@@ -127,7 +126,7 @@ static bool check_conditions(const json_t *match, const char *member, const char
         return true;
 }
 
-bool entry_check_match(const json_t *match, char joint, struct mesh_error *error)
+bool entry_check_match(const json_t *match, char joint, struct error *error)
 {
         size_t repeat = mesh_find_repeat(json_object_get(match, "Methods"), NULL);
         const json_t *item;

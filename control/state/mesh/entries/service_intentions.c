@@ -39,7 +39,7 @@ static void rank_sources(json_t *entry)
         json_object_set_new(entry, "Sources", exact);
 }
 
-static bool check_name(const json_t *object, struct mesh_error *error)
+static bool check_name(const json_t *object, struct error *error)
 {
         if (!mesh_is(object, "Name", "*") && strchr(json_text(object, "Name"), '*') != NULL)
                 return mesh_fail(error,
@@ -47,7 +47,7 @@ static bool check_name(const json_t *object, struct mesh_error *error)
         return entry_check_name(object, error);
 }
 
-static bool check_jwt(const json_t *object, struct mesh_error *error)
+static bool check_jwt(const json_t *object, struct error *error)
 {
         const json_t *jwt = json_object_get(object, "JWT"), *provider;
 
@@ -58,13 +58,13 @@ static bool check_jwt(const json_t *object, struct mesh_error *error)
         return mesh_sum_up(error);
 }
 
-static bool check_action(const json_t *object, struct mesh_error *error)
+static bool check_action(const json_t *object, struct error *error)
 {
         return mesh_is(object, "Action", "allow deny") ||
                mesh_fail(error, "Action must be set to 'allow' or 'deny'");
 }
 
-static bool check_permission(const json_t *permission, struct mesh_error *error)
+static bool check_permission(const json_t *permission, struct error *error)
 {
         const json_t *http = json_object_get(permission, "HTTP");
 
@@ -76,7 +76,7 @@ static bool check_permission(const json_t *permission, struct mesh_error *error)
         return entry_check_match(http, '.', error) || mesh_fail_within(error, "HTTP");
 }
 
-static bool check_source(const json_t *entry, const json_t *source, struct mesh_error *error)
+static bool check_source(const json_t *entry, const json_t *source, struct error *error)
 {
         if (!check_name(source, error))
                 return false;
@@ -101,7 +101,7 @@ static bool check_source(const json_t *entry, const json_t *source, struct mesh_
                    "Permissions cannot be specified on intentions with wildcarded destinations");
 }
 
-bool entry_check_legacy(json_t *entry, struct mesh_error *error)
+bool entry_check_legacy(json_t *entry, struct error *error)
 {
         const json_t *source, *permission;
         size_t repeat;
@@ -134,7 +134,7 @@ bool entry_check_legacy(json_t *entry, struct mesh_error *error)
         return true;
 }
 
-static bool check_intentions(json_t *entry, struct mesh_error *error)
+static bool check_intentions(json_t *entry, struct error *error)
 {
         json_t *source;
 

@@ -11,7 +11,7 @@ SHAPE(mesh_text_reply, SHOWN_TEXT("Value"));
 bool mesh_require(struct mesh_run *run, enum acl_resource resource, enum acl_access access,
                   const char *name)
 {
-        struct acl_error refusal;
+        struct error refusal;
 
         return acl_require(run->identity, resource, access, name, &refusal) ||
                mesh_fail(&run->error, "%s", refusal.text);

@@ -73,7 +73,7 @@ static bool suits_listener(struct links *l, const char *name)
 {
         const struct chain_request request = {name, l->run->datacenter, "", NULL};
         const struct service_record *record;
-        struct mesh_error ignored = {0};
+        struct error ignored = {0};
         struct store_iter it;
         json_t *chain;
         bool suits;

@@ -38,7 +38,7 @@ static bool may_read(const struct acl_identity *identity, const json_t *intentio
 
 // A namespace or partition can only be the default one.
 static bool check_scope(const json_t *object, const char *member, const char *called,
-                        struct mesh_error *error)
+                        struct error *error)
 {
         const char *value = mesh_text_or(object, member, "default");
 
@@ -47,7 +47,7 @@ static bool check_scope(const json_t *object, const char *member, const char *ca
                          value, strstr(member, "Partition") != NULL ? "Partitions" : "Namespaces");
 }
 
-static bool check_scopes(const json_t *pair, struct mesh_error *error)
+static bool check_scopes(const json_t *pair, struct error *error)
 {
         return check_scope(pair, "SourceNS", "source namespace", error) &&
                check_scope(pair, "DestinationNS", "destination namespace", error) &&
@@ -55,7 +55,7 @@ static bool check_scopes(const json_t *pair, struct mesh_error *error)
                check_scope(pair, "DestinationPartition", "destination partition", error);
 }
 
-static bool check_id(const char *id, struct mesh_error *error)
+static bool check_id(const char *id, struct error *error)
 {
         char text[80];
         const char *fault = uuid_lookup_fault(id, text);
@@ -66,7 +66,7 @@ static bool check_id(const char *id, struct mesh_error *error)
 
 // --- Reads.
 
-static bool check_exact(const json_t *exact, struct mesh_error *error)
+static bool check_exact(const json_t *exact, struct error *error)
 {
         if (!mesh_has(exact, "SourceName"))
                 mesh_add_fault(error, "SourceName is missing");
@@ -239,7 +239,7 @@ static bool require_write(struct mesh_run *run, const char *destination)
                mesh_fail(&run->error, ACL_DENIED_TEXT);
 }
 
-static bool check_legacy(const json_t *intention, struct mesh_error *error)
+static bool check_legacy(const json_t *intention, struct error *error)
 {
         static const char *const names[] = {"SourceName", "DestinationName"};
 

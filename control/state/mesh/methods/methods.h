@@ -26,7 +26,7 @@ struct mesh_run {
         bool connect_enabled;
         json_t *reply;       /* an empty object at first */
         bool reads_services; /* set by a method whose reply depends on the catalog */
-        struct mesh_error error;
+        struct error error;
         uint64_t (*now_ns)(void); /* for filter_set_clock(); may be NULL */
 };
 

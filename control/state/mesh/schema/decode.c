@@ -22,8 +22,8 @@ struct decoder {
         struct job *jobs;
         size_t job_count, job_capacity;
         struct arena paths;
-        struct mesh_error unknown; // keys, all of which are reported
-        struct mesh_error *error;  // of the first value
+        struct error unknown; // keys, all of which are reported
+        struct error *error;  // of the first value
 };
 
 // Letter case and underscores do not count: "max_failures" is MaxFailures.
@@ -190,7 +190,7 @@ static void drop_zeroes(const struct job *job)
 }
 
 json_t *shape_decode(const struct shape_field *shape, const json_t *in, enum shape_source source,
-                     struct mesh_error *error)
+                     struct error *error)
 {
         struct decoder d = {.source = source, .error = error};
         json_t *out = add_job(&d, shape, in, "");

@@ -61,7 +61,7 @@ static json_t *to_text(unsigned flags, const json_t *in)
         return out;
 }
 
-static json_t *to_bool(const json_t *in, const char *path, struct mesh_error *error)
+static json_t *to_bool(const json_t *in, const char *path, struct error *error)
 {
         bool value = json_is_true(in) || json_number_value(in) != 0;
 
@@ -74,7 +74,7 @@ static json_t *to_bool(const json_t *in, const char *path, struct mesh_error *er
 }
 
 static json_t *to_integer(enum shape_type type, const json_t *in, const char *path,
-                          struct mesh_error *error)
+                          struct error *error)
 {
         bool is_signed = type == SHAPE_INT || type == SHAPE_DURATION;
         int64_t value = json_is_true(in) ? 1 : json_integer_value(in);
@@ -95,7 +95,7 @@ static json_t *to_integer(enum shape_type type, const json_t *in, const char *pa
         return NULL;
 }
 
-static json_t *to_float(const json_t *in, const char *path, struct mesh_error *error)
+static json_t *to_float(const json_t *in, const char *path, struct error *error)
 {
         double value = json_is_true(in) ? 1 : json_number_value(in);
         char *end = NULL;
@@ -114,7 +114,7 @@ static json_t *to_float(const json_t *in, const char *path, struct mesh_error *e
         return NULL;
 }
 
-static json_t *to_duration(const char *text, const char *path, struct mesh_error *error)
+static json_t *to_duration(const char *text, const char *path, struct error *error)
 {
         int64_t ns;
 
@@ -192,7 +192,7 @@ static bool is_writable(const json_t *value)
 }
 
 json_t *shape_convert(const struct shape_field *field, const json_t *in, const char *path,
-                      bool from_wire, struct mesh_error *error)
+                      bool from_wire, struct error *error)
 {
         static const char *const go_types[SHAPE_OBJECT + 1] = {
             "string",  "bool",          "int",       "uint32", "uint64",

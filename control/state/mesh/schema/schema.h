@@ -57,7 +57,7 @@ enum shape_source {
 
 /** Convert an object to the sparse form. returns  a new reference, or NULL with @error. */
 json_t *shape_decode(const struct shape_field *shape, const json_t *in, enum shape_source source,
-                     struct mesh_error *error);
+                     struct error *error);
 
 /** Convert a sparse object for the HTTP API; for wire_put_json(). returns  a new reference. */
 json_t *shape_show(const struct shape_field *shape, const json_t *sparse);

@@ -8,7 +8,7 @@
 // Converts a value that is no list or map of the field, and no object of a shape. null is zero.
 // returns  a new reference, or NULL with @error.
 json_t *shape_convert(const struct shape_field *field, const json_t *in, const char *path,
-                      bool from_wire, struct mesh_error *error);
+                      bool from_wire, struct error *error);
 // A time in Go's binary form; a new reference.
 json_t *shape_binary_time(const json_t *in);
 // The type that Go gives a JSON value.

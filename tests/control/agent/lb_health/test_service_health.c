@@ -31,7 +31,7 @@ static void set_check(const char *node_name, const char *check_id, const char *s
         struct catalog_node node = CATALOG_NODE_INIT;
         struct catalog_service service = CATALOG_SERVICE_INIT;
         struct catalog_check check = CATALOG_CHECK_INIT;
-        struct store_error error;
+        struct error error;
 
         node.name = service.node = check.node = node_name;
         service.id = service.name = check.service_id = "web";

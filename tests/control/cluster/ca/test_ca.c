@@ -10,7 +10,7 @@
 #define OURS    "spiffe://" CLUSTER ".consul"
 #define WEB     OURS "/ns/default/dc/dc1/svc/web"
 
-static struct store_error error;
+static struct error error;
 static json_t *kept, *state;
 
 static json_t *keep(json_t *take_value)

@@ -166,7 +166,7 @@ Test(upstream_change, what_a_transaction_answers_is_taken)
         struct txn_result_row row = {.kind = TXN_KV};
         struct fsm_result in, out;
         struct byte_buffer body = BYTE_BUFFER_INIT;
-        struct store_error error = {"no such key"};
+        struct error error = {.text = "no such key"};
 
         entry.key = "k";
         entry.value = (const uint8_t *)"v";

@@ -48,7 +48,7 @@ static struct catalog_check check_of(const char *node, const char *id, const cha
 static void set(struct store *store, const struct catalog_node *node,
                 const struct catalog_service *service, const struct catalog_check *check)
 {
-        struct store_error error;
+        struct error error;
 
         store_begin(store, store_applied_index(store) + 1);
         if (node != NULL)

@@ -146,7 +146,7 @@ Test(server_codecs, addresses_get_one_spelling)
 Test(server_codecs, a_result_with_errors_comes_out_as_it_went_in)
 {
         struct byte_buffer bytes = BYTE_BUFFER_INIT;
-        struct store_error error = {"no such key"};
+        struct error error = {.text = "no such key"};
         struct fsm_result in, out;
 
         fsm_result_init(&in);

@@ -23,7 +23,7 @@ static inline struct acl_identity *identity_of(const char *text, enum acl_defaul
 {
         struct acl_identity *identity;
         struct acl_rules rules = {0};
-        struct acl_error error;
+        struct error error;
 
         cr_assert_eq(acl_rules_parse(&rules, text, strlen(text), "test", &error), 0, "%s",
                      error.text);

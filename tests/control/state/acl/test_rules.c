@@ -67,7 +67,7 @@ Test(acl_rules, an_invalid_policy_adds_no_rule)
 
         for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
                 struct acl_rules rules = {0};
-                struct acl_error error;
+                struct error error;
 
                 cr_assert_lt(acl_rules_parse(&rules, cases[i][0], strlen(cases[i][0]), "", &error),
                              0, "case %zu", i);

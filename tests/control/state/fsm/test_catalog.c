@@ -106,7 +106,7 @@ Test(catalog, weights_no_agent_may_have_count_as_the_usual_ones)
         for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
                 struct catalog_service service = CATALOG_SERVICE_INIT;
                 const struct service_record *kept;
-                struct store_error error = {""};
+                struct error error = {0};
 
                 service.node = "foo";
                 service.id = service.name = "db";

@@ -24,7 +24,7 @@
 
 static struct machine m;
 static struct arena arena;
-static struct mesh_error error;
+static struct error error;
 
 static void start(void)
 {

@@ -13,7 +13,7 @@ static void add(struct store *store, const char *name, double seconds)
         struct catalog_service service = CATALOG_SERVICE_INIT;
         struct catalog_node node = CATALOG_NODE_INIT;
         struct catalog_coordinate place = {.node = name, .segment = "", .at.vec = {seconds}};
-        struct store_error error;
+        struct error error;
 
         node.name = service.node = name;
         node.address = "10.0.0.1";
@@ -106,7 +106,7 @@ Test(census, nodes_and_instances_count_by_the_worst_of_their_own_checks)
                 int passing, warning, critical;
         } rows[] = {{"Nodes", 3, 0, 1}, {"Services", 2, 1, 1}, {"Checks", 0, 2, 2}};
         struct store *store = make_store();
-        struct store_error error;
+        struct error error;
         json_t *health;
 
         store_begin(store, 2);

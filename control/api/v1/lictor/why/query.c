@@ -205,7 +205,7 @@ bool why_reads_subject(const struct why *why, const struct acl_identity *identit
 
 static bool is_permitted(const struct why *why, struct http_request *request)
 {
-        struct acl_error error;
+        struct error error;
 
         if (why->has_subject && !why_reads_subject(why, why->identity)) {
                 // The right may be missing for the stored spelling alone, which is not to be shown.

@@ -75,7 +75,7 @@ Test(aws, only_the_expected_request_is_passed_on)
             {STS, ACTION, "{\"a\":[\"1\"],\"A\":[\"2\"]}", false},
         };
         struct arena arena = ARENA_INIT;
-        struct acl_error error;
+        struct error error;
         char bearer[512];
 
         for (size_t i = 0; i < ARRAY_LEN(cases); i++) {

@@ -12,7 +12,7 @@
 static struct store *store;
 static struct acl_model *model;
 static struct acl_compiler compiler = {.datacenter = "dc1"};
-static struct acl_error last_error;
+static struct error last_error;
 static time_t now_s = 1000000000;
 
 static void ignore(void *arg)
