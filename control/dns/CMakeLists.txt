@@ -6,7 +6,6 @@ lictor_shell(ct_dns
     dns_tcp.c
     failover_cache.c
     message.c
-    mnemonic.c
     question.c
     recursor.c
     recursor_servers.c

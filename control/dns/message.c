@@ -4,12 +4,13 @@
 #include <string.h>
 
 #include "control/base/bytes/ascii.h"
+#include "dataplane/dns/dns_name.h"
 #include "dataplane/dns/dns_query.h"
+#include "dataplane/dns/dns_types.h"
 #include "lictor/bytes.h"
 
 #define FIXED      10u // bytes of type, class, TTL and data length
 #define NAMES_MAX  32u // names that compression can point to
-#define TYPE_MX    15u
 #define SECTIONS   3u
 #define ADDITIONAL 2u
 
@@ -35,47 +36,9 @@ struct output {
         unsigned name_count;
 };
 
-// Read a name, whose pointers must lead backwards. returns  its length, or 0 when it is broken.
-static size_t read_name(const uint8_t *message, size_t len, size_t *at, uint8_t out[DNS_NAME_MAX])
-{
-        size_t from = *at, bound = from, used = 0;
-        bool jumped = false;
-
-        while (from < len) {
-                uint8_t label = message[from];
-
-                if (label >= 0xC0) {
-                        size_t target;
-
-                        if (from + 1 >= len)
-                                return 0;
-                        target = load_be16(message + from) & 0x3FFFu;
-                        if (target >= bound)
-                                return 0;
-                        if (!jumped)
-                                *at = from + 2;
-                        jumped = true;
-                        from = bound = target;
-                        continue;
-                }
-                if (label > DNS_LABEL_MAX || used + label + 1u > DNS_NAME_MAX ||
-                    from + label + 1u > len)
-                        return 0;
-                memcpy(out + used, message + from, label + 1u);
-                used += label + 1u;
-                from += label + 1u;
-                if (label == 0) {
-                        if (!jumped)
-                                *at = from;
-                        return used;
-                }
-        }
-        return 0;
-}
-
 static bool read_record(const uint8_t *message, size_t len, size_t *at, struct record *out)
 {
-        out->owner_len = read_name(message, len, at, out->owner);
+        out->owner_len = dns_name_read(message, len, at, out->owner);
         if (out->owner_len == 0 || len - *at < FIXED)
                 return false;
         out->fixed = *at;
@@ -95,7 +58,7 @@ static size_t records_at(const uint8_t *message, size_t len)
         size_t at = DNS_HEADER_LENGTH;
 
         if (len < DNS_HEADER_LENGTH || load_be16(message + 4) != 1 ||
-            read_name(message, len, &at, name) == 0 || len - at < 4)
+            dns_name_read(message, len, &at, name) == 0 || len - at < 4)
                 return 0;
         return at + 4;
 }
@@ -167,7 +130,7 @@ unsigned dns_message_open_hosts(const struct dns_zone *zone, const uint8_t *answ
                 if (name_at >= at)
                         continue;
                 memset(host, 0, sizeof(*host));
-                host->length = (uint8_t)read_name(answer, len, &name_at, name);
+                host->length = (uint8_t)dns_name_read(answer, len, &name_at, name);
                 memcpy(host->name, name, host->length);
                 host->is_target = record.type == DNS_TYPE_SRV;
                 // The root as a target means that there is no service (RFC 2782).
@@ -224,7 +187,7 @@ void dns_message_gather(const uint8_t *answer, size_t len, const struct dns_mess
                 data = answer + record.data;
                 name_at = record.data;
                 if (record.type == DNS_TYPE_CNAME) {
-                        record.data_len = read_name(answer, len, &name_at, name);
+                        record.data_len = dns_name_read(answer, len, &name_at, name);
                         data = name;
                 }
                 if ((record.type != DNS_TYPE_A || record.data_len != 4) &&
@@ -265,7 +228,7 @@ static bool put_name(struct output *out, const uint8_t *name, size_t len, bool m
         for (unsigned i = 0; out->compress && may_point && len > 1 && i < out->name_count; i++) {
                 size_t at = out->names[i];
 
-                if (read_name(out->bytes, out->len, &at, earlier) == len &&
+                if (dns_name_read(out->bytes, out->len, &at, earlier) == len &&
                     memcmp(earlier, name, len) == 0) {
                         store_be16(pointer, (uint16_t)(DNS_POINTER | out->names[i]));
                         return put(out, pointer, sizeof(pointer));
@@ -278,22 +241,17 @@ static bool put_name(struct output *out, const uint8_t *name, size_t len, bool m
         return true;
 }
 
-// returns  how many names a record's data has. @before  bytes before the first.
+// Count the names that follow the fields of fixed size in a record's data. @before  their offset.
 static unsigned data_names(uint16_t type, size_t *before)
 {
-        *before = type == DNS_TYPE_SRV ? 6 : type == TYPE_MX ? 2 : 0;
-        switch (type) {
-        case DNS_TYPE_CNAME:
-        case DNS_TYPE_NS:
-        case DNS_TYPE_PTR:
-        case DNS_TYPE_SRV:
-        case TYPE_MX:
-                return 1;
-        case DNS_TYPE_SOA:
-                return 2;
-        default:
-                return 0;
-        }
+        const uint8_t *field = dns_type_fields(type);
+        unsigned count = 0;
+
+        for (*before = 0; dns_field_size(*field) > 0; field++)
+                *before += dns_field_size(*field);
+        while (field[count] == DNS_FIELD_NAME)
+                count++;
+        return count;
 }
 
 static bool put_data(struct output *out, const uint8_t *message, size_t len,
@@ -308,11 +266,11 @@ static bool put_data(struct output *out, const uint8_t *message, size_t len,
         at = record->data + before;
         for (unsigned i = 0; i < names; i++) {
                 uint8_t name[DNS_NAME_MAX];
-                size_t name_len = read_name(message, len, &at, name);
+                size_t name_len = dns_name_read(message, len, &at, name);
 
-                // RFC 2782 forbids compression of the target.
+                // Only the types of RFC 1035, which end with TXT, may be compressed (RFC 3597).
                 if (name_len == 0 || at > end ||
-                    !put_name(out, name, name_len, record->type != DNS_TYPE_SRV))
+                    !put_name(out, name, name_len, record->type <= DNS_TYPE_TXT))
                         return false;
         }
         return put(out, message + at, end - at);

@@ -75,33 +75,21 @@ static char *put_label(char *to, const uint8_t *label)
 
 bool dissect_name(const struct capture_packet *packet, unsigned at, char out[DISSECT_NAME_SIZE])
 {
-        unsigned wire_length = 0;
+        uint8_t name[DNS_NAME_MAX];
+        size_t from = at;
+        const size_t length =
+            dns_name_read(dissect_message(packet), packet->message_length, &from, name);
         char *to = out;
 
-        for (unsigned steps = 0; steps < DNS_NAME_MAX && at < packet->message_length; steps++) {
-                const uint8_t *label = dissect_message(packet) + at;
-
-                if (*label == 0) {
-                        if (to == out)
-                                *to++ = '.';
-                        *to = '\0';
-                        return true;
-                }
-                if (*label >= DNS_POINTER >> 8 && at + 2 <= packet->message_length) {
-                        at = load_be16(label) & ~DNS_POINTER;
-                        continue;
-                }
-                at += 1u + *label;
-                wire_length += 1u + *label;
-                if (*label > DNS_LABEL_MAX || at > packet->message_length ||
-                    wire_length >= DNS_NAME_MAX)
-                        break;
-                if (to != out)
+        for (size_t i = 0; i + 1 < length; i += 1u + name[i]) {
+                if (i > 0)
                         *to++ = '.';
-                to = put_label(to, label);
+                to = put_label(to, name + i);
         }
-        *out = '\0';
-        return false;
+        if (length == 1)
+                *to++ = '.';
+        *to = '\0';
+        return length > 0;
 }
 
 // returns  the offset behind a name and the fields that follow it; 0 when they are not all there.
@@ -170,26 +158,6 @@ bool dissect_is_truncated(const struct capture_packet *answer)
         const int flags = header_field(answer, 2);
 
         return flags >= 0 && ((unsigned)flags & DNS_FLAG_TC) != 0;
-}
-
-const char *dissect_type_name(unsigned type)
-{
-        static const char *const names[DISSECT_NAMED_MAX] = {
-            [1] = "A",      [2] = "NS",      [5] = "CNAME", [6] = "SOA",    [12] = "PTR",
-            [15] = "MX",    [16] = "TXT",    [28] = "AAAA", [33] = "SRV",   [35] = "NAPTR",
-            [43] = "DS",    [48] = "DNSKEY", [64] = "SVCB", [65] = "HTTPS", [251] = "IXFR",
-            [252] = "AXFR", [255] = "ANY",   [256] = "URI", [257] = "CAA"};
-
-        return type < ARRAY_LEN(names) ? names[type] : NULL;
-}
-
-const char *dissect_rcode_name(unsigned rcode)
-{
-        static const char *const names[] = {
-            "NOERROR", "FORMERR",       "SERVFAIL",       "NXDOMAIN",        "NOTIMP",
-            "REFUSED", [9] = "NOTAUTH", [16] = "BADVERS", [23] = "BADCOOKIE"};
-
-        return rcode < ARRAY_LEN(names) ? names[rcode] : NULL;
 }
 
 const char *dissect_drop_name(unsigned reason)

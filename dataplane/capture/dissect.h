@@ -56,10 +56,7 @@ enum {
         DROP_REASON_COUNT = DROP_FRAME + FRAME_VERDICT_COUNT
 };
 
-/** Mnemonics, all of numbers below DISSECT_NAMED_MAX. returns  NULL for a number without one. */
-#define DISSECT_NAMED_MAX 258u
-const char *dissect_type_name(unsigned type);
-const char *dissect_rcode_name(unsigned rcode);
+/** A reason as metrics and filters name it: "not_a_query". returns  NULL for any other number. */
 const char *dissect_drop_name(unsigned reason);
 
 #endif

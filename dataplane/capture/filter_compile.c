@@ -8,6 +8,7 @@
 
 #include "dataplane/capture/dissect.h"
 #include "dataplane/capture/filter.h"
+#include "dataplane/dns/dns_types.h"
 #include "lictor/bytes.h"
 
 #define BLANKS      " \t\r\n"
@@ -17,19 +18,30 @@
 
 enum value_kind { NO_VALUE, NAME, ADDRESS, MNEMONIC, NUMBER };
 
+static int drop_parse(const char *name)
+{
+        for (unsigned reason = 0; reason < DROP_REASON_COUNT; reason++) {
+                const char *known = dissect_drop_name(reason);
+
+                if (known != NULL && strcasecmp(known, name) == 0)
+                        return (int)reason;
+        }
+        return -1;
+}
+
 static const struct field {
         const char *word;
         enum capture_opcode opcode;
         enum value_kind kind;
-        const char *(*name_of)(unsigned number);
+        int (*parse)(const char *mnemonic); // returns  its number, or -1
         const char *expected;
 } fields[] = {
     {"name", CAPTURE_NAME, NAME, NULL,
      "expected a name; write other bytes than a-z, 0-9, -, _ and * as \\DDD"},
-    {"type", CAPTURE_TYPE, MNEMONIC, dissect_type_name, "expected a type such as A, SRV or 65"},
-    {"rcode", CAPTURE_RCODE, MNEMONIC, dissect_rcode_name,
+    {"type", CAPTURE_TYPE, MNEMONIC, dns_type_parse, "expected a type such as A, SRV or 65"},
+    {"rcode", CAPTURE_RCODE, MNEMONIC, dns_rcode_parse,
      "expected a response code such as noerror, nxdomain or 5"},
-    {"drop", CAPTURE_DROP, MNEMONIC, dissect_drop_name,
+    {"drop", CAPTURE_DROP, MNEMONIC, drop_parse,
      "expected a reason such as denied or client_rate; \"dropped\" matches all"},
     {"client", CAPTURE_CLIENT, ADDRESS, NULL, "expected an address or a network"},
     {"server", CAPTURE_SERVER, ADDRESS, NULL, "expected an address or a network"},
@@ -96,13 +108,11 @@ static bool read_address(struct capture_step *step)
 
 static bool read_mnemonic(const struct field *field, struct capture_step *step)
 {
-        for (step->number = 0; step->number < DISSECT_NAMED_MAX; step->number++) {
-                const char *name = field->name_of(step->number);
+        const int number = field->parse(step->text);
 
-                if (name != NULL && strcasecmp(name, step->text) == 0)
-                        return true;
-        }
-        return field->opcode != CAPTURE_DROP && read_number(step->text, UINT16_MAX, &step->number);
+        step->number = (uint16_t)number;
+        return number >= 0 || (field->opcode != CAPTURE_DROP &&
+                               read_number(step->text, UINT16_MAX, &step->number));
 }
 
 // A pattern with other characters than dissect_name() writes could never match.

@@ -45,3 +45,40 @@ void dns_name_lower(struct dns_name *name)
                 if (name->wire[i] >= 'A' && name->wire[i] <= 'Z')
                         name->wire[i] = (uint8_t)(name->wire[i] + ('a' - 'A'));
 }
+
+size_t dns_name_read(const uint8_t *message, size_t len, size_t *at, uint8_t out[DNS_NAME_MAX])
+{
+        size_t from = *at, bound = from, used = 0;
+        bool jumped = false;
+
+        while (from < len) {
+                uint8_t label = message[from];
+
+                if (label >= DNS_POINTER >> 8) {
+                        size_t target;
+
+                        if (from + 1 >= len)
+                                return 0;
+                        target = load_be16(message + from) & ~DNS_POINTER;
+                        if (target >= bound)
+                                return 0;
+                        if (!jumped)
+                                *at = from + 2;
+                        jumped = true;
+                        from = bound = target;
+                        continue;
+                }
+                if (label > DNS_LABEL_MAX || used + label + 1u > DNS_NAME_MAX ||
+                    from + label + 1u > len)
+                        return 0;
+                memcpy(out + used, message + from, label + 1u);
+                used += label + 1u;
+                from += label + 1u;
+                if (label == 0) {
+                        if (!jumped)
+                                *at = from;
+                        return used;
+                }
+        }
+        return 0;
+}

@@ -31,6 +31,14 @@ int dns_name_from_text(struct dns_name *name, const char *text);
 /** ASCII letters to lower case; length bytes are below 'A' and stay as they are (RFC 4343). */
 void dns_name_lower(struct dns_name *name);
 
+/**
+ * Decompress a name of a message; not for the fast path. Pointers must lead backwards (RFC 1035
+ * 4.1.4), which rules out loops.
+ * @at      the name's offset; moves behind it.
+ * returns  its length in @out, root included; 0 when it is broken.
+ */
+size_t dns_name_read(const uint8_t *message, size_t len, size_t *at, uint8_t out[DNS_NAME_MAX]);
+
 /* Lower-case eight bytes at once, without branches. */
 static inline uint64_t dns_lower_word(uint64_t word)
 {

@@ -4,6 +4,7 @@
 #include <time.h>
 
 #include "control/cli/capture/format.h"
+#include "dataplane/dns/dns_types.h"
 #include "lictor/bytes.h"
 
 #define ANSWERS_SHOWN 3
@@ -55,19 +56,11 @@ static void print_client(FILE *file, const struct capture_flow *flow)
                 fprintf(file, ":%u", flow->client.port);
 }
 
-static void print_mnemonic(FILE *file, const char *name, const char *prefix, int number)
-{
-        if (name != NULL)
-                fprintf(file, " %s", name);
-        else
-                fprintf(file, " %s%d", prefix, number);
-}
-
 static void print_rr(FILE *file, const struct capture_packet *answer, const struct dissect_rr *rr)
 {
         const uint8_t *data = dissect_message(answer) + rr->data;
-        const bool is_name =
-            rr->type == DNS_TYPE_CNAME || rr->type == DNS_TYPE_PTR || rr->type == DNS_TYPE_NS;
+        const uint8_t *fields = dns_type_fields(rr->type);
+        const bool is_name = fields[0] == DNS_FIELD_NAME && fields[1] == DNS_FIELD_END;
         const unsigned length = rr->end - rr->data;
         char text[DISSECT_NAME_SIZE];
 
@@ -79,15 +72,16 @@ static void print_rr(FILE *file, const struct capture_packet *answer, const stru
         else if (is_name && dissect_name(answer, rr->data, text))
                 fprintf(file, " %s", text);
         else
-                print_mnemonic(file, dissect_type_name(rr->type), "TYPE", rr->type);
+                fprintf(file, " %s", dns_type_text(rr->type, text));
 }
 
 static void print_answer(FILE *file, const struct capture_packet *answer)
 {
         const int rcode = dissect_rcode(answer), count = dissect_answer_count(answer);
         struct dissect_rr rr = {0};
+        char text[DNS_MNEMONIC_SIZE];
 
-        print_mnemonic(file, dissect_rcode_name((unsigned)rcode), "RCODE", rcode);
+        fprintf(file, " %s", dns_rcode_text((uint16_t)rcode, "RCODE", text));
         if (dissect_is_truncated(answer))
                 fputs(" truncated", file);
         for (int i = 0; i < count && i < ANSWERS_SHOWN && dissect_next_rr(answer, &rr); i++)
@@ -98,19 +92,17 @@ static void print_answer(FILE *file, const struct capture_packet *answer)
 
 static void write_line(struct capture_output *out, const struct capture_record *record)
 {
-        char name[DISSECT_NAME_SIZE];
+        char name[DISSECT_NAME_SIZE], text[DNS_MNEMONIC_SIZE];
         const int type = dissect_question(&record->query, name);
         FILE *file = out->file;
 
         print_time(file, record->asked_ns);
         print_client(file, &record->flow);
-        if (type >= 0) {
-                fprintf(file, " %s", name);
-                print_mnemonic(file, dissect_type_name((unsigned)type), "TYPE", type);
-        } else {
+        if (type >= 0)
+                fprintf(file, " %s %s", name, dns_type_text((uint16_t)type, text));
+        else
                 fprintf(file, " (%d bytes, no question)",
                         record->query.length + record->query.cut_length);
-        }
         if (record->drop_reason != NULL) {
                 fprintf(file, " -> DROPPED %s (", record->drop_reason);
         } else {

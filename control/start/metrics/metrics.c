@@ -10,12 +10,13 @@
 #include "control/api/api.h"
 #include "control/cluster/server/server.h"
 #include "control/dns/dns_tcp.h"
-#include "control/dns/mnemonic.h"
 #include "control/dns/publisher/publisher.h"
 #include "control/dns/resolver.h"
 #include "control/start/metrics/telemetry/naming.h"
 #include "control/state/store/store.h"
 #include "control/wire/http/http.h"
+#include "dataplane/capture/dissect.h"
+#include "dataplane/dns/dns_types.h"
 #include "lictor/bytes.h"
 
 struct metric *metric_add(struct metric_list *list, enum metric_kind kind, const char *name,
@@ -119,18 +120,19 @@ static void add_reason(struct metric_list *list, const char *name, const char *h
 static void add_worker_reasons(struct metric_list *list, const struct runtime_worker_info *worker)
 {
         const struct runtime_counters *c = &worker->counters;
+        char rcode[DNS_MNEMONIC_SIZE];
 
         // Codes the responder never gives are left out until it does.
         for (unsigned i = 0; i < 16; i++) {
                 if (i <= 5 || c->answered_by_rcode[i] > 0)
                         add_reason(list, "lictor.dataplane.answered_by_rcode",
                                    "DNS queries answered, by response code.", worker, "rcode",
-                                   dns_rcode_name(i), c->answered_by_rcode[i]);
+                                   dns_rcode_label((uint16_t)i, rcode), c->answered_by_rcode[i]);
         }
         for (unsigned i = DNS_DROP_SHORT; i < DNS_VERDICT_COUNT; i++)
                 add_reason(list, "lictor.dataplane.dns_dropped",
                            "Messages dropped by the responder, by reason.", worker, "reason",
-                           dns_verdict_name((enum dns_verdict)i), c->dns_dropped[i]);
+                           dissect_drop_name(i), c->dns_dropped[i]);
         for (unsigned i = FRAME_DROP_SHORT; i < FRAME_VERDICT_COUNT; i++)
                 add_reason(list, "lictor.dataplane.frame_dropped", "Frames dropped, by reason.",
                            worker, "reason", frame_verdict_name((enum frame_verdict)i),

@@ -6,6 +6,7 @@
 #include "control/api/v1/lictor/capture/ranking.h"
 #include "dataplane/capture/dissect.h"
 #include "dataplane/capture/tap.h"
+#include "dataplane/dns/dns_types.h"
 
 #define HEADER(flags) "\0\7" flags "\0\1\0\0\0\0\0\0"
 #define QUESTION      "\3WeB\7service\6consul\0\0\41\0\1"
@@ -132,21 +133,36 @@ Test(capture, names_are_escaped_and_broken_ones_are_empty)
         static const struct {
                 struct capture_packet packet;
                 const char *name;
+                unsigned at;
         } cases[] = {
-            {PACKET("\0"), "."},
-            {PACKET("\4\33[2J\3a.\xff\0"), "\\027\\0912j.a\\046\\255"},
-            {PACKET("\1a\xc0\4\1b\0"), "a.b"},
-            {PACKET("\1a\xc0\0"), ""},
-            {PACKET("\xc0\0"), ""},
-            {PACKET("\5ab"), ""},
-            {PACKET("\1a"), ""},
+            {PACKET("\0"), ".", 0},
+            {PACKET("\4\33[2J\3a.\xff\0"), "\\027\\0912j.a\\046\\255", 0},
+            {PACKET("\1b\0\1a\xc0\0"), "a.b", 3},
+            {PACKET("\1a\xc0\4\1b\0"), "", 0},
+            {PACKET("\1a\xc0\0"), "", 0},
+            {PACKET("\xc0\0"), "", 0},
+            {PACKET("\5ab"), "", 0},
+            {PACKET("\1a"), "", 0},
         };
         char name[DISSECT_NAME_SIZE];
 
         for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
-                cr_expect_eq(dissect_name(&cases[i].packet, 0, name), *cases[i].name != '\0');
+                cr_expect_eq(dissect_name(&cases[i].packet, cases[i].at, name),
+                             *cases[i].name != '\0');
                 cr_expect_str_eq(name, cases[i].name);
         }
+}
+
+Test(capture, response_codes_have_one_name_in_filters_lines_and_metrics)
+{
+        char text[DNS_MNEMONIC_SIZE];
+
+        cr_expect_eq(dns_rcode_parse("nxDomain"), DNS_NXDOMAIN);
+        cr_expect_eq(dns_rcode_parse("11"), -1);
+        cr_expect_str_eq(dns_rcode_text(23, "RCODE", text), "BADCOOKIE");
+        cr_expect_str_eq(dns_rcode_text(4095, "RCODE", text), "RCODE4095");
+        cr_expect_str_eq(dns_rcode_label(10, text), "notzone");
+        cr_expect_str_eq(dns_rcode_label(11, text), "11");
 }
 
 Test(capture, every_drop_has_a_name_that_fits_a_record)

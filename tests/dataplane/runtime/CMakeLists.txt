@@ -1,4 +1,4 @@
-set(runtime_modules dp_runtime dp_cpus dp_cpu_host dp_worker dp_capture dp_guard dp_port dp_ethdev dp_handover dp_xdp dp_virtio dp_memif dp_packet)
+set(runtime_modules dp_runtime dp_cpus dp_cpu_host dp_worker dp_capture dns_names dp_guard dp_port dp_ethdev dp_handover dp_xdp dp_virtio dp_memif dp_packet)
 set(fake ../worker/fake_responder.c)
 
 lictor_test(test_runtime_config SOURCES test_runtime_config.c ${fake} LIBS ${runtime_modules})

@@ -5,7 +5,8 @@
 #include <string.h>
 
 #include "control/base/bytes/memory.h"
-#include "control/dns/mnemonic.h"
+#include "dataplane/capture/dissect.h"
+#include "dataplane/dns/dns_types.h"
 #include "lictor/bytes.h"
 
 #define AT(counter)       offsetof(struct runtime_counters, counter)
@@ -117,7 +118,7 @@ static void put_drops(const struct window *window)
         json_writer_key(window->w, "Drops");
         json_writer_begin_object(window->w);
         for (unsigned i = DNS_DROP_SHORT; i < DNS_VERDICT_COUNT; i++)
-                put_if_counted(window, dns_verdict_name((enum dns_verdict)i), ITEM(dns_dropped, i));
+                put_if_counted(window, dissect_drop_name(i), ITEM(dns_dropped, i));
         for (unsigned i = FRAME_DROP_SHORT; i < FRAME_VERDICT_COUNT; i++) {
                 char key[64];
 
@@ -134,13 +135,16 @@ static void put_drops(const struct window *window)
 
 static void put_counters(const struct window *window)
 {
+        char rcode[DNS_MNEMONIC_SIZE];
+
         put_counter(window, "Received", AT(received));
         put_counter(window, "Answered", AT(answered));
         put_counter(window, "Slow", AT(punted));
         json_writer_key(window->w, "Rcodes");
         json_writer_begin_object(window->w);
         for (unsigned i = 0; i < ARRAY_LEN(window->worker->samples[0].answered_by_rcode); i++)
-                put_if_counted(window, dns_rcode_name(i), ITEM(answered_by_rcode, i));
+                put_if_counted(window, dns_rcode_label((uint16_t)i, rcode),
+                               ITEM(answered_by_rcode, i));
         json_writer_end_object(window->w);
         put_drops(window);
 }

@@ -1,43 +1,9 @@
-// The data of records, by a table of each type's fields.
+// The data of records, by each type's fields in dataplane/dns/dns_types.c.
 
 #include <arpa/inet.h>
 
 #include "control/dns/zones/zonefile/internal.h"
-
-// STRINGS and HEX take all tokens that are left. TEXT is a STRING without a length in front.
-enum field { NONE, U8, U16, U32, PERIOD, IPV4, IPV6, NAME, STRING, STRINGS, TEXT, HEX };
-
-// A type without fields would change how a zone is answered, and is refused.
-static const struct type {
-        const char *name;
-        uint16_t number;
-        uint8_t fields[8];
-} types[] = {
-    {"NAPTR", DNS_TYPE_NAPTR, {U16, U16, STRING, STRING, STRING, NAME}},
-    {"A", DNS_TYPE_A, {IPV4}},
-    {"AAAA", DNS_TYPE_AAAA, {IPV6}},
-    {"SRV", DNS_TYPE_SRV, {U16, U16, U16, NAME}},
-    {"NS", DNS_TYPE_NS, {NAME}},
-    {"CNAME", DNS_TYPE_CNAME, {NAME}},
-    {"SOA", DNS_TYPE_SOA, {NAME, NAME, U32, PERIOD, PERIOD, PERIOD, PERIOD}},
-    {"PTR", DNS_TYPE_PTR, {NAME}},
-    {"MX", DNS_TYPE_MX, {U16, NAME}},
-    {"TXT", DNS_TYPE_TXT, {STRINGS}},
-    {"DS", DNS_TYPE_DS, {U16, U8, U8, HEX}},
-    {"HINFO", 13, {STRING, STRING}},
-    {"RP", 17, {NAME, NAME}},
-    {"SSHFP", 44, {U8, U8, HEX}},
-    {"TLSA", 52, {U8, U8, U8, HEX}},
-    {"SPF", 99, {STRINGS}},
-    {"URI", 256, {U16, U16, TEXT}},
-    {"CAA", 257, {U8, STRING, TEXT}},
-    {"DNAME", 39, {NONE}},
-    {"RRSIG", 46, {NONE}},
-    {"NSEC", 47, {NONE}},
-    {"DNSKEY", 48, {NONE}},
-    {"NSEC3", 50, {NONE}},
-    {"NSEC3PARAM", 51, {NONE}},
-};
+#include "dataplane/dns/dns_types.h"
 
 static bool put(struct zonefile *m, const uint8_t *bytes, size_t length)
 {
@@ -123,48 +89,48 @@ static bool read_hex(struct zonefile *m, struct zonefile_token token)
         return count % 2 == 0 || zonefile_fail(m, NULL, "an odd number of hexadecimal digits");
 }
 
-static bool read_field(struct zonefile *m, enum field field, struct zonefile_token token)
+static bool read_field(struct zonefile *m, enum dns_field field, struct zonefile_token token)
 {
         struct dns_name name;
         uint32_t period_s;
 
         switch (field) {
-        case U8:
+        case DNS_FIELD_U8:
                 return read_number(m, token, 1, "not a number from 0 to 255");
-        case U16:
+        case DNS_FIELD_U16:
                 return read_number(m, token, 2, "not a number from 0 to 65535");
-        case U32:
+        case DNS_FIELD_U32:
                 return read_number(m, token, 4, "not a number from 0 to 4294967295");
-        case PERIOD:
+        case DNS_FIELD_PERIOD:
                 return zonefile_period(m, token, &period_s) && put_number(m, period_s, 4);
-        case IPV4:
-        case IPV6:
-                return read_address(m, token, field == IPV4);
-        case NAME:
+        case DNS_FIELD_IPV4:
+        case DNS_FIELD_IPV6:
+                return read_address(m, token, field == DNS_FIELD_IPV4);
+        case DNS_FIELD_NAME:
                 return zonefile_read_name(m, token, &name) && put(m, name.wire, name.length);
-        case STRING:
+        case DNS_FIELD_STRING:
                 return read_string(m, token);
-        case STRINGS:
+        case DNS_FIELD_STRINGS:
                 while (read_string(m, token))
                         if (!zonefile_token(m, &token))
                                 return true;
                 return false;
-        case TEXT:
+        case DNS_FIELD_TEXT:
                 return read_text(m, token);
         default:
                 return read_hex(m, token);
         }
 }
 
-static bool read_known(struct zonefile *m, const struct type *type)
+static bool read_known(struct zonefile *m, const struct dns_record_type *type)
 {
         struct zonefile_token token;
         const char *fault;
 
         m->record.type = type->number;
-        if (type->fields[0] == NONE)
+        if (type->is_refused)
                 return zonefile_fail(m, NULL, "DNAME and signed zones are not supported");
-        for (const uint8_t *field = type->fields; *field != NONE; field++) {
+        for (const uint8_t *field = type->fields; *field != DNS_FIELD_END; field++) {
                 if (!zonefile_expect(m, &token))
                         return false;
                 if (zonefile_token_is(token, "\\#"))
@@ -197,9 +163,10 @@ bool zonefile_read_data(struct zonefile *m, struct zonefile_token type)
             zonefile_token_is((struct zonefile_token){type.text, 4, false}, "TYPE"))
                 zonefile_number((struct zonefile_token){type.text + 4, type.length - 4, false},
                                 UINT16_MAX, &number);
-        for (size_t i = 0; i < ARRAY_LEN(types); i++)
-                if (number == types[i].number || zonefile_token_is(type, types[i].name))
-                        return read_known(m, &types[i]);
+        for (const struct dns_record_type *known = dns_record_types; known->name != NULL; known++)
+                if ((known->fields[0] != DNS_FIELD_END || known->is_refused) &&
+                    (number == known->number || zonefile_token_is(type, known->name)))
+                        return read_known(m, known);
         // From 128 to 255 types are for questions and messages (RFC 6895).
         if (number == 0 || number == DNS_TYPE_OPT || (number >= 128 && number <= DNS_TYPE_ANY))
                 return zonefile_fail(

@@ -42,6 +42,8 @@ static inline struct rule_job fixture_job(const struct zone_set *set)
 
 struct fixture_answer {
         unsigned verdict, rcode, flags, answers;
+        uint8_t start[512]; /* of the response */
+        uint16_t start_length;
 };
 
 /* Ask over TCP in a buffer with @room behind the question. Ends the process on a broken answer. */
@@ -78,8 +80,13 @@ static inline struct fixture_answer fixture_ask(const struct zone_set *set,
         }
         if (at != message.length || at > end + room)
                 abort();
-        answer = (struct fixture_answer){message.verdict, message.rcode, load_be16(data + 2),
-                                         load_be16(data + 6)};
+        answer = (struct fixture_answer){
+            .verdict = message.verdict,
+            .rcode = message.rcode,
+            .flags = load_be16(data + 2),
+            .answers = load_be16(data + 6),
+            .start_length = (uint16_t)(at < sizeof(answer.start) ? at : sizeof(answer.start))};
+        memcpy(answer.start, data, answer.start_length);
         dns_zone_destroy(zone);
         free(data);
         return answer;

@@ -1,7 +1,10 @@
 #include <criterion/criterion.h>
 #include <stdio.h>
 
+#include "control/api/v1/lictor/why/records.h"
+#include "control/base/json/json_text.h"
 #include "control/dns/zones/zonefile/zonefile.h"
+#include "dataplane/dns/dns_types.h"
 #include "lictor/random.h"
 #include "tests/control/dns/zones/fixture.h"
 
@@ -57,6 +60,63 @@ Test(zones, the_last_record_of_a_text_is_read)
                               memcmp(m.data, cases[i].data, cases[i].length) == 0,
                           "%s", cases[i].text);
         }
+}
+
+static void expect_round_trip(const char *type_name, const char *data)
+{
+        const uint16_t type = why_type_parse(type_name);
+        const char *owner = type == DNS_TYPE_SOA || type == DNS_TYPE_NS ? "test." : "a.test.";
+        struct fixture_answer answer;
+        struct zone_set *set;
+        json_t *records;
+        char line[512];
+
+        snprintf(line, sizeof(line), "%s %s %s", owner, type_name, data);
+        set = fixture_load(line, error);
+        cr_assert_not_null(set, "%s: %s", line, error);
+        answer = ask(set, ready, owner, type, 1000);
+        records = why_records(answer.start, answer.start_length);
+        cr_expect_str_eq(json_text(json_array_get(records, 0), "Type"), type_name);
+        cr_expect_str_eq(json_text(json_array_get(records, 0), "Data"), data, "%s", line);
+        json_decref(records);
+        zone_set_destroy(set);
+}
+
+Test(zones, every_type_of_the_table_is_named_and_with_fields_loaded_served_and_printed)
+{
+        static const char *const samples[] = {
+            [DNS_FIELD_U8] = "255",
+            [DNS_FIELD_U16] = "65535",
+            [DNS_FIELD_U32] = "4294967295",
+            [DNS_FIELD_PERIOD] = "86400",
+            [DNS_FIELD_IPV4] = "192.0.2.1",
+            [DNS_FIELD_IPV6] = "2001:db8::1",
+            [DNS_FIELD_NAME] = "b.test.",
+            [DNS_FIELD_STRING] = "\"\"", // the only one that is valid in all of NAPTR's
+            [DNS_FIELD_STRINGS] = "\"a b\" \"\" \"\\\"\\200\"",
+            [DNS_FIELD_TEXT] = "\"c;d\"",
+            [DNS_FIELD_HEX] = "00AB",
+        };
+
+        for (const struct dns_record_type *type = dns_record_types; type->name != NULL; type++) {
+                char text[256] = "";
+
+                cr_expect_eq(dns_type_parse(type->name), type->number);
+                cr_expect_str_eq(dns_type_text(type->number, (char[DNS_MNEMONIC_SIZE]){0}),
+                                 type->name);
+                cr_assert_eq(type->fields[ARRAY_LEN(type->fields) - 1], DNS_FIELD_END);
+                for (const uint8_t *field = type->fields; *field != DNS_FIELD_END; field++)
+                        snprintf(text + strlen(text), sizeof(text) - strlen(text), " %s",
+                                 samples[*field]);
+                if (*text != '\0') {
+                        expect_round_trip(type->name, text + 1);
+                        continue;
+                }
+                snprintf(text, sizeof(text), "a %s \\# 0", type->name);
+                cr_expect_null(fixture_load(text, error), "%s", text);
+                cr_expect_eq(strstr(error, "signed zones") != NULL, type->is_refused, "%s", error);
+        }
+        expect_round_trip("CAA", "0 \"issue\" \"\"");
 }
 
 Test(zones, mistakes_are_refused_with_their_line)

@@ -1,6 +1,5 @@
 // The verdict, where the answer is made, its age and the limits.
 
-#include <ctype.h>
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,7 +12,7 @@
 #include "control/base/json/json_text.h"
 #include "control/cluster/feed/feed_client.h"
 #include "control/cluster/server/server.h"
-#include "control/dns/mnemonic.h"
+#include "dataplane/dns/dns_types.h"
 #include "dataplane/guard/guard.h"
 #include "dataplane/plane/plane.h"
 
@@ -304,14 +303,11 @@ static void put_answers(struct why_report *report)
 
 static void put_question(const struct why *why, struct json_writer *w)
 {
-        char text[WHY_TYPE_TEXT_MAX];
+        char text[DNS_MNEMONIC_SIZE];
 
         json_writer_put_string(w, "Name", why->name);
-        json_writer_put_string(w, "Type", why_type_text(why->type, text));
-        snprintf(text, sizeof(text), "%s", dns_rcode_name(why->job.message.rcode));
-        for (char *at = text; *at != '\0'; at++)
-                *at = (char)toupper((unsigned char)*at);
-        json_writer_put_string(w, "Rcode", text);
+        json_writer_put_string(w, "Type", dns_type_text(why->type, text));
+        json_writer_put_string(w, "Rcode", dns_rcode_text(why->job.message.rcode & 15, "", text));
         json_writer_put_uint(w, "Now", api_lictor_unix_ms());
         api_lictor_put_dns_settings(why->api->agent->config, w);
 }

@@ -1,55 +1,27 @@
 #include "control/api/v1/lictor/why/records.h"
 
 #include <arpa/inet.h>
-#include <ctype.h>
 #include <stdlib.h>
-#include <strings.h>
 
 #include "control/base/text/strconv.h"
 #include "dataplane/capture/dissect.h"
 #include "dataplane/dns/dns_name.h"
-
-const char *why_type_text(uint16_t type, char out[WHY_TYPE_TEXT_MAX])
-{
-        const char *name = dissect_type_name(type);
-
-        if (name != NULL)
-                snprintf(out, WHY_TYPE_TEXT_MAX, "%s", name);
-        else
-                snprintf(out, WHY_TYPE_TEXT_MAX, "TYPE%u", type);
-        for (char *at = out; *at != '\0'; at++)
-                *at = (char)toupper((unsigned char)*at);
-        return out;
-}
+#include "dataplane/dns/dns_types.h"
 
 uint16_t why_type_parse(const char *text)
 {
+        const int type = dns_type_parse(text);
         uint64_t number;
 
-        for (uint16_t type = 1; type < DISSECT_NAMED_MAX; type++) {
-                if (dissect_type_name(type) != NULL &&
-                    strcasecmp(dissect_type_name(type), text) == 0)
-                        return type;
-        }
+        if (type >= 0)
+                return (uint16_t)type;
         return go_parse_uint(text, &number) == NULL && number <= UINT16_MAX ? (uint16_t)number : 0;
 }
 
-// A letter for each field: a(ddress), n(ame), s(hort), l(ong), t(ext). The last one may repeat.
-static const char *fields_of(uint16_t type)
-{
-        static const char *const fields[] = {
-            [DNS_TYPE_A] = "a",         [DNS_TYPE_NS] = "n",   [DNS_TYPE_CNAME] = "n",
-            [DNS_TYPE_SOA] = "nnl",     [DNS_TYPE_PTR] = "n",  [DNS_TYPE_MX] = "sn",
-            [DNS_TYPE_TXT] = "t",       [DNS_TYPE_AAAA] = "a", [DNS_TYPE_SRV] = "sssn",
-            [DNS_TYPE_NAPTR] = "sstttn"};
-
-        return type < ARRAY_LEN(fields) ? fields[type] : NULL;
-}
-
-static void print_text(const uint8_t *text, FILE *out)
+static void print_text(const uint8_t *text, unsigned length, FILE *out)
 {
         fputc('"', out);
-        for (const uint8_t *at = text + 1; at <= text + text[0]; at++) {
+        for (const uint8_t *at = text; at < text + length; at++) {
                 if (*at < ' ' || *at > '~')
                         fprintf(out, "\\%03u", *at);
                 else
@@ -58,40 +30,52 @@ static void print_text(const uint8_t *text, FILE *out)
         fputc('"', out);
 }
 
-// returns  the offset behind the field; 0 if it is broken.
-static unsigned print_field(const struct capture_packet *packet, char field, unsigned at,
+// Print one field, or one string of DNS_FIELD_STRINGS. returns  the offset behind it; 0 if broken.
+static unsigned print_field(const struct capture_packet *packet, enum dns_field field, unsigned at,
                             unsigned end, FILE *out)
 {
         const uint8_t *bytes = dissect_message(packet) + at;
-        const unsigned left = end - at;
+        const unsigned left = end - at, size = dns_field_size(field);
         char text[DISSECT_NAME_SIZE];
 
-        if (field == 'a' && (left == 4 || left == 16)) {
-                fputs(inet_ntop(left == 4 ? AF_INET : AF_INET6, bytes, text, sizeof(text)), out);
-                return end;
-        }
-        if (field == 'n' && dissect_name(packet, at, text)) {
+        if (left < size)
+                return 0;
+        switch (field) {
+        case DNS_FIELD_IPV4:
+        case DNS_FIELD_IPV6:
+                fputs(inet_ntop(size == 4 ? AF_INET : AF_INET6, bytes, text, sizeof(text)), out);
+                return at + size;
+        case DNS_FIELD_NAME:
+                if (!dissect_name(packet, at, text))
+                        return 0;
                 fprintf(out, "%s.", strcmp(text, ".") != 0 ? text : "");
                 return dns_name_skip(dissect_message(packet), end, at);
-        }
-        if (field == 's' && left >= 2) {
-                fprintf(out, "%u", load_be16(bytes));
-                return at + 2;
-        }
-        if (field == 'l' && left >= 4) {
-                fprintf(out, "%u", load_be32(bytes));
-                return at + 4;
-        }
-        if (field == 't' && left > bytes[0]) {
-                print_text(bytes, out);
+        case DNS_FIELD_STRING:
+        case DNS_FIELD_STRINGS:
+                if (left <= bytes[0])
+                        return 0;
+                print_text(bytes + 1, bytes[0], out);
                 return at + 1 + bytes[0];
+        case DNS_FIELD_TEXT:
+                print_text(bytes, left, out);
+                return end;
+        case DNS_FIELD_HEX:
+                for (unsigned i = 0; i < left; i++)
+                        fprintf(out, "%02X", bytes[i]);
+                return end;
+        default:
+                fprintf(out, "%u",
+                        size == 1   ? bytes[0]
+                        : size == 2 ? load_be16(bytes)
+                                    : load_be32(bytes));
+                return at + size;
         }
-        return 0;
 }
 
 static json_t *data_of(const struct capture_packet *packet, const struct dissect_rr *rr)
 {
-        const char *field = fields_of(rr->type);
+        const uint8_t *field = dns_type_fields(rr->type);
+        unsigned at = rr->data;
         char *text = NULL;
         size_t size;
         FILE *out = open_memstream(&text, &size);
@@ -99,15 +83,15 @@ static json_t *data_of(const struct capture_packet *packet, const struct dissect
 
         if (out == NULL)
                 return NULL;
-        if (field == NULL) {
-                fprintf(out, "\\# %u ", rr->end - rr->data);
-                for (unsigned at = rr->data; at < rr->end; at++)
-                        fprintf(out, "%02X", dissect_message(packet)[at]);
-        } else {
-                for (unsigned at = rr->data; at != 0 && at < rr->end; field += field[1] != '\0') {
-                        fputs(at > rr->data ? " " : "", out);
-                        at = print_field(packet, *field, at, rr->end, out);
-                }
+        if (*field == DNS_FIELD_END) {
+                fprintf(out, "\\# %u ", rr->end - at);
+                print_field(packet, DNS_FIELD_HEX, at, rr->end, out);
+        }
+        // Only a text may be empty.
+        while (*field != DNS_FIELD_END && at != 0 && (at < rr->end || *field == DNS_FIELD_TEXT)) {
+                fputs(at > rr->data ? " " : "", out);
+                at = print_field(packet, *field, at, rr->end, out);
+                field += *field != DNS_FIELD_STRINGS;
         }
         data = fclose(out) == 0 ? json_string(text) : NULL;
         free(text);
@@ -124,11 +108,11 @@ json_t *why_records(const uint8_t *message, uint16_t length)
 
         for (int left = dissect_answer_count(&packet); left > 0 && dissect_next_rr(&packet, &rr);
              left--) {
-                char owner[DISSECT_NAME_SIZE], type[WHY_TYPE_TEXT_MAX];
+                char owner[DISSECT_NAME_SIZE], type[DNS_MNEMONIC_SIZE];
 
                 (void)dissect_name(&packet, at, owner);
                 json_array_append_new(records, json_pack("{s:s+, s:s, s:I, s:o}", "Name", owner,
-                                                         ".", "Type", why_type_text(rr.type, type),
+                                                         ".", "Type", dns_type_text(rr.type, type),
                                                          "TTL", (json_int_t)rr.ttl_s, "Data",
                                                          data_of(&packet, &rr)));
                 at = rr.end;

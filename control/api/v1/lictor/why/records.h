@@ -6,10 +6,6 @@
 #include <jansson.h>
 #include <stdint.h>
 
-#define WHY_TYPE_TEXT_MAX 16
-
-/** "SRV", "TYPE99". returns  @out. */
-const char *why_type_text(uint16_t type, char out[WHY_TYPE_TEXT_MAX]);
 /** A type by its name in any letter case, or its number. returns  0 for anything else. */
 uint16_t why_type_parse(const char *text);
 
