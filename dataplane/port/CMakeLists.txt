@@ -4,7 +4,7 @@ lictor_shell(dp_port
   SOURCES net_address.c port_error.c rx_interrupt.c
           ethdev/device_backing.c ethdev/exception.c ethdev/taps.c ethdev/xdp_queues.c
           kernel/interface_monitor.c kernel/interface_watch.c kernel/kernel_interface.c
-          kernel/kernel_network.c kernel/packet_guard.c kernel/hugepages.c
+          kernel/kernel_network.c kernel/netlink.c kernel/packet_guard.c kernel/hugepages.c
           memif/memif_device.c memif/memif_queue.c memif/port_memif.c
           shm/peer_memory.c shm/peer_socket.c shm/slots.c shm/socket_path.c
           socket/datagram.c socket/moderation.c socket/port_socket.c socket/socket_batch.c

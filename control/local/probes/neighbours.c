@@ -1,7 +1,6 @@
 #include "control/local/probes/neighbours.h"
 
 #include <errno.h>
-#include <linux/rtnetlink.h>
 #include <net/if.h>
 #include <search.h>
 #include <stdlib.h>
@@ -10,6 +9,7 @@
 
 #include "control/base/bytes/memory.h"
 #include "control/base/bytes/timer_heap.h"
+#include "dataplane/port/kernel/netlink.h"
 #include "dataplane/probe/probe_lane.h"
 
 // Changes arrive as notifications. Asking keeps entries in use and makes up for lost ones.
@@ -35,13 +35,6 @@ struct neighbour {
         _Atomic uint64_t mac;
 };
 
-struct request {
-        struct nlmsghdr header;
-        struct ndmsg entry;
-        struct rtattr destination;
-        uint8_t address[16];
-};
-
 struct neighbours {
         const struct log *log;
         const char *interface;
@@ -55,7 +48,7 @@ struct neighbours {
         uv_timer_t timer;
         uv_work_t work;
         unsigned batch_count; // not 0: a thread of the pool is sending
-        struct request batch[BATCH_MAX];
+        struct netlink_request batch[BATCH_MAX];
 };
 
 static void on_timer(uv_timer_t *timer);
@@ -96,21 +89,19 @@ static void unreference(struct neighbours *table)
         free(table);
 }
 
-static void write_request(const struct neighbour *n, struct request *out)
+static size_t size_of(const struct address *address)
 {
-        const unsigned size = n->address.family == AF_INET ? 4 : 16;
+        return address->family == AF_INET ? 4 : 16;
+}
 
-        *out = (struct request){
-            .header = {.nlmsg_len = (uint32_t)offsetof(struct request, address) + size,
-                       .nlmsg_type = n->wants_use ? RTM_NEWNEIGH : RTM_GETNEIGH,
-                       .nlmsg_flags = n->wants_use ? NLM_F_REQUEST | NLM_F_CREATE : NLM_F_REQUEST,
-                       .nlmsg_seq = 1}, // notifications have 0
-            .entry = {.ndm_family = n->address.family,
-                      .ndm_ifindex = n->table->interface_index,
-                      .ndm_flags = n->wants_use ? NTF_USE : 0},
-            .destination = {.rta_len = (uint16_t)RTA_LENGTH(size), .rta_type = NDA_DST},
-        };
-        memcpy(out->address, n->address.bytes, size);
+static void write_request(const struct neighbour *n, struct netlink_request *out)
+{
+        netlink_begin(out, n->wants_use ? RTM_NEWNEIGH : RTM_GETNEIGH,
+                      n->wants_use ? NLM_F_CREATE : 0, sizeof(out->body.neighbour));
+        out->body.neighbour = (struct ndmsg){.ndm_family = n->address.family,
+                                             .ndm_ifindex = n->table->interface_index,
+                                             .ndm_flags = n->wants_use ? NTF_USE : 0};
+        netlink_add(out, NDA_DST, n->address.bytes, size_of(&n->address));
 }
 
 // In the pool: the kernel serves these under a lock that other programs may hold for long.
@@ -154,28 +145,21 @@ static void on_timer(uv_timer_t *timer)
         rearm(table);
 }
 
-// returns  the neighbour that a message is about, or NULL. @mac  set if the message has one.
-static struct neighbour *read_entry(const struct neighbours *table, struct nlmsghdr *message,
-                                    uint64_t *mac)
+// returns  the neighbour that a message is about, or NULL.
+static struct neighbour *read_entry(const struct neighbours *table, struct nlmsghdr *message)
 {
         const struct ndmsg *entry = NLMSG_DATA(message);
         struct address address = {0};
-        size_t at = NLMSG_SPACE(sizeof(*entry));
+        const void *bytes;
 
-        if (message->nlmsg_len < at || entry->ndm_ifindex != table->interface_index)
+        if (message->nlmsg_len < NLMSG_SPACE(sizeof(*entry)) ||
+            entry->ndm_ifindex != table->interface_index)
                 return NULL;
         address.family = entry->ndm_family;
-        while (at + sizeof(struct rtattr) <= message->nlmsg_len) {
-                struct rtattr *a = (void *)((char *)message + at);
-
-                if (a->rta_len < sizeof(*a) || at + a->rta_len > message->nlmsg_len)
-                        return NULL;
-                if (a->rta_type == NDA_DST && a->rta_len <= RTA_LENGTH(sizeof(address.bytes)))
-                        memcpy(address.bytes, RTA_DATA(a), a->rta_len - sizeof(*a));
-                else if (a->rta_type == NDA_LLADDR && a->rta_len == RTA_LENGTH(MAC_SIZE))
-                        memcpy(mac, RTA_DATA(a), MAC_SIZE);
-                at += RTA_ALIGN(a->rta_len);
-        }
+        bytes = netlink_find(message, sizeof(*entry), NDA_DST, size_of(&address));
+        if (bytes == NULL)
+                return NULL;
+        memcpy(address.bytes, bytes, size_of(&address));
         return find(table, &address);
 }
 
@@ -189,11 +173,14 @@ static void use(struct neighbour *n)
 static void take_entry(const struct neighbours *table, struct nlmsghdr *message)
 {
         const struct ndmsg *entry = NLMSG_DATA(message);
+        const void *link_address = netlink_find(message, sizeof(*entry), NDA_LLADDR, MAC_SIZE);
+        struct neighbour *n = read_entry(table, message);
         uint64_t mac = 0;
-        struct neighbour *n = read_entry(table, message, &mac);
 
         if (n == NULL)
                 return;
+        if (link_address != NULL)
+                memcpy(&mac, link_address, MAC_SIZE);
         if (mac != 0) {
                 n->mac = mac;
         } else if ((entry->ndm_state & NUD_FAILED) != 0 && probe_hop_is_resolved(n->mac)) {
@@ -213,12 +200,11 @@ static void take_error(struct neighbours *table, struct nlmsghdr *message)
         struct nlmsgerr *error = NLMSG_DATA(message);
         const uint64_t now_ms = uv_now(table->timer.loop);
         struct neighbour *n;
-        uint64_t mac;
 
         if (message->nlmsg_len < NLMSG_LENGTH(sizeof(*error)) ||
             message->nlmsg_len < NLMSG_LENGTH(sizeof(error->error) + error->msg.nlmsg_len))
                 return;
-        n = read_entry(table, &error->msg, &mac);
+        n = read_entry(table, &error->msg);
         if (n == NULL)
                 return;
         if (error->error == -ENOENT && error->msg.nlmsg_type == RTM_GETNEIGH) {
@@ -261,18 +247,15 @@ static void on_readable(uv_poll_t *poll, int status, int events)
 int neighbours_open(uv_loop_t *loop, const struct log *log, const char *interface,
                     struct neighbours **out)
 {
-        const struct sockaddr_nl group = {.nl_family = AF_NETLINK, .nl_groups = RTMGRP_NEIGH};
-        const int fd = socket(AF_NETLINK, SOCK_RAW | SOCK_NONBLOCK | SOCK_CLOEXEC, NETLINK_ROUTE);
+        const int fd = netlink_subscribe(RTMGRP_NEIGH);
         struct neighbours *table;
         int ret;
 
         if (fd < 0)
-                return -errno;
+                return fd;
         table = memory_get(sizeof(*table));
         *table = (struct neighbours){.log = log, .interface = interface, .fd = fd, .references = 1};
-        ret = bind(fd, (const struct sockaddr *)&group, sizeof(group)) < 0
-                  ? -errno
-                  : uv_poll_init(loop, &table->poll, fd);
+        ret = uv_poll_init(loop, &table->poll, fd);
         if (ret < 0) {
                 unreference(table);
                 return ret;

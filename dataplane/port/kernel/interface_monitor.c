@@ -1,7 +1,6 @@
 #include "dataplane/port/kernel/interface_monitor.h"
 
 #include <errno.h>
-#include <linux/rtnetlink.h>
 #include <poll.h>
 #include <pthread.h>
 #include <stdlib.h>
@@ -9,6 +8,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "dataplane/port/kernel/netlink.h"
 #include "dataplane/port/thread.h"
 #include "lictor/bytes.h"
 
@@ -56,15 +56,9 @@ static void *monitor_main(void *argument)
 
 static int open_descriptors(struct interface_monitor *m)
 {
-        const struct sockaddr_nl groups = {
-            .nl_family = AF_NETLINK,
-            .nl_groups = RTMGRP_LINK | RTMGRP_IPV4_IFADDR | RTMGRP_IPV6_IFADDR,
-        };
-
-        m->netlink_fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_ROUTE);
-        if (m->netlink_fd < 0 ||
-            bind(m->netlink_fd, (const struct sockaddr *)&groups, sizeof(groups)) < 0)
-                return -errno;
+        m->netlink_fd = netlink_subscribe(RTMGRP_LINK | RTMGRP_IPV4_IFADDR | RTMGRP_IPV6_IFADDR);
+        if (m->netlink_fd < 0)
+                return m->netlink_fd;
         m->stop_fd = eventfd(0, EFD_CLOEXEC);
         return m->stop_fd < 0 ? -errno : 0;
 }

@@ -2,9 +2,7 @@
 
 #include <errno.h>
 #include <ifaddrs.h>
-#include <linux/fib_rules.h>
 #include <linux/ip.h>
-#include <linux/rtnetlink.h>
 #include <net/if.h>
 #include <netinet/in.h>
 #include <stdbool.h>
@@ -15,66 +13,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-// One request: a header, its body, and the few attributes ours have.
-struct netlink_request {
-        struct nlmsghdr header;
-        union {
-                struct ifinfomsg link;
-                struct ifaddrmsg address;
-                struct rtmsg route;
-                struct fib_rule_hdr rule;
-        } body;
-        uint8_t attributes[128];
-};
-
-static void request_init(struct netlink_request *r, uint16_t type, uint16_t flags, size_t body)
-{
-        memset(r, 0, sizeof(*r));
-        r->header.nlmsg_type = type;
-        r->header.nlmsg_flags = (uint16_t)(NLM_F_REQUEST | NLM_F_ACK | flags);
-        r->header.nlmsg_len = (uint32_t)NLMSG_LENGTH(body);
-}
-
-static void add_attribute(struct netlink_request *r, uint16_t type, const void *value,
-                          size_t length)
-{
-        struct rtattr *a = (void *)((uint8_t *)r + NLMSG_ALIGN(r->header.nlmsg_len));
-
-        a->rta_type = type;
-        a->rta_len = (uint16_t)RTA_LENGTH(length);
-        memcpy(RTA_DATA(a), value, length);
-        r->header.nlmsg_len = NLMSG_ALIGN(r->header.nlmsg_len) + RTA_ALIGN(a->rta_len);
-}
-
-static int exchange(const struct netlink_request *r)
-{
-        struct {
-                struct nlmsghdr header;
-                struct nlmsgerr error;
-                uint8_t rest[512];
-        } answer;
-        ssize_t length;
-        int fd, ret = 0;
-
-        fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_ROUTE);
-        if (fd < 0)
-                return -errno;
-        if (send(fd, r, r->header.nlmsg_len, 0) < 0) {
-                ret = -errno;
-                goto out;
-        }
-        length = recv(fd, &answer, sizeof(answer), 0);
-        if (length < 0)
-                ret = -errno;
-        else if ((size_t)length < NLMSG_LENGTH(sizeof(answer.error)) ||
-                 answer.header.nlmsg_type != NLMSG_ERROR)
-                ret = -EPROTO;
-        else
-                ret = answer.error.error;
-out:
-        close(fd);
-        return ret;
-}
+#include "dataplane/port/kernel/netlink.h"
 
 static uint8_t family_of(const struct net_address *address)
 {
@@ -91,13 +30,13 @@ int kernel_interface_up(const char *name, uint16_t mtu)
         struct netlink_request r;
         uint32_t value = mtu;
 
-        request_init(&r, RTM_NEWLINK, 0, sizeof(r.body.link));
+        netlink_begin(&r, RTM_NEWLINK, 0, sizeof(r.body.link));
         r.body.link.ifi_family = AF_UNSPEC;
         r.body.link.ifi_index = (int)if_nametoindex(name);
         r.body.link.ifi_flags = IFF_UP;
         r.body.link.ifi_change = IFF_UP;
-        add_attribute(&r, IFLA_MTU, &value, sizeof(value));
-        return exchange(&r);
+        netlink_add(&r, IFLA_MTU, &value, sizeof(value));
+        return netlink_exchange(&r);
 }
 
 int kernel_interface_mtu(const char *name)
@@ -115,25 +54,21 @@ int kernel_interface_mtu(const char *name)
 
 static int enable_ipv4_setting(const char *name, uint16_t setting)
 {
-        // An attribute holds one for the family, and that one its settings.
-        const struct {
-                struct rtattr family, settings, entry;
-                uint32_t value;
-        } nested = {
-            .family = {.rta_len = sizeof(nested), .rta_type = AF_INET},
-            .settings = {.rta_len = sizeof(nested) - offsetof(typeof(nested), settings),
-                         .rta_type = IFLA_INET_CONF},
-            .entry = {.rta_len = sizeof(nested) - offsetof(typeof(nested), entry),
-                      .rta_type = setting},
-            .value = 1,
-        };
+        const uint32_t value = 1;
+        struct rtattr *families, *family, *settings;
         struct netlink_request r;
 
-        request_init(&r, RTM_NEWLINK, 0, sizeof(r.body.link));
+        netlink_begin(&r, RTM_NEWLINK, 0, sizeof(r.body.link));
         r.body.link.ifi_family = AF_UNSPEC;
         r.body.link.ifi_index = (int)if_nametoindex(name);
-        add_attribute(&r, IFLA_AF_SPEC, &nested, sizeof(nested));
-        return exchange(&r);
+        families = netlink_add(&r, IFLA_AF_SPEC, NULL, 0);
+        family = netlink_add(&r, AF_INET, NULL, 0);
+        settings = netlink_add(&r, IFLA_INET_CONF, NULL, 0);
+        netlink_add(&r, setting, &value, sizeof(value));
+        netlink_end_nest(&r, settings);
+        netlink_end_nest(&r, family);
+        netlink_end_nest(&r, families);
+        return netlink_exchange(&r);
 }
 
 int kernel_interface_answer_for_itself(const char *name)
@@ -150,16 +85,16 @@ static int set_address(const char *name, const struct net_address *address, bool
 {
         struct netlink_request r;
 
-        request_init(&r, is_wanted ? RTM_NEWADDR : RTM_DELADDR, flags_for(is_wanted),
-                     sizeof(r.body.address));
+        netlink_begin(&r, is_wanted ? RTM_NEWADDR : RTM_DELADDR, flags_for(is_wanted),
+                      sizeof(r.body.address));
         r.body.address.ifa_family = family_of(address);
         r.body.address.ifa_prefixlen = address->prefix_length;
         // No duplicate address detection: the fast path already answers for the address.
         r.body.address.ifa_flags = address->family == 6 ? IFA_F_NODAD : 0;
         r.body.address.ifa_index = if_nametoindex(name);
-        add_attribute(&r, IFA_LOCAL, address->bytes, length_of(address));
-        add_attribute(&r, IFA_ADDRESS, address->bytes, length_of(address));
-        return exchange(&r);
+        netlink_add(&r, IFA_LOCAL, address->bytes, length_of(address));
+        netlink_add(&r, IFA_ADDRESS, address->bytes, length_of(address));
+        return netlink_exchange(&r);
 }
 
 int kernel_interface_add_address(const char *name, const struct net_address *address)
@@ -208,8 +143,8 @@ int kernel_route_set(const char *name, struct kernel_route route, bool is_wanted
 
         if (interface == 0)
                 return -ENODEV;
-        request_init(&r, is_wanted ? RTM_NEWROUTE : RTM_DELROUTE, flags_for(is_wanted),
-                     sizeof(r.body.route));
+        netlink_begin(&r, is_wanted ? RTM_NEWROUTE : RTM_DELROUTE, flags_for(is_wanted),
+                      sizeof(r.body.route));
         r.body.route.rtm_family = family_of(&address);
         r.body.route.rtm_protocol = RTPROT_STATIC;
         r.body.route.rtm_type = RTN_UNICAST;
@@ -219,12 +154,12 @@ int kernel_route_set(const char *name, struct kernel_route route, bool is_wanted
                 for (unsigned bit = address.prefix_length; bit < 8 * sizeof(address.bytes); bit++)
                         address.bytes[bit / 8] &= (uint8_t) ~(0x80u >> bit % 8);
         }
-        add_attribute(&r, route.gateway != NULL ? RTA_GATEWAY : RTA_DST, address.bytes,
-                      length_of(&address));
-        add_attribute(&r, RTA_OIF, &interface, sizeof(interface));
-        add_attribute(&r, RTA_PRIORITY, &route.metric, sizeof(route.metric));
-        add_attribute(&r, RTA_TABLE, &table, sizeof(table));
-        return exchange(&r);
+        netlink_add(&r, route.gateway != NULL ? RTA_GATEWAY : RTA_DST, address.bytes,
+                    length_of(&address));
+        netlink_add(&r, RTA_OIF, &interface, sizeof(interface));
+        netlink_add(&r, RTA_PRIORITY, &route.metric, sizeof(route.metric));
+        netlink_add(&r, RTA_TABLE, &table, sizeof(table));
+        return netlink_exchange(&r);
 }
 
 int kernel_rule_set(const struct net_address *source, uint32_t table, bool is_wanted)
@@ -232,13 +167,13 @@ int kernel_rule_set(const struct net_address *source, uint32_t table, bool is_wa
         const uint32_t priority = KERNEL_INTERFACE_GATEWAY_METRIC; // before the main table's 32766
         struct netlink_request r;
 
-        request_init(&r, is_wanted ? RTM_NEWRULE : RTM_DELRULE, flags_for(is_wanted),
-                     sizeof(r.body.rule));
+        netlink_begin(&r, is_wanted ? RTM_NEWRULE : RTM_DELRULE, flags_for(is_wanted),
+                      sizeof(r.body.rule));
         r.body.rule.family = family_of(source);
         r.body.rule.src_len = (uint8_t)(8 * length_of(source));
         r.body.rule.action = FR_ACT_TO_TBL;
-        add_attribute(&r, FRA_SRC, source->bytes, length_of(source));
-        add_attribute(&r, FRA_PRIORITY, &priority, sizeof(priority));
-        add_attribute(&r, FRA_TABLE, &table, sizeof(table));
-        return exchange(&r);
+        netlink_add(&r, FRA_SRC, source->bytes, length_of(source));
+        netlink_add(&r, FRA_PRIORITY, &priority, sizeof(priority));
+        netlink_add(&r, FRA_TABLE, &table, sizeof(table));
+        return netlink_exchange(&r);
 }
