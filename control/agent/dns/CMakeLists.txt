@@ -1,5 +1,6 @@
 lictor_shell(ct_agent_dns
   SOURCES
+    datacenter_tables.c
     datacenters.c
     max_stale.c
     query_failover.c

@@ -1,17 +1,21 @@
 // Other datacenters are copied from the first question for them on. Workers answer from a copy's
 // table; what they hand over goes to a resolver of the copy's own.
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "control/agent/dns/settings.h"
 #include "control/agent/follow/follow_internal.h"
 #include "control/base/bytes/ascii.h"
-#include "dataplane/plane/plane.h"
 
 #define QUESTION_MS   4000u  /* how long a question waits for a new copy */
 #define QUESTIONS_MAX 1024u  /* that wait for one */
 #define KEPT_MIN_MS   10000u /* a copy that was used this recently stays */
+
+static_assert(
+    CONFIG_FOLLOW_DATACENTERS_MAX == DATACENTER_TABLES_MAX,
+    "the datacenters that are configured, and those in follow_states(), are as many as tables");
 
 struct question {
         struct dns_job job;
@@ -23,33 +27,18 @@ struct question {
 };
 
 struct other {
+        struct datacenter_table table;
         struct follow_copy copy;
-        struct lictor_dataplane *plane;
-        struct publisher *publisher;
         struct dns_resolver *resolver;
-        bool is_answering;
-        uint64_t used_ms;
         struct question_queue questions;
         unsigned question_count;
 };
 
 struct follow_copy *follow_datacenters_copy_at(const struct follow *follow, unsigned at)
 {
-        return follow->others[at] != NULL ? &follow->others[at]->copy : NULL;
-}
+        struct other *other = (struct other *)follow->others.open[at];
 
-static void publish(const struct follow *follow)
-{
-        struct lictor_dataplane *planes[CONFIG_FOLLOW_DATACENTERS_MAX];
-        unsigned count = 0;
-
-        for (unsigned i = 0; i < CONFIG_FOLLOW_DATACENTERS_MAX; i++) {
-                if (follow->others[i] != NULL && follow->others[i]->is_answering)
-                        planes[count++] = follow->others[i]->plane;
-        }
-        // A closed plane must not stay a peer.
-        if (plane_set_peers(follow->agent->dataplane, planes, count) < 0)
-                plane_set_peers(follow->agent->dataplane, NULL, 0);
+        return other != NULL ? &other->copy : NULL;
 }
 
 // --- Questions.
@@ -71,12 +60,12 @@ static void serve(struct other *other, uint64_t by_ms)
         struct question *question;
 
         while ((question = STAILQ_FIRST(&other->questions)) != NULL &&
-               (other->is_answering || question->until_ms <= by_ms)) {
+               (other->table.is_answering || question->until_ms <= by_ms)) {
                 STAILQ_REMOVE_HEAD(&other->questions, entry);
                 other->question_count--;
-                if (other->is_answering)
+                if (other->table.is_answering)
                         dns_resolver_parse(other->resolver, &question->job);
-                if (!other->is_answering || dns_resolver_answer(&question->job))
+                if (!other->table.is_answering || dns_resolver_answer(&question->job))
                         on_resolved(&question->job);
                 else
                         dns_resolver_take(&question->job);
@@ -93,122 +82,67 @@ static void fail_refused(struct follow *follow)
         }
 }
 
-static void check_copy(void *arg)
+// --- The mirror as a source of tables.
+
+static void check_copy(struct datacenter_table *table)
 {
-        struct other *other = arg;
-        struct follow *follow = other->copy.follow;
+        struct other *other = (struct other *)table;
         struct follow_state state;
 
         follow_copy_describe(&other->copy, &state);
-        if (state.is_answering != other->is_answering) {
-                other->is_answering = state.is_answering;
-                publish(follow);
-        }
-        serve(other, *state.stats.error != '\0' ? UINT64_MAX : uv_now(&follow->agent->loop));
+        datacenter_table_set_answering(table, state.is_answering);
+        serve(other, *state.stats.error != '\0' ? UINT64_MAX : uv_now(&table->all->agent->loop));
 }
 
-// --- Copies.
-
-static void get_settings(const struct other *other, struct publisher_config *zone,
-                         struct recursor_config *recursors)
+static void on_synced(void *copy)
 {
-        const struct agent *agent = other->copy.follow->agent;
-
-        agent_publisher_settings(agent->config, zone);
-        zone->zone.datacenter = other->copy.source.datacenter;
-        zone->is_wan = agent->config->translate_wan_addresses;
-        agent_recursor_settings(agent->config, recursors);
-        recursors->log = agent->log;
+        check_copy((void *)((char *)copy - offsetof(struct other, copy)));
 }
 
-static void close_at(struct follow *follow, unsigned at)
+static struct recursor_config recursors_of(const struct agent *agent)
 {
-        struct other *other = follow->others[at];
+        struct recursor_config recursors;
 
-        if (other == NULL)
-                return;
-        follow->others[at] = NULL;
-        publish(follow);
-        other->is_answering = false;
+        agent_recursor_settings(agent->config, &recursors);
+        recursors.log = agent->log;
+        return recursors;
+}
+
+static bool start_copy(struct datacenter_table *table)
+{
+        struct other *other = (struct other *)table;
+        struct agent *agent = table->all->agent;
+        struct dns_resolver_config resolving = {.dataplane = table->plane,
+                                                .publisher = table->publisher,
+                                                .recursors = recursors_of(agent)};
+
+        other->copy = (struct follow_copy){.follow = agent->follow, .store = table->store};
+        STAILQ_INIT(&other->questions);
+        follow_copy_start(&other->copy, table->name, on_synced);
+        resolving.virtual_ips = virtual_ips_of(&other->copy);
+        resolving.failover = follow_queries_failover(&other->copy);
+        return dns_resolver_start(&agent->loop, &resolving, &other->resolver) >= 0;
+}
+
+static void stop_copy(struct datacenter_table *table)
+{
+        struct other *other = (struct other *)table;
+
         serve(other, UINT64_MAX);
         dns_resolver_stop(other->resolver);
         mirror_destroy(other->copy.mirror);
-        if (other->publisher != NULL)
-                publisher_destroy(other->publisher);
-        if (other->plane != NULL)
-                lictor_dataplane_destroy(other->plane);
-        store_destroy(other->copy.store);
-        free(other);
 }
 
-static void open_at(struct follow *follow, unsigned at, const char *name)
-{
-        struct other *other = calloc(1, sizeof(*other));
-        struct dns_resolver_config resolving = {.dataplane = NULL};
-        struct publisher_config settings;
-        int ret;
-
-        if (other == NULL)
-                return;
-        follow->others[at] = other;
-        other->copy = (struct follow_copy){.follow = follow, .store = store_create()};
-        STAILQ_INIT(&other->questions);
-        follow_copy_start(&other->copy, name, check_copy);
-        get_settings(other, &settings, &resolving.recursors);
-        ret = plane_create(&settings.zone, &other->plane);
-        if (ret == 0)
-                ret =
-                    publisher_create(other->copy.store, other->plane, &settings, &other->publisher);
-        resolving.dataplane = other->plane;
-        resolving.publisher = other->publisher;
-        resolving.virtual_ips = virtual_ips_of(&other->copy);
-        resolving.failover = follow_queries_failover(&other->copy);
-        if (ret < 0 || dns_resolver_start(&follow->agent->loop, &resolving, &other->resolver) < 0)
-                close_at(follow, at);
-}
-
-static uint64_t used_ms_at(const struct follow *follow, unsigned at)
-{
-        return follow->others[at] != NULL ? follow->others[at]->used_ms : 0;
-}
-
-static struct other *find(const struct follow *follow, const char *name)
-{
-        for (unsigned i = 0; i < CONFIG_FOLLOW_DATACENTERS_MAX; i++) {
-                struct other *other = follow->others[i];
-
-                if (other != NULL && strcmp(other->copy.source.datacenter, name) == 0)
-                        return other;
-        }
-        return NULL;
-}
-
-// Find a datacenter's copy, or open one in place of the least recently used. returns  or NULL.
-static struct other *use(struct follow *follow, const char *name)
-{
-        uint64_t now_ms = uv_now(&follow->agent->loop);
-        struct other *other = find(follow, name);
-        unsigned at = 0;
-
-        for (unsigned i = 1; i < CONFIG_FOLLOW_DATACENTERS_MAX; i++) {
-                if (used_ms_at(follow, i) < used_ms_at(follow, at))
-                        at = i;
-        }
-        if (other == NULL &&
-            (follow->others[at] == NULL || now_ms - used_ms_at(follow, at) > KEPT_MIN_MS)) {
-                close_at(follow, at);
-                open_at(follow, at, name);
-                other = follow->others[at];
-        }
-        if (other != NULL)
-                other->used_ms = now_ms;
-        return other;
-}
+const struct datacenter_source follow_datacenters_source = {.size = sizeof(struct other),
+                                                            .evict_after_ms = KEPT_MIN_MS,
+                                                            .start = start_copy,
+                                                            .stop = stop_copy,
+                                                            .check = check_copy};
 
 void follow_datacenters_tick(struct follow *follow)
 {
         const struct config *config = follow->agent->config;
-        uint64_t now_ms = uv_now(&follow->agent->loop), idle_ms = config->dns.datacenter_idle_ms;
+        const uint64_t idle_ms = config->dns.datacenter_idle_ms;
         const json_t *name;
         size_t n;
 
@@ -217,42 +151,28 @@ void follow_datacenters_tick(struct follow *follow)
         {
                 if (follow->learned != NULL &&
                     strcmp(json_string_value(name), config->datacenter) != 0)
-                        use(follow, json_string_value(name));
+                        datacenter_tables_use(&follow->others, json_string_value(name));
         }
-        for (unsigned i = 0; i < CONFIG_FOLLOW_DATACENTERS_MAX; i++) {
-                struct other *other = follow->others[i];
-
-                if (other == NULL)
-                        continue;
-                if (plane_take_used(other->plane))
-                        other->used_ms = now_ms;
-                if (now_ms - other->used_ms > (idle_ms > KEPT_MIN_MS ? idle_ms : KEPT_MIN_MS))
-                        close_at(follow, i);
-                else
-                        check_copy(other);
-        }
+        datacenter_tables_tick(&follow->others, idle_ms > KEPT_MIN_MS ? idle_ms : KEPT_MIN_MS);
 }
 
 void follow_datacenters_configure(struct follow *follow)
 {
-        for (unsigned i = 0; i < CONFIG_FOLLOW_DATACENTERS_MAX; i++) {
-                struct publisher_config settings;
-                struct recursor_config recursors;
+        const struct recursor_config recursors = recursors_of(follow->agent);
 
-                if (follow->others[i] == NULL)
-                        continue;
-                get_settings(follow->others[i], &settings, &recursors);
-                if (publisher_configure(follow->others[i]->publisher, &settings) < 0 ||
-                    dns_resolver_configure(follow->others[i]->resolver, &recursors) < 0)
-                        close_at(follow, i);
+        for (unsigned i = 0; i < DATACENTER_TABLES_MAX; i++) {
+                struct other *other = (struct other *)follow->others.open[i];
+
+                if (other != NULL && (datacenter_table_configure(&other->table) < 0 ||
+                                      dns_resolver_configure(other->resolver, &recursors) < 0))
+                        datacenter_table_close(&other->table);
         }
 }
 
 void follow_datacenters_close(struct follow *follow)
 {
         fail_refused(follow);
-        for (unsigned i = 0; i < CONFIG_FOLLOW_DATACENTERS_MAX; i++)
-                close_at(follow, i);
+        datacenter_tables_close(&follow->others);
 }
 
 // --- For the resolver.
@@ -268,9 +188,10 @@ static void *ask(void *arg, const char *datacenter, enum dns_transport transport
 
         text_put_lower((uint8_t *)name, datacenter);
         if (follow->learned == NULL || !config_follow_is_datacenter(name) ||
-            (find(follow, name) == NULL && !remote_settings_lists(follow->datacenters, name)))
+            (datacenter_tables_find(&follow->others, name) == NULL &&
+             !remote_settings_lists(follow->datacenters, name)))
                 return NULL;
-        other = use(follow, name);
+        other = (struct other *)datacenter_tables_use(&follow->others, name);
         question = calloc(1, sizeof(*question) + message->capacity);
         if (question == NULL)
                 return NULL;

@@ -52,8 +52,8 @@ size_t follow_states(const struct follow *follow, struct follow_state out[FOLLOW
         size_t count = 1;
 
         follow_copy_describe(&follow->home, &out[0]);
-        for (unsigned i = 0; i < CONFIG_FOLLOW_DATACENTERS_MAX; i++) {
-                if (follow->others[i] != NULL)
+        for (unsigned i = 0; i < DATACENTER_TABLES_MAX; i++) {
+                if (follow->others.open[i] != NULL)
                         follow_copy_describe(follow_datacenters_copy_at(follow, i), &out[count++]);
         }
         return count;
@@ -121,8 +121,8 @@ static void reload_copies(struct follow *follow)
 {
         if (follow->home.mirror != NULL)
                 mirror_reload(follow->home.mirror);
-        for (unsigned i = 0; i < CONFIG_FOLLOW_DATACENTERS_MAX; i++) {
-                if (follow->others[i] != NULL)
+        for (unsigned i = 0; i < DATACENTER_TABLES_MAX; i++) {
+                if (follow->others.open[i] != NULL)
                         mirror_reload(follow_datacenters_copy_at(follow, i)->mirror);
         }
 }
@@ -219,6 +219,8 @@ struct follow *follow_create(struct agent *agent)
         follow->block = json_incref(json_object_get(settings->settings, "follow"));
         follow->watches = follow->watches_left = settings->watches;
         follow->home = (struct follow_copy){.follow = follow, .store = agent->store};
+        follow->others =
+            (struct datacenter_tables){.agent = agent, .source = &follow_datacenters_source};
         STAILQ_INIT(&follow->refused);
         TAILQ_INIT(&follow->executions);
         uv_timer_init(&agent->loop, &follow->timer);

@@ -6,6 +6,7 @@
 
 #include <sys/queue.h>
 
+#include "control/agent/dns/datacenter_tables.h"
 #include "control/agent/follow/follow.h"
 #include "control/cluster/consul_mirror/http/client.h"
 #include "control/dns/resolver.h"
@@ -18,7 +19,6 @@ struct follow_copy {
         struct mirror *mirror; // NULL until Consul has named its datacenter
 };
 
-struct other;
 struct question;
 struct execution;
 
@@ -33,7 +33,7 @@ struct follow {
         bool is_multiplexed; // each of the watches' connections carries several queries
         bool has_seen_http1; // with these settings
         struct follow_copy home;
-        struct other *others[CONFIG_FOLLOW_DATACENTERS_MAX];
+        struct datacenter_tables others;
         struct question_queue refused; // for lack of room; they fail in the next turn
 
         struct consul_get *survey;
@@ -63,12 +63,14 @@ void remote_settings_tick(struct follow *follow);
 /** Whether a list of texts has a name, in any letter case. */
 bool remote_settings_lists(const json_t *list, const char *name);
 
+/** How follow->others are filled. */
+extern const struct datacenter_source follow_datacenters_source;
 /** Open and close copies of other datacenters, and end questions that have waited too long. */
 void follow_datacenters_tick(struct follow *follow);
 /** Give them new settings; close them all. */
 void follow_datacenters_configure(struct follow *follow);
 void follow_datacenters_close(struct follow *follow);
-/** The copy at a place of front->others, or NULL. */
+/** The copy at a place of follow->others, or NULL. */
 struct follow_copy *follow_datacenters_copy_at(const struct follow *follow, unsigned at);
 /** How the resolver asks them. */
 struct dns_elsewhere follow_datacenters_elsewhere(struct follow *follow);
