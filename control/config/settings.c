@@ -7,56 +7,34 @@
 // Objects nest as deep as the schema does; a data definition may hold a little more.
 #define MERGE_DEPTH_MAX 64
 
-struct merge_level {
-        json_t *base;
-        json_t *overlay;
-        void *iterator;
-};
-
-static int merge_one(json_t *base, const char *key, json_t *value, bool *descend)
+static int merge(json_t *base, json_t *overlay, unsigned depth)
 {
-        json_t *mine = json_object_get(base, key);
+        const char *key;
+        json_t *value;
 
-        *descend = false;
-        if (json_is_object(mine) && json_is_object(value)) {
-                *descend = true;
-                return 0;
+        if (depth == MERGE_DEPTH_MAX)
+                return -E2BIG;
+        json_object_foreach(overlay, key, value)
+        {
+                json_t *mine = json_object_get(base, key);
+                int ret;
+
+                if (json_is_object(mine) && json_is_object(value))
+                        ret = merge(mine, value, depth + 1);
+                else if (json_is_array(mine) && json_is_array(value))
+                        ret = json_array_extend(mine, value) < 0 ? -ENOMEM : 0;
+                else
+                        ret =
+                            json_object_set_new(base, key, json_deep_copy(value)) < 0 ? -ENOMEM : 0;
+                if (ret < 0)
+                        return ret;
         }
-        if (json_is_array(mine) && json_is_array(value))
-                return json_array_extend(mine, value) < 0 ? -ENOMEM : 0;
-        return json_object_set_new(base, key, json_deep_copy(value)) < 0 ? -ENOMEM : 0;
+        return 0;
 }
 
 int settings_merge(json_t *base, const json_t *overlay)
 {
-        struct merge_level levels[MERGE_DEPTH_MAX];
-        size_t depth = 1;
-
-        levels[0] =
-            (struct merge_level){base, (json_t *)overlay, json_object_iter((json_t *)overlay)};
-        while (depth > 0) {
-                struct merge_level *level = &levels[depth - 1];
-                const char *key;
-                json_t *value;
-                bool descend;
-
-                if (level->iterator == NULL) {
-                        depth--;
-                        continue;
-                }
-                key = json_object_iter_key(level->iterator);
-                value = json_object_iter_value(level->iterator);
-                level->iterator = json_object_iter_next(level->overlay, level->iterator);
-                if (merge_one(level->base, key, value, &descend) < 0)
-                        return -ENOMEM;
-                if (!descend)
-                        continue;
-                if (depth == MERGE_DEPTH_MAX)
-                        return -E2BIG;
-                levels[depth++] = (struct merge_level){json_object_get(level->base, key), value,
-                                                       json_object_iter(value)};
-        }
-        return 0;
+        return merge(base, (json_t *)overlay, 0);
 }
 
 const json_t *setting_get(const json_t *merged, const char *path)

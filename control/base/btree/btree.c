@@ -13,41 +13,26 @@ struct btree *btree_create(void)
         return ix;
 }
 
-static void free_inner(struct inner *node)
+// @depth  levels of inner nodes from this one down; 0 for a leaf.
+static void free_tree(void *root, uint32_t depth)
 {
-        for (uint32_t i = 0; i + 1 < node->count; i++)
-                free(node->separators[i].key);
-        free(node);
+        struct inner *node = root;
+
+        for (uint32_t i = 0; depth > 0 && i < node->count; i++) {
+                free_tree(node->children[i], depth - 1);
+                if (i > 0)
+                        free(node->separators[i - 1].key);
+        }
+        free(root);
 }
 
 void btree_destroy(struct btree *ix)
 {
-        struct inner *stack[DEPTH_MAX];
-        uint32_t next[DEPTH_MAX] = {0};
-        uint32_t level = 0;
-
         if (ix == NULL)
                 return;
         assert(ix->newest == NULL);
         btree_collect(ix, SIZE_MAX);
-        if (ix->depth == 0)
-                free(ix->root);
-        else
-                stack[0] = ix->root;
-        while (ix->depth > 0) {
-                struct inner *node = stack[level];
-
-                if (next[level] == node->count) {
-                        free_inner(node);
-                        if (level-- == 0)
-                                break;
-                } else if (level + 1 == ix->depth) {
-                        free(node->children[next[level]++]);
-                } else {
-                        stack[level + 1] = node->children[next[level]++];
-                        next[++level] = 0;
-                }
-        }
+        free_tree(ix->root, ix->depth);
         free(ix);
 }
 

@@ -21,33 +21,18 @@ size_t btree_collect(struct btree *ix, size_t limit)
         return limit;
 }
 
-static size_t copy_leaves(const struct btree *ix, const struct leaf *out[])
+// @depth  levels of inner nodes from this one down, at least 1. returns  how many were copied.
+static size_t copy_leaves(const struct inner *node, uint32_t depth, const struct leaf *out[])
 {
-        const struct inner *stack[DEPTH_MAX];
-        uint32_t next[DEPTH_MAX] = {0};
-        uint32_t level = 0;
         size_t count = 0;
 
-        if (ix->depth == 0) {
-                out[0] = ix->root;
-                return 1;
+        if (depth == 1) {
+                memcpy(out, node->children, node->count * sizeof(out[0]));
+                return node->count;
         }
-        stack[0] = ix->root;
-        for (;;) {
-                const struct inner *node = stack[level];
-
-                if (level + 1 == ix->depth) {
-                        memcpy(&out[count], node->children, node->count * sizeof(out[0]));
-                        count += node->count;
-                        next[level] = node->count;
-                }
-                if (next[level] < node->count) {
-                        stack[level + 1] = node->children[next[level]++];
-                        next[++level] = 0;
-                } else if (level-- == 0) {
-                        return count;
-                }
-        }
+        for (uint32_t i = 0; i < node->count; i++)
+                count += copy_leaves(node->children[i], depth - 1, out + count);
+        return count;
 }
 
 struct btree_frozen *btree_freeze(struct btree *ix)
@@ -62,7 +47,10 @@ struct btree_frozen *btree_freeze(struct btree *ix)
         if (f->older != NULL)
                 f->older->newer = f;
         ix->newest = f;
-        copy_leaves(ix, f->leaves);
+        if (ix->depth == 0)
+                f->leaves[0] = ix->root;
+        else
+                copy_leaves(ix->root, ix->depth, f->leaves);
         return f;
 }
 

@@ -4,20 +4,10 @@
 
 #include "control/config/hcl/hcl_internal.h"
 
-// An object or list being read. It is attached to the level above when it is complete, as the
-// combination with a repeated key needs the whole value.
-struct level {
-        json_t *value;    // owned; NULL once attached
-        char *keys;       // from the level above, a NUL after each; NULL inside a list
-        size_t key_count; // 0 inside a list
-        bool need_comma;  // in a list, after an element
-};
-
 struct parser {
         struct hcl_lexer lexer;
         struct hcl_token token;
-        struct level levels[HCL_DEPTH_MAX];
-        size_t depth;
+        size_t depth; // objects and lists that are open, the file included
         struct hcl_error *error;
 };
 
@@ -95,42 +85,6 @@ static int put_path(struct parser *parser, json_t *object, const char *keys, siz
                 take_value = around;
         }
         return put(parser, object, names[0], take_value);
-}
-
-// Adds a complete value to the innermost level. Takes the value, not the keys.
-static int attach(struct parser *parser, const char *keys, size_t key_count, json_t *take_value)
-{
-        struct level *level = &parser->levels[parser->depth - 1];
-
-        if (key_count > 0)
-                return put_path(parser, level->value, keys, key_count, take_value);
-        level->need_comma = true;
-        return json_array_append_new(level->value, take_value) < 0 ? out_of_memory(parser) : 0;
-}
-
-// Begin an object or list. Takes the keys.
-static int open_level(struct parser *parser, json_t *take_value, char *take_keys, size_t key_count)
-{
-        if (take_value == NULL || parser->depth == HCL_DEPTH_MAX) {
-                free(take_keys);
-                if (take_value == NULL)
-                        return out_of_memory(parser);
-                json_decref(take_value);
-                return hcl_fail(parser->error, parser->token.line, parser->token.column,
-                                "nested deeper than %d levels", HCL_DEPTH_MAX);
-        }
-        parser->levels[parser->depth++] =
-            (struct level){.value = take_value, .keys = take_keys, .key_count = key_count};
-        return 0;
-}
-
-static int close_level(struct parser *parser)
-{
-        struct level level = parser->levels[--parser->depth];
-        int ret = attach(parser, level.keys, level.key_count, level.value);
-
-        free(level.keys);
-        return ret;
 }
 
 static int next(struct parser *parser)
@@ -241,95 +195,111 @@ static int read_keys(struct parser *parser, struct key_list *keys)
         return ret < 0 ? ret : 0;
 }
 
-// Reads a value from its first token on. Takes the keys.
-static int read_value(struct parser *parser, char *take_keys, size_t key_count)
+// The readers of values begin at a value's first token and stop at its last.
+static int read_value(struct parser *parser, json_t **out);
+
+// Reads keys and their value. It is put when it is complete, as a repeated key needs it whole.
+static int read_item(struct parser *parser, json_t *object)
+{
+        struct key_list keys = {0};
+        json_t *value = NULL;
+        int ret = read_keys(parser, &keys);
+
+        if (ret == 0 && parser->token.kind == HCL_ASSIGN)
+                ret = next(parser);
+        if (ret == 0)
+                ret = read_value(parser, &value);
+        if (ret == 0)
+                ret = put_path(parser, object, keys.text, keys.count, value);
+        free(keys.text);
+        return ret;
+}
+
+// Reads items up to a token of the kind @end. A comma may follow an item.
+static int read_object(struct parser *parser, json_t *object, enum hcl_kind end)
+{
+        int ret = next(parser);
+
+        while (ret == 0 && parser->token.kind != end) {
+                if (parser->token.kind == HCL_EOF)
+                        return fail(parser, &parser->token,
+                                    "object expected closing RBRACE got: ", HCL_EOF);
+                ret = read_item(parser, object);
+                if (ret == 0)
+                        ret = next(parser);
+                if (ret == 0 && parser->token.kind == HCL_COMMA)
+                        ret = next(parser);
+        }
+        return ret;
+}
+
+static int read_list(struct parser *parser, json_t *list)
+{
+        bool need_comma = false;
+        int ret;
+
+        while ((ret = next(parser)) == 0 && parser->token.kind != HCL_RBRACK) {
+                const enum hcl_kind kind = parser->token.kind;
+                json_t *value = NULL;
+
+                if (kind == HCL_COMMA && need_comma) {
+                        need_comma = false;
+                        continue;
+                }
+                if (!is_literal(kind) && kind != HCL_LBRACE && kind != HCL_LBRACK)
+                        return fail(parser, &parser->token,
+                                    "unexpected token while parsing list: ", kind);
+                if (need_comma)
+                        return fail(parser, &parser->token,
+                                    "error parsing list, expected comma or list end, got: ", kind);
+                ret = read_value(parser, &value);
+                if (ret < 0)
+                        break;
+                if (json_array_append_new(list, value) < 0)
+                        return out_of_memory(parser);
+                need_comma = true;
+        }
+        return ret;
+}
+
+// Reads a list, an object or the whole file, by the token that ends it.
+static int read_container(struct parser *parser, enum hcl_kind end, json_t **out)
 {
         json_t *value;
         int ret;
 
-        switch (parser->token.kind) {
-        case HCL_LBRACE:
-                return open_level(parser, json_object(), take_keys, key_count);
-        case HCL_LBRACK:
-                return open_level(parser, json_array(), take_keys, key_count);
-        default:
-                break;
-        }
-        if (!is_literal(parser->token.kind)) {
-                free(take_keys);
-                if (parser->token.kind == HCL_IDENT)
-                        parser->error->discreet = "Unknown token: IDENT (a string needs quotes)";
+        if (parser->depth == HCL_DEPTH_MAX)
                 return hcl_fail(parser->error, parser->token.line, parser->token.column,
-                                "Unknown token: %s %.*s", hcl_kind_name(parser->token.kind),
-                                (int)(parser->token.length < 60 ? parser->token.length : 60),
-                                parser->token.text);
-        }
-        value = hcl_literal_value(&parser->token, parser->error);
-        ret = value == NULL ? -EINVAL : attach(parser, take_keys, key_count, value);
-        free(take_keys);
+                                "nested deeper than %d levels", HCL_DEPTH_MAX);
+        value = end == HCL_RBRACK ? json_array() : json_object();
+        if (value == NULL)
+                return out_of_memory(parser);
+        parser->depth++;
+        ret = end == HCL_RBRACK ? read_list(parser, value) : read_object(parser, value, end);
+        parser->depth--;
+        if (ret == 0)
+                *out = value;
+        else
+                json_decref(value);
         return ret;
 }
 
-// Reads one item of the innermost object, or its end. A comma may follow an item.
-static int step_object(struct parser *parser)
+static int read_value(struct parser *parser, json_t **out)
 {
-        struct key_list keys = {0};
-        int ret;
+        const struct hcl_token *token = &parser->token;
 
-        if (parser->token.kind == HCL_RBRACE && parser->depth > 1)
-                return close_level(parser);
-        if (parser->token.kind == HCL_EOF)
-                return fail(parser, &parser->token,
-                            "object expected closing RBRACE got: ", HCL_EOF);
-        ret = read_keys(parser, &keys);
-        if (ret == 0 && parser->token.kind == HCL_ASSIGN)
-                ret = next(parser);
-        if (ret < 0) {
-                free(keys.text);
-                return ret;
+        if (token->kind == HCL_LBRACE || token->kind == HCL_LBRACK)
+                return read_container(parser, token->kind == HCL_LBRACE ? HCL_RBRACE : HCL_RBRACK,
+                                      out);
+        if (is_literal(token->kind)) {
+                *out = hcl_literal_value(token, parser->error);
+                return *out != NULL ? 0 : -EINVAL;
         }
-        return read_value(parser, keys.text, keys.count);
-}
-
-static int step_list(struct parser *parser)
-{
-        struct level *level = &parser->levels[parser->depth - 1];
-        enum hcl_kind kind = parser->token.kind;
-
-        if (kind == HCL_RBRACK)
-                return close_level(parser);
-        if (kind == HCL_COMMA && level->need_comma) {
-                level->need_comma = false;
-                return 0;
-        }
-        if (kind == HCL_COMMA || (!is_literal(kind) && kind != HCL_LBRACE && kind != HCL_LBRACK))
-                return fail(parser, &parser->token, "unexpected token while parsing list: ", kind);
-        if (level->need_comma)
-                return fail(parser, &parser->token,
-                            "error parsing list, expected comma or list end, got: ", kind);
-        return read_value(parser, NULL, 0);
-}
-
-static int read_all(struct parser *parser)
-{
-        bool after_item = false;
-        int ret = next(parser);
-
-        while (ret == 0 && !(parser->token.kind == HCL_EOF && parser->depth == 1)) {
-                size_t depth = parser->depth;
-                bool in_object = json_is_object(parser->levels[depth - 1].value);
-
-                if (in_object && after_item && parser->token.kind == HCL_COMMA) {
-                        after_item = false;
-                } else {
-                        ret = in_object ? step_object(parser) : step_list(parser);
-                        // An item that opened a level is not complete yet.
-                        after_item = parser->depth <= depth;
-                }
-                if (ret == 0)
-                        ret = next(parser);
-        }
-        return ret;
+        if (token->kind == HCL_IDENT)
+                parser->error->discreet = "Unknown token: IDENT (a string needs quotes)";
+        return hcl_fail(parser->error, token->line, token->column, "Unknown token: %s %.*s",
+                        hcl_kind_name(token->kind), (int)(token->length < 60 ? token->length : 60),
+                        token->text);
 }
 
 json_t *hcl_read(const char *text, size_t length, struct hcl_error *error)
@@ -339,15 +309,5 @@ json_t *hcl_read(const char *text, size_t length, struct hcl_error *error)
 
         *error = (struct hcl_error){.line = 1, .column = 1};
         hcl_lexer_init(&parser.lexer, text, length, error);
-        if (open_level(&parser, json_object(), NULL, 0) < 0)
-                return NULL;
-        if (read_all(&parser) == 0) {
-                root = parser.levels[0].value;
-                parser.levels[0].value = NULL;
-        }
-        for (size_t i = 0; i < parser.depth; i++) {
-                json_decref(parser.levels[i].value);
-                free(parser.levels[i].keys);
-        }
-        return root;
+        return read_container(&parser, HCL_EOF, &root) == 0 ? root : NULL;
 }
