@@ -59,7 +59,7 @@ static void announce(void *arg)
         (void)members_fire(agent->members, &event);
 }
 
-// Servers have no ACL token for each other. They show the number that admits them to Raft.
+// Servers have no ACL token for each other. They authenticate with the Raft cluster ID.
 static const char *server_token(const struct agent *agent, char out[LOADS_TOKEN_SIZE])
 {
         struct raft_node_status status;

@@ -1,4 +1,4 @@
-// Behind the responder: the answer's cookie, the rate of like answers, and amplification.
+// Behind the responder: the response's cookie, response rate limiting (RRL), and amplification.
 
 #include "dataplane/guard/guard_internal.h"
 #include "dataplane/packet/checksum.h"

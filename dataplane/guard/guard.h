@@ -2,8 +2,9 @@
 #define LICTOR_GUARD_H
 
 /**
- * Stands around the responder: admits a query by its source and rate, and releases its answer
- * whole, truncated or not at all. Pure. A guard belongs to one thread.
+ * Stands around the responder. It admits a query by its source and rate. Then response rate
+ * limiting (RRL) and the limit on amplification let the response pass whole, truncated or not at
+ * all. Pure. A guard belongs to one thread.
  */
 
 #include "dataplane/dns/dns_burst.h"
@@ -23,7 +24,8 @@ struct guard {
 struct guard_cookie {
         uint8_t bytes[COOKIE_SIZE];
         uint16_t limit;   /* of the answer's size with it; 0: it gets none */
-        bool is_in_query; /* the query's own was left in it, so that its checksum still holds */
+        bool is_in_query; /* the query's cookie is still in the buffer, so the checksum stays valid
+                           */
 };
 
 /* What is kept of a query until its answer. A zeroed ticket releases any answer as it is. */

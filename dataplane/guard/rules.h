@@ -14,7 +14,7 @@ struct guard_settings {
         struct prefix *prefixes; /* value: whether they may ask */
         size_t prefix_count;
         uint32_t client_rate;   /* questions a second from one network; 0: any */
-        uint32_t response_rate; /* like answers a second to one network; 0: any */
+        uint32_t response_rate; /* RRL: like responses a second to one network; 0: any */
         uint32_t slip; /* one in so many answers above that rate is truncated, not dropped */
         uint32_t amplification;            /* an answer's size over its question's; 0: any */
         uint32_t ipv4_prefix, ipv6_prefix; /* the bits that make a network */

@@ -311,7 +311,7 @@ static bool await_reply(struct probe_lane *lane, struct probe *p)
         return false;
 }
 
-// The next round looks a little earlier than this one found its reply, and mostly just once.
+// Look for the next reply at 7/8 of this round-trip time, so that one look usually suffices.
 static void note_reply_time(const struct probe_lane *lane, struct probe *p)
 {
         const uint64_t limit_ms =

@@ -27,7 +27,7 @@ struct dpdk_port {
         unsigned queue_count;
         int nodes[ETHDEV_QUEUE_MAX];
         bool interrupts;        /* are asked of DPDK's driver */
-        bool shares_socket;     /* with another memif port, which only DPDK's driver can */
+        bool shares_socket;     /* another memif port uses it; only DPDK's driver supports that */
         struct frame_host host; /* what its networks have in common: no addresses */
         struct networks networks;
 

@@ -133,7 +133,7 @@ void disk_space_seek(struct raft_node *node)
 {
         uint64_t now_ms = node_now_ms();
 
-        // What is reserved for a moment, to see whether there is room, a snapshot might lack.
+        // Do not probe for disk space during a snapshot: the probe reserves space that it may need.
         if (node->room == UINT64_MAX || now_ms < node->seek_space_ms || snapshots_writing(node))
                 return;
         node->seek_space_ms = now_ms + SEEK_MS;

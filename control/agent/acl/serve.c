@@ -318,7 +318,7 @@ static void on_readable(void *arg, const char *error)
                 acl_call_finish(call, NULL, error);
 }
 
-// A grant is cached, so that it is read fresh while there is a leader, and stale without one.
+// The caller caches the token, so allow a stale read only when there is no leader.
 static enum server_consistency call_consistency(const struct acl_call *call)
 {
         struct query_options options = {

@@ -1,4 +1,4 @@
-// The rung that answers DNS, what keeps it from a higher one, and the rate to expect.
+// The I/O mode that answers DNS, what keeps it from a faster one, and the rate to expect.
 
 #include <linux/capability.h>
 #include <sys/param.h>

@@ -163,7 +163,7 @@ static void report(struct local_disk *durable)
                 local_disk_report(local, change->path, change->result);
                 return;
         }
-        // A full disk lets files be removed.
+        // Only a write shows that the disk has recovered; removals succeed on a full one too.
         if (!durable->failed || !is_written)
                 return;
         log_info(local->options.log, "agent", "services and checks can be saved again");

@@ -20,7 +20,7 @@ struct loop_turns {
 
 /**
  * A meter of a loop. Make it before other parts start to prepare for waits: it is then called after
- * them. Whatever updates the loop's time while events are handled hides the part before.
+ * them. A call of uv_update_time() in a callback hides the time spent before it.
  * returns  0 or a negative errno.
  */
 int loop_meter_create(struct loop_meter **out, uv_loop_t *loop);

@@ -25,7 +25,7 @@ void metrics_add_probes(struct metric_list *list, const struct agent *agent)
         metric_add(list, METRIC_COUNTER, "lictor.probes.edges",
                    "Changes reported to the control thread.", counters.edges);
         metric_add(list, METRIC_COUNTER, "lictor.probes.inconclusive",
-                   "Silent rounds discarded because an lcore was saturated.",
+                   "Probe timeouts ignored because an lcore was overloaded.",
                    counters.inconclusive);
         for (unsigned i = PROBE_PASSED; i < PROBE_OUTCOME_COUNT; i++)
                 metric_label(metric_add(list, METRIC_COUNTER, "lictor.probes.results",

@@ -211,7 +211,8 @@ static void forget_addresses(struct transfer *transfer)
         transfer->addresses = NULL;
 }
 
-// "+HOST:PORT:ADDRESS,ADDRESS": libcurl's handles share what it is told; the plus lets it forget.
+// "+HOST:PORT:ADDRESS,ADDRESS", for CURLOPT_RESOLVE. The DNS cache is shared; "+" makes the entry
+// expire.
 static int give_addresses(struct transfer *transfer, const struct host_answer *answer)
 {
         char line[PROXY_ROUTE_HOST_MAX + HOST_ADDRESSES_MAX * INET6_ADDRSTRLEN + 16];
