@@ -6,6 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lictor/hex.h"
+
 static int parse_prefix(const char *text, uint8_t longest, uint8_t *out)
 {
         char *end;
@@ -57,14 +59,6 @@ int net_address_parse(const char *text, struct net_address *out)
         return slash == NULL ? 0 : parse_prefix(slash + 1, longest, &out->prefix_length);
 }
 
-static int hex_digit(char c)
-{
-        if (c >= '0' && c <= '9')
-                return c - '0';
-        c = (char)(c | 0x20);
-        return c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
-}
-
 int net_mac_parse(const char *text, uint8_t out[6])
 {
         static const uint8_t zero[6];
@@ -72,8 +66,8 @@ int net_mac_parse(const char *text, uint8_t out[6])
         if (strlen(text) != 17)
                 return -EINVAL;
         for (unsigned i = 0; i < 6; i++) {
-                int high = hex_digit(text[3 * i]);
-                int low = hex_digit(text[3 * i + 1]);
+                int high = hex_digit_value(text[3 * i]);
+                int low = hex_digit_value(text[3 * i + 1]);
 
                 if (high < 0 || low < 0 || (i < 5 && text[3 * i + 2] != ':'))
                         return -EINVAL;

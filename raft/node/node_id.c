@@ -1,19 +1,9 @@
 #include <string.h>
 
+#include "lictor/hex.h"
 #include "raft/node/node.h"
 
 #define UUID_LENGTH 36u
-
-static int hex_value(char c)
-{
-        if (c >= '0' && c <= '9')
-                return c - '0';
-        if (c >= 'a' && c <= 'f')
-                return c - 'a' + 10;
-        if (c >= 'A' && c <= 'F')
-                return c - 'A' + 10;
-        return -1;
-}
 
 raft_server_id raft_server_id_of(const char *node_id)
 {
@@ -24,7 +14,7 @@ raft_server_id raft_server_id_of(const char *node_id)
                 return RAFT_NO_SERVER;
         for (unsigned i = 0; i < UUID_LENGTH; i++) {
                 bool dash = i == 8 || i == 13 || i == 18 || i == 23;
-                int value = hex_value(node_id[i]);
+                int value = hex_digit_value(node_id[i]);
 
                 if (dash ? node_id[i] != '-' : value < 0)
                         return RAFT_NO_SERVER;

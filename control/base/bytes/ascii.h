@@ -30,16 +30,6 @@ static inline bool text_is_space(char c)
         return c == ' ' || c == '\t' || c == '\r' || c == '\n';
 }
 
-/** A hexadecimal digit's value; -1 for anything else. */
-static inline int text_hex_value(char c)
-{
-        int letter = text_lower_byte((uint8_t)c) - 'a';
-
-        if (text_is_digit(c))
-                return c - '0';
-        return letter >= 0 && letter < 6 ? letter + 10 : -1;
-}
-
 /** Append the lower-cased text. returns  the position after it; no NUL is written. */
 uint8_t *text_put_lower(uint8_t *at, const char *text);
 

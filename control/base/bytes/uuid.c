@@ -3,14 +3,14 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "control/base/bytes/ascii.h"
+#include "lictor/hex.h"
 
 bool uuid_is_valid(const char *text)
 {
         for (int i = 0; i < UUID_SIZE - 1; i++) {
                 bool is_hyphen = i == 8 || i == 13 || i == 18 || i == 23;
 
-                if (is_hyphen ? text[i] != '-' : text_hex_value(text[i]) < 0)
+                if (is_hyphen ? text[i] != '-' : hex_digit_value(text[i]) < 0)
                         return false;
         }
         return text[UUID_SIZE - 1] == '\0';
@@ -37,7 +37,7 @@ uint64_t uuid_fold(const char *text)
 
         for (unsigned digits = 0; *text != '\0' && digits < 32; text++) {
                 if (*text != '-') {
-                        half[digits / 16] = half[digits / 16] << 4 | (text_hex_value(*text) & 15);
+                        half[digits / 16] = half[digits / 16] << 4 | (hex_digit_value(*text) & 15);
                         digits++;
                 }
         }
@@ -59,7 +59,7 @@ const char *uuid_lookup_fault(const char *text, char out[80])
         if (hyphens % 2 != 0)
                 return "Input (without hyphens) must be even length";
         for (const char *c = text; *c != '\0'; c++) {
-                if (*c == '-' || text_hex_value(*c) >= 0)
+                if (*c == '-' || hex_digit_value(*c) >= 0)
                         continue;
                 snprintf(out, 80, "Invalid UUID: encoding/hex: invalid byte: U+%04X '%c'",
                          (unsigned char)*c, *c);

@@ -9,6 +9,7 @@
 #include "control/base/bytes/ascii.h"
 #include "control/base/text/encoding.h"
 #include "control/base/text/utf8.h"
+#include "lictor/hex.h"
 
 #define REPLACEMENT     0xfffd
 #define REPLACEMENT_LEN 3
@@ -122,7 +123,7 @@ static int32_t read_code_unit(struct reader *r)
         int32_t unit = 0;
 
         for (int i = 0; i < 4; i++, r->at++) {
-                int digit = text_hex_value(peek(r));
+                int digit = hex_digit_value(peek(r));
 
                 if (digit < 0)
                         return -1;

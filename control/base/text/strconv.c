@@ -7,6 +7,7 @@
 
 #include "control/base/bytes/ascii.h"
 #include "control/base/text/utf8.h"
+#include "lictor/hex.h"
 
 bool go_parse_bool(const char *text, bool *out)
 {
@@ -57,7 +58,7 @@ static size_t read_digits(const char *text, size_t len, size_t count, int base, 
         if (count > len)
                 return 0;
         for (size_t i = 0; i < count; i++) {
-                int digit = text_hex_value(text[i]);
+                int digit = hex_digit_value(text[i]);
 
                 if (digit < 0 || digit >= base)
                         return 0;

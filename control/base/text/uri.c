@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "control/base/bytes/ascii.h"
+#include "lictor/hex.h"
 
 // Decodes percent escapes in place. %00 is refused: texts end there.
 static bool unescape(char *text, bool plus_is_space)
@@ -14,8 +15,8 @@ static bool unescape(char *text, bool plus_is_space)
                 char c = *from;
 
                 if (c == '%') {
-                        int high = text_hex_value(from[1]);
-                        int low = high < 0 ? -1 : text_hex_value(from[2]);
+                        int high = hex_digit_value(from[1]);
+                        int low = high < 0 ? -1 : hex_digit_value(from[2]);
 
                         if (low < 0 || high + low == 0)
                                 return false;
@@ -33,8 +34,8 @@ static bool unescape(char *text, bool plus_is_space)
 const char *uri_unescape(char *text)
 {
         for (const char *at = strchr(text, '%'); at != NULL; at = strchr(at + 1, '%')) {
-                int high = text_hex_value(at[1]);
-                int low = high < 0 ? -1 : text_hex_value(at[2]);
+                int high = hex_digit_value(at[1]);
+                int low = high < 0 ? -1 : hex_digit_value(at[2]);
 
                 if (low < 0 || high + low == 0)
                         return at;

@@ -6,6 +6,7 @@
 #include "control/base/bytes/ascii.h"
 #include "control/base/text/utf8.h"
 #include "control/config/hcl/hcl_internal.h"
+#include "lictor/hex.h"
 
 static const char *const kind_names[] = {
     [HCL_EOF] = "EOF",         [HCL_IDENT] = "IDENT",   [HCL_NUMBER] = "NUMBER",
@@ -133,9 +134,9 @@ static int scan_number(struct hcl_lexer *lexer, enum hcl_kind *kind)
         start = lexer->at;
         if (peek(lexer, 0) == '0' && (peek(lexer, 1) == 'x' || peek(lexer, 1) == 'X')) {
                 advance_by(lexer, 2);
-                if (text_hex_value(peek(lexer, 0)) < 0)
+                if (hex_digit_value(peek(lexer, 0)) < 0)
                         return fail_here(lexer, "illegal hexadecimal number");
-                while (text_hex_value(peek(lexer, 0)) >= 0)
+                while (hex_digit_value(peek(lexer, 0)) >= 0)
                         advance(lexer);
                 return 0;
         }

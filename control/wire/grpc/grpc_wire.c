@@ -4,6 +4,7 @@
 #include <stdbool.h>
 
 #include "lictor/bytes.h"
+#include "lictor/hex.h"
 
 const char *grpc_code_name(int code)
 {
@@ -52,22 +53,13 @@ int grpc_frame_read(const uint8_t *bytes, size_t len, const uint8_t **out, size_
         return 0;
 }
 
-static int hex_digit(char c)
-{
-        if (c >= '0' && c <= '9')
-                return c - '0';
-        if (c >= 'a' && c <= 'f')
-                return c - 'a' + 10;
-        return c >= 'A' && c <= 'F' ? c - 'A' + 10 : -1;
-}
-
 void grpc_status_text_decode(char *text)
 {
         char *to = text;
 
         for (const char *from = text; *from != '\0'; from++) {
-                int high = from[0] == '%' ? hex_digit(from[1]) : -1;
-                int low = high >= 0 ? hex_digit(from[2]) : -1;
+                int high = from[0] == '%' ? hex_digit_value(from[1]) : -1;
+                int low = high >= 0 ? hex_digit_value(from[2]) : -1;
 
                 if (low >= 0 && (high | low) != 0) {
                         *to++ = (char)(high << 4 | low);

@@ -1,7 +1,7 @@
 #include <errno.h>
 
-#include "control/base/bytes/ascii.h"
 #include "control/wire/http/head.h"
+#include "lictor/hex.h"
 
 // Bytes of a chunk's size with its extensions, and of all trailers.
 #define LINE_MAX    4096u
@@ -26,7 +26,7 @@ static int end_size_line(struct http_chunks *chunks)
 
 static int read_size(struct http_chunks *chunks, char c)
 {
-        int digit = text_hex_value(c);
+        int digit = hex_digit_value(c);
 
         if (++chunks->line_len > LINE_MAX)
                 return -EINVAL;

@@ -8,6 +8,7 @@
 
 #include "control/base/bytes/ascii.h"
 #include "control/base/text/uri.h"
+#include "lictor/hex.h"
 
 static bool is_control(char c)
 {
@@ -45,8 +46,8 @@ static char *put_path(char *to, const char *path, size_t len)
                 return to + len;
         }
         for (size_t i = 0; i < len; i++) {
-                int high = path[i] == '%' ? text_hex_value(path[i + 1]) : -1;
-                int low = high >= 0 ? text_hex_value(path[i + 2]) : -1;
+                int high = path[i] == '%' ? hex_digit_value(path[i + 1]) : -1;
+                int low = high >= 0 ? hex_digit_value(path[i + 2]) : -1;
                 char c = path[i];
 
                 if (low >= 0) {

@@ -1,6 +1,7 @@
 // The grammar of names below the domain: SUBJECT.KIND[.DATACENTER[.dc]].
 
 #include "dataplane/dns/parse/dns_parse_internal.h"
+#include "lictor/hex.h"
 
 enum word {
         WORD_NONE,
@@ -74,14 +75,9 @@ static void parse_addr_name(struct dns_query *query, const uint8_t *label)
         if (length != 8 && length != 32)
                 return;
         for (unsigned i = 0; i < length; i++) {
-                uint8_t c = label[1 + i];
-                unsigned digit;
+                const int digit = hex_digit_value(label[1 + i]);
 
-                if (c >= '0' && c <= '9')
-                        digit = c - '0';
-                else if (c >= 'a' && c <= 'f')
-                        digit = c - 'a' + 10u;
-                else
+                if (digit < 0)
                         return;
                 if (i % 2 == 0)
                         query->address[i / 2] = (uint8_t)(digit << 4);

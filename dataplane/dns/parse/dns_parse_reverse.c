@@ -2,6 +2,8 @@
 
 #include <string.h>
 
+#include "lictor/hex.h"
+
 static const char ip4_suffix[] = "\7in-addr\4arpa";
 static const char ip6_suffix[] = "\3ip6\4arpa";
 
@@ -23,17 +25,6 @@ static int decimal_label(const uint8_t *label)
         return value <= 255 ? value : -1;
 }
 
-static int nibble_label(const uint8_t *label)
-{
-        uint8_t c = label[1];
-
-        if (label[0] != 1)
-                return -1;
-        if (c >= '0' && c <= '9')
-                return c - '0';
-        return c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
-}
-
 // Reads the last @count of four numbers.
 static bool parse_ip4(const uint8_t *name, unsigned count, uint8_t address[])
 {
@@ -52,7 +43,7 @@ static bool parse_ip6(const uint8_t *name, unsigned count, uint8_t address[])
 {
         memset(address, 0, 16);
         for (unsigned i = count; i-- > 0;) {
-                int value = nibble_label(name);
+                int value = name[0] == 1 ? hex_digit_value(name[1]) : -1;
 
                 if (value < 0)
                         return false;

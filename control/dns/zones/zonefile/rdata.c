@@ -4,6 +4,7 @@
 
 #include "control/dns/zones/zonefile/internal.h"
 #include "dataplane/dns/dns_types.h"
+#include "lictor/hex.h"
 
 static bool put(struct zonefile *m, const uint8_t *bytes, size_t length)
 {
@@ -77,7 +78,7 @@ static bool read_hex(struct zonefile *m, struct zonefile_token token)
 
         do {
                 for (size_t i = 0; i < token.length; i++) {
-                        const int digit = text_hex_value(token.text[i]);
+                        const int digit = hex_digit_value(token.text[i]);
 
                         if (digit < 0)
                                 return zonefile_fail(m, &token, "not hexadecimal");
