@@ -3,6 +3,7 @@ pkg_check_modules(JANSSON REQUIRED IMPORTED_TARGET jansson>=2.14)
 pkg_check_modules(CURL REQUIRED IMPORTED_TARGET libcurl>=7.88)
 pkg_check_modules(CARES REQUIRED IMPORTED_TARGET libcares)
 pkg_check_modules(ZLIB REQUIRED IMPORTED_TARGET zlib)
+pkg_check_modules(EXPAT REQUIRED IMPORTED_TARGET expat)
 pkg_check_modules(GNUTLS REQUIRED IMPORTED_TARGET gnutls)
 pkg_check_modules(SYSTEMD REQUIRED IMPORTED_TARGET libsystemd)
 pkg_check_modules(NGHTTP2 REQUIRED IMPORTED_TARGET libnghttp2)
@@ -30,7 +31,7 @@ if(objects)
   add_library(lictor-control STATIC)
   set_target_properties(lictor-control PROPERTIES LINKER_LANGUAGE C)
   target_link_libraries(lictor-control
-    PUBLIC lictor_flags $<TARGET_NAME_IF_EXISTS:lictor-dataplane-static> lictor-raft PkgConfig::UV PkgConfig::JANSSON PkgConfig::CURL PkgConfig::ZLIB PkgConfig::GNUTLS PkgConfig::SYSTEMD PkgConfig::LIBARCHIVE PkgConfig::NGHTTP2 m
+    PUBLIC lictor_flags $<TARGET_NAME_IF_EXISTS:lictor-dataplane-static> lictor-raft PkgConfig::UV PkgConfig::JANSSON PkgConfig::CURL PkgConfig::ZLIB PkgConfig::EXPAT PkgConfig::GNUTLS PkgConfig::SYSTEMD PkgConfig::LIBARCHIVE PkgConfig::NGHTTP2 m
     PRIVATE ${objects})
 endif()
 

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "control/state/acl/auth_methods/aws.h"
+#include "control/state/acl/auth_methods/aws_xml.h"
 #include "control/state/acl/auth_methods/jwt.h"
 #include "control/state/acl/auth_methods/jwt_claims.h"
 
@@ -11,17 +12,21 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 static void try_method(const struct auth_type *type, const char *bearer, const char *reply)
 {
+        // A form feed, which XML forbids, divides a first reply from a different second one.
+        const size_t length = strcspn(reply, "\f");
+        const char *second = reply[length] != '\0' ? reply + length + 1 : reply;
         struct auth_attempt attempt = {
             .config = json_pack("{sssbs{ssss}s{ss}}", "JWKSURL", "unused", "EnableIAMEntityDetails",
                                 strlen(reply) % 2 == 0, "ClaimMappings", "sub", "a", "/a/0/~1", "b",
                                 "ListClaimMappings", "groups", "c"),
             .bearer = bearer,
             .now_s = 1000,
-            .replies = json_pack("[{siso}]", "Status", 200, "Body", json_string_nocheck(reply)),
+            .replies = json_pack("[{siso}{siso}]", "Status", 200, "Body",
+                                 json_stringn_nocheck(reply, length), "Status", 200, "Body",
+                                 json_string_nocheck(second)),
         };
         json_t *claims = json_loads(reply, 0, NULL);
 
-        json_array_append(attempt.replies, json_array_get(attempt.replies, 0));
         if (type != NULL)
                 type->step(&attempt);
         else
@@ -47,6 +52,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         try_method(&auth_kubernetes, bearer, reply);
         try_method(&auth_aws_iam, bearer, reply);
         try_method(NULL, bearer, reply);
+        aws_xml_text(aws_xml_parse(reply, &arena), bearer);
         auth_interpolate(bearer, fields, true, &arena, &error);
         json_decref(fields);
         arena_fini(&arena);

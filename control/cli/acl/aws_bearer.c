@@ -129,7 +129,8 @@ static bool add_entity(struct acl_run *run, const struct aws_credentials *creden
         struct aws_principal caller;
         struct arena arena = ARENA_INIT;
         bool is_known =
-            answer != NULL && aws_principal_parse(aws_element(answer, "Arn", &arena), &caller);
+            answer != NULL &&
+            aws_principal_parse(aws_xml_text(aws_caller_identity(answer, &arena), "Arn"), &caller);
 
         arena_fini(&arena);
         if (!is_known)

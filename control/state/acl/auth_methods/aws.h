@@ -1,9 +1,10 @@
 #ifndef LICTOR_AUTH_METHODS_AWS_H
 #define LICTOR_AUTH_METHODS_AWS_H
 
-/** The formats of the auth method `aws-iam`: signed requests, ARNs, and XML answers. Pure. */
+/** The formats of the auth method `aws-iam`: signed requests, ARNs, and STS's response. Pure. */
 
 #include "control/state/acl/auth_methods/auth_type.h"
+#include "control/state/acl/auth_methods/aws_xml.h"
 
 #define AWS_SERVER_ID_HEADER "X-Consul-IAM-ServerID"
 #define AWS_ENTITY_HEADER    "X-Consul-IAM-GetEntity-" /* Method, URL, Headers, Body */
@@ -24,10 +25,7 @@ struct aws_principal {
 /** Read the ARN of a user, role or assumed role. returns  whether it is one. */
 bool aws_principal_parse(const char *arn, struct aws_principal *out);
 
-/**
- * The content of the first element of a name, "" without one. Entities are left as they are: the
- * characters that need them are not allowed in IAM's names and tags.
- */
-const char *aws_element(const char *xml, const char *name, struct arena *arena);
+/** The result in a response to sts:GetCallerIdentity, with Arn and UserId; NULL without one. */
+const struct aws_element *aws_caller_identity(const char *xml, struct arena *arena);
 
 #endif

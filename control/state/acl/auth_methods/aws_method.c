@@ -42,19 +42,10 @@ bool aws_principal_parse(const char *arn, struct aws_principal *out)
         return sscanf(resource, "assumed-role/%255[^/]/%c", out->name, &session) == 2;
 }
 
-const char *aws_element(const char *xml, const char *name, struct arena *arena)
+const struct aws_element *aws_caller_identity(const char *xml, struct arena *arena)
 {
-        const char *begin, *end;
-        char tag[64];
-
-        snprintf(tag, sizeof(tag), "<%s>", name);
-        begin = strstr(xml, tag);
-        if (begin == NULL)
-                return "";
-        begin += strlen(tag);
-        snprintf(tag, sizeof(tag), "</%s>", name);
-        end = strstr(begin, tag);
-        return end != NULL ? arena_text(arena, begin, (size_t)(end - begin)) : "";
+        return aws_xml_find(aws_xml_parse(xml, arena),
+                            "GetCallerIdentityResponse/GetCallerIdentityResult");
 }
 
 static bool check_endpoint(const json_t *config, const char *name, struct error *error)
@@ -131,41 +122,42 @@ static enum auth_step admit(struct auth_attempt *attempt, const char *arn)
 static enum auth_step read_entity(struct auth_attempt *attempt, const char *xml, bool is_user,
                                   struct arena *arena)
 {
-        const char *entity = aws_element(xml, is_user ? "GetUserResult" : "GetRoleResult", arena);
+        const struct aws_element *entity =
+            aws_xml_find(aws_xml_parse(xml, arena), is_user ? "GetUserResponse/GetUserResult/User"
+                                                            : "GetRoleResponse/GetRoleResult/Role");
+        const struct aws_element *given_tags = aws_xml_find(entity, "Tags");
         json_t *tags = json_object_get(attempt->fields, "entity_tags");
 
         // The caller may have asked about somebody else.
-        if (strcmp(aws_element(entity, is_user ? "UserId" : "RoleId", arena),
+        if (strcmp(aws_xml_text(entity, is_user ? "UserId" : "RoleId"),
                    json_text(attempt->fields, "entity_id")) != 0)
                 return auth_refuse(attempt, "unique id mismatch in login token");
         json_object_set_new(attempt->fields, "entity_path",
-                            json_string(aws_element(entity, "Path", arena)));
-        for (const char *at = aws_element(entity, "Tags", arena);
-             (at = strstr(at, "<member>")) != NULL;) {
-                const char *tag = aws_element(at, "member", arena);
-
-                json_string_set(json_object_get(tags, aws_element(tag, "Key", arena)),
-                                aws_element(tag, "Value", arena));
-                at += strlen(tag) + 1;
+                            json_string(aws_xml_text(entity, "Path")));
+        for (const struct aws_element *tag = given_tags != NULL ? given_tags->children : NULL;
+             tag != NULL; tag = tag->next) {
+                if (strcmp(tag->name, "member") == 0)
+                        json_string_set(json_object_get(tags, aws_xml_text(tag, "Key")),
+                                        aws_xml_text(tag, "Value"));
         }
-        return admit(attempt, aws_element(entity, "Arn", arena));
+        return admit(attempt, aws_xml_text(entity, "Arn"));
 }
 
 static enum auth_step identify(struct auth_attempt *attempt, const json_t *requests,
                                struct arena *arena)
 {
-        const char *body;
+        const char *body, *id;
         enum auth_step step = auth_ask(attempt, 0, json_incref(json_array_get(requests, 0)),
                                        "error making request", &body);
-        const char *caller = aws_element(body, "GetCallerIdentityResult", arena),
-                   *id = aws_element(caller, "UserId", arena);
+        const struct aws_element *caller;
         struct aws_principal principal;
         char arn[400];
 
         if (step != AUTH_ACCEPTED)
                 return step;
-        if (body[strspn(body, " \t\r\n")] != '<' || strcspn(id, ":") == 0 ||
-            !aws_principal_parse(aws_element(caller, "Arn", arena), &principal))
+        caller = aws_caller_identity(body, arena);
+        id = aws_xml_text(caller, "UserId");
+        if (strcspn(id, ":") == 0 || !aws_principal_parse(aws_xml_text(caller, "Arn"), &principal))
                 return auth_refuse(attempt, "error parsing STS response");
         attempt->fields = variables(attempt->config, "");
         if (json_object_update_new(attempt->fields,

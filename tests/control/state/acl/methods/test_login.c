@@ -1,3 +1,4 @@
+#include "control/base/json/json_text.h"
 #include "control/base/text/base64.h"
 #include "control/state/acl/auth_methods/aws.h"
 #include "control/state/acl/auth_methods/jwt_claims.h"
@@ -90,5 +91,132 @@ Test(aws, only_the_expected_request_is_passed_on)
                 cr_expect_eq(requests != NULL, cases[i].is_valid, "case %zu", i);
                 json_decref(requests);
         }
+        arena_fini(&arena);
+}
+
+#define WEB      "arn:aws:sts::123456789012:assumed-role/web/i-1"
+#define ADMIN    "arn:aws:sts::123456789012:assumed-role/admin/i-1"
+#define ID       "<UserId>AROA1:i-1</UserId>"
+#define ARN(arn) "<Arn>" arn "</Arn>"
+#define CALLER(content)                                                                            \
+        "<GetCallerIdentityResponse xmlns=\"https://sts.amazonaws.com/doc/2011-06-15/\">\n"        \
+        "  <GetCallerIdentityResult>\n    " content "\n  </GetCallerIdentityResult>\n"             \
+        "  <ResponseMetadata>\n    <RequestId>01234567</RequestId>\n  </ResponseMetadata>\n"       \
+        "</GetCallerIdentityResponse>\n"
+#define ENTITY(kind, content)                                                                      \
+        "<Get" kind "Response xmlns=\"https://iam.amazonaws.com/doc/2010-05-08/\">\n"              \
+        "<Get" kind "Result>\n<" kind ">\n" content "\n</" kind ">\n</Get" kind "Result>\n"        \
+        "<ResponseMetadata><RequestId>1</RequestId></ResponseMetadata></Get" kind "Response>"
+#define ROLE        "<Path>/shop/</Path>" ARN("arn:aws:iam::123456789012:role/shop/web")
+#define TEAM(value) "<Tags><member><Value>" value "</Value><Key>team</Key></member></Tags>"
+
+// Log in with these responses; IAM's may be NULL. returns  one of the fields, or the error.
+static const char *log_in(const char *sts, const char *iam, struct arena *arena)
+{
+        static const char headers[] =
+            "{\"" AWS_ENTITY_HEADER "Method\":[\"POST\"],\"" AWS_ENTITY_HEADER "Headers\":[\"{}\"],"
+            "\"" AWS_ENTITY_HEADER "URL\":[\"https://iam.amazonaws.com\"],"
+            "\"" AWS_ENTITY_HEADER "Body\":[\"Action=GetRole&RoleName=web\"]}";
+        char text[1024];
+        struct auth_attempt attempt = {
+            .config =
+                json_pack("{s[s]sbs[s]}", "BoundIAMPrincipalARNs", "arn:aws:iam::123456789012:*",
+                          "EnableIAMEntityDetails", iam != NULL, "IAMEntityTags", "team"),
+            .bearer = text,
+            .replies = json_pack("[{siso}{siss?}]", "Status", 200, "Body", json_string_nocheck(sts),
+                                 "Status", 200, "Body", iam)};
+        const char *result = attempt.error.text;
+
+        snprintf(text, sizeof(text),
+                 "{\"iam_http_request_method\":\"POST\",\"iam_request_url\":\"%s\","
+                 "\"iam_request_body\":\"%s\",\"iam_request_headers\":\"%s\"}",
+                 encode(STS, arena), encode(ACTION, arena), encode(headers, arena));
+        if (auth_aws_iam.step(&attempt) == AUTH_ACCEPTED)
+                result = iam != NULL
+                             ? json_text(json_object_get(attempt.fields, "entity_tags"), "team")
+                             : json_text(attempt.fields, "entity_name");
+        result = arena_text(arena, result, strlen(result));
+        json_decref(attempt.config);
+        json_decref(attempt.replies);
+        json_decref(attempt.fields);
+        return result;
+}
+
+#define X64 "xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx"
+
+Test(aws, the_caller_is_the_one_at_its_place_in_well_formed_xml)
+{
+        // Without a name the response is refused.
+        static const char *const cases[][2] = {
+            {CALLER(ARN(WEB) ID "<Account>123456789012</Account>"), "web"},
+            {"<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n" CALLER(ID ARN(WEB)), "web"},
+            {CALLER(ID ARN("arn:aws:iam::123456789012:user/a&#43;&#x62;&amp;")), "a+b&"},
+            {CALLER(ID "<Arn a='1' ><![CDATA[" WEB "]]></Arn >"), "web"},
+            {CALLER(ID ARN("arn:aws:iam::123456789012:user/w<!-- -->e<?pi?>b")), "web"},
+            {"<s:GetCallerIdentityResponse xmlns:s='a'><s:GetCallerIdentityResult><s:Arn>" WEB
+             "</s:Arn>"
+             "<s:UserId>A</s:UserId></s:GetCallerIdentityResult></s:GetCallerIdentityResponse>",
+             "web"},
+            {CALLER("<!--" ARN(ADMIN) "-->" ID ARN(WEB)), "web"},
+            {CALLER("<![CDATA[" ARN(ADMIN) "]]>" ID ARN(WEB)), "web"},
+            {CALLER("<Note>" ARN(ADMIN) "</Note>" ID ARN(WEB)), "web"},
+            {CALLER("<Arn xmlns='other'>" ADMIN "</Arn>" ID ARN(WEB)), "web"},
+            {CALLER("<o:Note xmlns:o='other'>" ARN(ADMIN) "</o:Note>" ID ARN(WEB)), "web"},
+            {CALLER(ID ARN(ADMIN) ARN(WEB))},
+            {CALLER(ID ARN("<b/>" WEB))},
+            {CALLER(ID ARN(WEB "<b xmlns='other'/>"))},
+            {CALLER(ID ARN(WEB "&unknown;"))},
+            {CALLER(ID ARN(WEB "&#0;"))},
+            {CALLER(ID ARN(WEB "\xff"))},
+            {CALLER(ID ARN(WEB) "<Open>")},
+            {CALLER(ID ARN(WEB) "<a xmlns='" X64 X64 X64 X64 X64 X64 X64 X64 "'/>")},
+            {CALLER(ARN(WEB))},
+            {CALLER(ID ARN(WEB)) "<More/>"},
+            {"<ErrorResponse>" CALLER(ID ARN(WEB)) "</ErrorResponse>"},
+            {"<!DOCTYPE a>" CALLER(ID ARN(WEB))},
+            {"<!DOCTYPE a [<!ENTITY arn '" ADMIN "'>]>" CALLER(ID ARN("&arn;"))},
+            {""},
+        };
+        struct arena arena = ARENA_INIT;
+
+        for (size_t i = 0; i < ARRAY_LEN(cases); i++)
+                cr_expect_str_eq(log_in(cases[i][0], NULL, &arena),
+                                 cases[i][1] != NULL ? cases[i][1] : "error parsing STS response",
+                                 "%s", cases[i][0]);
+        arena_fini(&arena);
+}
+
+Test(aws, tags_are_those_of_the_caller_and_are_decoded)
+{
+        static const char mismatch[] = "unique id mismatch in login token";
+        static const char *const cases[][2] = {
+            {ENTITY(
+                 "Role", ROLE
+                 "<AssumeRolePolicyDocument>%7B%7D</AssumeRolePolicyDocument><RoleId>AROA1</RoleId>"
+                 "<RoleLastUsed><Region>us-east-1</Region></RoleLastUsed>" TEAM(
+                     "R&amp;D caf&#xE9;")),
+             "R&D caf\xC3\xA9"},
+            {ENTITY("Role", ROLE "<RoleId>AROA1</RoleId><Tags/>"), ""},
+            {ENTITY("Role",
+                    "<Description><![CDATA[" TEAM("root") "]]></Description>" ROLE
+                                                          "<RoleId>AROA1</RoleId>" TEAM("a")),
+             "a"},
+            {ENTITY("Role", "<Other>" TEAM("root") "</Other>" ROLE "<RoleId>AROA1</RoleId>"), ""},
+            {ENTITY("Role", "<!--<RoleId>AROA1</RoleId>-->" ROLE "<RoleId>AROA2</RoleId>"),
+             mismatch},
+            {ENTITY("User", ROLE "<RoleId>AROA1</RoleId>"), mismatch},
+            {"<!DOCTYPE a>" ENTITY("Role", ROLE "<RoleId>AROA1</RoleId>"), mismatch},
+        };
+        struct arena arena = ARENA_INIT;
+
+        for (size_t i = 0; i < ARRAY_LEN(cases); i++)
+                cr_expect_str_eq(log_in(CALLER(ID ARN(WEB)), cases[i][0], &arena), cases[i][1],
+                                 "%s", cases[i][0]);
+        cr_expect_str_eq(
+            log_in(CALLER("<UserId>AIDA1</UserId>" ARN("arn:aws:iam::123456789012:user/a")),
+                   ENTITY("User", "<UserId>AIDA1</UserId>" ARN("arn:aws:iam::123456789012:user/a")
+                                      TEAM("b")),
+                   &arena),
+            "b");
         arena_fini(&arena);
 }
