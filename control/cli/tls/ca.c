@@ -22,9 +22,9 @@ static int set_option(void *context, const struct flag *flag, const char *value,
         case 'a':
                 *why = "too many of them";
                 // Two places are for the domain and localhost.
-                if (wanted->permitted_count >= TLS_NAMES_MAX - 2)
+                if (wanted->dns_name_count >= TLS_NAMES_MAX - 2)
                         return -E2BIG;
-                wanted->permitted[wanted->permitted_count++] = value;
+                wanted->dns_names[wanted->dns_name_count++] = value;
                 break;
         case 'c':
                 options->name = value;
@@ -72,8 +72,9 @@ static int create(struct options *options, const char *certificate_path, const c
         struct tls_wanted *wanted = &options->wanted;
         unsigned char chance[8];
         struct tls_pair pair;
-        char name[96] = "Lictor Agent CA ", error[256];
-        int status;
+        char name[96] = "Lictor Agent CA ";
+        struct error error;
+        int status = 1;
 
         if (gnutls_rnd(GNUTLS_RND_NONCE, chance, sizeof(chance)) < 0) {
                 fputs("Error reading random data\n", stderr);
@@ -83,24 +84,23 @@ static int create(struct options *options, const char *certificate_path, const c
                 snprintf(name + strlen(name), sizeof(name) - strlen(name), "%02x", chance[i]);
         wanted->common_name = options->name != NULL ? options->name : name;
         if (options->constrain) {
-                wanted->permitted[wanted->permitted_count++] = options->domain;
-                wanted->permitted[wanted->permitted_count++] = "localhost";
+                wanted->dns_names[wanted->dns_name_count++] = options->domain;
+                wanted->dns_names[wanted->dns_name_count++] = "localhost";
         }
-        if (tls_make(wanted, NULL, &pair, error, sizeof(error)) < 0) {
-                fprintf(stderr, "%s\n", error);
-                return 1;
-        }
-        status = tls_save(certificate_path, &pair.certificate, false);
+        if (tls_make(wanted, NULL, &pair, &error) < 0)
+                fprintf(stderr, "%s\n", error.text);
+        else
+                status = tls_save(certificate_path, pair.certificate, false);
         if (status == 0)
-                status = tls_save(key_path, &pair.key, true);
-        gnutls_free(pair.certificate.data);
-        gnutls_free(pair.key.data);
+                status = tls_save(key_path, pair.key, true);
+        tls_pair_fini(&pair);
         return status;
 }
 
 int command_tls_ca_create(int argc, char *const argv[])
 {
-        struct options options = {.wanted = {.days = 1825, .authority = true}, .domain = "consul"};
+        struct options options = {.wanted = {.days = 1825, .role = PKI_TLS_ROOT},
+                                  .domain = "consul"};
         char *certificate_path = NULL, *key_path = NULL;
         int rest = 0, status = 1;
         enum flags_outcome outcome =
@@ -108,7 +108,7 @@ int command_tls_ca_create(int argc, char *const argv[])
 
         if (outcome != FLAGS_OK)
                 return outcome == FLAGS_HELP ? 0 : 1;
-        if (!options.constrain && options.wanted.permitted_count > 0) {
+        if (!options.constrain && options.wanted.dns_name_count > 0) {
                 fputs("-additional-name-constraint requires -name-constraint\n", stderr);
                 return 1;
         }

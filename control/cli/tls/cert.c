@@ -149,9 +149,9 @@ static int save(const struct options *options, const struct tls_pair *pair)
         if (!found)
                 fputs("Could not find a filename that doesn't already exist\n", stderr);
         else
-                status = tls_save(certificate, &pair->certificate, false);
+                status = tls_save(certificate, pair->certificate, false);
         if (status == 0)
-                status = tls_save(key, &pair->key, true);
+                status = tls_save(key, pair->key, true);
         free(certificate);
         free(key);
         return status;
@@ -160,7 +160,8 @@ static int save(const struct options *options, const struct tls_pair *pair)
 static int create(struct options *options, const struct tls_pair *issuer)
 {
         struct tls_wanted *wanted = &options->wanted;
-        char *name = NULL, *node_name = NULL, error[256];
+        char *name = NULL, *node_name = NULL;
+        struct error error;
         struct tls_pair pair = {0};
         int status = 1;
 
@@ -169,17 +170,16 @@ static int create(struct options *options, const struct tls_pair *issuer)
         if (options->node != NULL && asprintf(&node_name, "%s.%s", options->node, name) >= 0)
                 wanted->dns_names[wanted->dns_name_count++] = node_name;
         wanted->common_name = name;
-        wanted->for_server = !options->cli;
+        wanted->role = options->cli ? PKI_TLS_CLI : PKI_TLS_AGENT;
         wanted->dns_names[wanted->dns_name_count++] = name;
         wanted->dns_names[wanted->dns_name_count++] = "localhost";
         if (!options->cli)
                 wanted->addresses[wanted->address_count++] = "127.0.0.1";
-        if (tls_make(wanted, issuer, &pair, error, sizeof(error)) < 0)
-                fprintf(stderr, "Error creating certificate: %s\n", error);
+        if (tls_make(wanted, issuer, &pair, &error) < 0)
+                fprintf(stderr, "Error creating certificate: %s\n", error.text);
         else
                 status = save(options, &pair);
-        gnutls_free(pair.certificate.data);
-        gnutls_free(pair.key.data);
+        tls_pair_fini(&pair);
         free(name);
         free(node_name);
         return status;
@@ -204,8 +204,7 @@ static int load_and_create(struct options *options)
                 printf("==> Using %s and %s\n", authority, key);
                 status = create(options, &issuer);
         }
-        gnutls_free(issuer.certificate.data);
-        gnutls_free(issuer.key.data);
+        tls_pair_fini(&issuer);
         free(authority);
         free(key);
         return status;

@@ -1,5 +1,6 @@
 #include <errno.h>
 #include <fcntl.h>
+#include <gnutls/gnutls.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -16,11 +17,11 @@ bool tls_exists(const char *path)
         return access(path, F_OK) == 0 || errno != ENOENT;
 }
 
-int tls_save(const char *path, const gnutls_datum_t *text, bool is_secret)
+int tls_save(const char *path, const json_t *text, bool is_secret)
 {
         int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, is_secret ? 0600 : 0644);
         FILE *file = fd >= 0 ? fdopen(fd, "w") : NULL;
-        bool written = file != NULL && fwrite(text->data, 1, text->size, file) == text->size;
+        bool written = file != NULL && fputs(json_string_value(text), file) >= 0;
 
         if (file != NULL)
                 written = fclose(file) == 0 && written;
@@ -34,15 +35,19 @@ int tls_save(const char *path, const gnutls_datum_t *text, bool is_secret)
         return 0;
 }
 
-int tls_load(const char *path, const char *what, gnutls_datum_t *out)
+int tls_load(const char *path, const char *what, json_t **out)
 {
+        gnutls_datum_t text = {0};
         int ret;
 
         if (access(path, R_OK) != 0) {
                 fprintf(stderr, "Error reading %s: open %s: %s\n", what, path, why(errno));
                 return 1;
         }
-        ret = gnutls_load_file(path, out);
+        ret = gnutls_load_file(path, &text);
+        if (ret >= 0 && (*out = json_stringn_nocheck((const char *)text.data, text.size)) == NULL)
+                ret = GNUTLS_E_MEMORY_ERROR;
+        gnutls_free(text.data);
         if (ret < 0)
                 fprintf(stderr, "Error reading %s: %s: %s\n", what, path, gnutls_strerror(ret));
         return ret < 0 ? 1 : 0;

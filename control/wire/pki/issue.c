@@ -4,6 +4,31 @@
 // The API shows a root's serial number as a JSON number, which a double must hold.
 #define ROOT_SERIAL_LEN 6
 
+#define SIGNS_CERTIFICATES                                                                         \
+        (GNUTLS_KEY_DIGITAL_SIGNATURE | GNUTLS_KEY_KEY_CERT_SIGN | GNUTLS_KEY_CRL_SIGN)
+#define SPEAKS_TLS (GNUTLS_KEY_DIGITAL_SIGNATURE | GNUTLS_KEY_KEY_ENCIPHERMENT)
+#define CLIENT     GNUTLS_KP_TLS_WWW_CLIENT
+#define SERVER     GNUTLS_KP_TLS_WWW_SERVER
+
+// What a role may do with its key. A cross-signed root keeps the extensions that it has.
+static const struct profile {
+        unsigned usage;
+        const char *purposes[3];
+} profiles[] = {
+    [PKI_ROOT] = {SIGNS_CERTIFICATES, {NULL}},
+    [PKI_INTERMEDIATE] = {SIGNS_CERTIFICATES, {NULL}},
+    [PKI_LEAF] = {SPEAKS_TLS | GNUTLS_KEY_DATA_ENCIPHERMENT | GNUTLS_KEY_KEY_AGREEMENT,
+                  {CLIENT, SERVER}},
+    [PKI_TLS_ROOT] = {SIGNS_CERTIFICATES, {NULL}},
+    [PKI_TLS_AGENT] = {SPEAKS_TLS, {SERVER, CLIENT}},
+    [PKI_TLS_CLI] = {SPEAKS_TLS, {CLIENT}},
+};
+
+static bool is_of_mesh(const struct pki_order *order)
+{
+        return order->role < PKI_TLS_ROOT;
+}
+
 static int set_requested_key(gnutls_x509_crt_t crt, const char *request)
 {
         gnutls_x509_crq_t crq = NULL;
@@ -21,37 +46,70 @@ static int set_requested_key(gnutls_x509_crt_t crt, const char *request)
         return ret;
 }
 
-static int describe_leaf(gnutls_x509_crt_t crt)
+static int set_own_key(gnutls_x509_crt_t crt, const char *pem)
 {
-        int ret = gnutls_x509_crt_set_key_usage(
-            crt, GNUTLS_KEY_DIGITAL_SIGNATURE | GNUTLS_KEY_KEY_ENCIPHERMENT |
-                     GNUTLS_KEY_DATA_ENCIPHERMENT | GNUTLS_KEY_KEY_AGREEMENT);
+        gnutls_x509_privkey_t key = NULL;
+        int ret = pki_load_key(pem, &key);
 
         if (ret >= 0)
-                ret = gnutls_x509_crt_set_key_purpose_oid(crt, GNUTLS_KP_TLS_WWW_CLIENT, 0);
-        if (ret >= 0)
-                ret = gnutls_x509_crt_set_key_purpose_oid(crt, GNUTLS_KP_TLS_WWW_SERVER, 0);
-        return ret < 0 ? ret : gnutls_x509_crt_set_basic_constraints(crt, 0, -1);
+                ret = gnutls_x509_crt_set_key(crt, key);
+        gnutls_x509_privkey_deinit(key);
+        return ret;
 }
 
-static int describe_authority(gnutls_x509_crt_t crt, const struct pki_order *order)
+static int set_profile(gnutls_x509_crt_t crt, enum pki_role role)
 {
-        int ret = gnutls_x509_crt_set_key_usage(
-            crt, GNUTLS_KEY_DIGITAL_SIGNATURE | GNUTLS_KEY_KEY_CERT_SIGN | GNUTLS_KEY_CRL_SIGN);
+        const struct profile *profile = &profiles[role];
+        int ret = gnutls_x509_crt_set_key_usage(crt, profile->usage);
 
-        if (ret >= 0)
-                ret = gnutls_x509_crt_set_dn_by_oid(crt, GNUTLS_OID_X520_COMMON_NAME, 0,
-                                                    order->common_name,
-                                                    (unsigned)strlen(order->common_name));
+        for (const char *const *oid = profile->purposes; ret >= 0 && *oid != NULL; oid++)
+                ret = gnutls_x509_crt_set_key_purpose_oid(crt, *oid, 0);
         return ret < 0 ? ret
-                       : gnutls_x509_crt_set_basic_constraints(crt, 1,
-                                                               order->role == PKI_ROOT ? -1 : 0);
+                       : gnutls_x509_crt_set_basic_constraints(crt,
+                                                               profile->usage == SIGNS_CERTIFICATES,
+                                                               role == PKI_INTERMEDIATE ? 0 : -1);
 }
 
-static int create(const struct pki_order *order, gnutls_x509_privkey_t issuer_key,
-                  gnutls_x509_crt_t *out)
+static int set_names(gnutls_x509_crt_t crt, const struct pki_order *order)
 {
         gnutls_datum_t names = {0};
+        int ret = pki_names_encode(order->names, &names);
+
+        // Without a subject the alternative names are critical (RFC 5280, 4.2.1.6).
+        if (ret >= 0)
+                ret = gnutls_x509_crt_set_extension_by_oid(crt, GNUTLS_X509EXT_OID_SAN, names.data,
+                                                           names.size, order->role == PKI_LEAF);
+        gnutls_free(names.data);
+        return ret;
+}
+
+static int set_name_constraints(gnutls_x509_crt_t crt, const json_t *names)
+{
+        const json_t *domains = json_object_get(names, "DNSNames");
+        gnutls_x509_name_constraints_t constraints;
+        int ret;
+
+        if (json_array_size(domains) == 0)
+                return 0;
+        ret = gnutls_x509_name_constraints_init(&constraints);
+        if (ret < 0)
+                return ret;
+        for (size_t i = 0; ret >= 0 && i < json_array_size(domains); i++) {
+                const gnutls_datum_t domain =
+                    pki_datum(json_string_value(json_array_get(domains, i)));
+
+                ret = gnutls_x509_name_constraints_add_permitted(constraints, GNUTLS_SAN_DNSNAME,
+                                                                 &domain);
+        }
+        if (ret >= 0)
+                ret = gnutls_x509_crt_set_name_constraints(crt, constraints, 1);
+        gnutls_x509_name_constraints_deinit(constraints);
+        return ret;
+}
+
+static int create(const struct pki_order *order, gnutls_x509_crt_t *out)
+{
+        const char *key = order->issuer == NULL ? order->issuer_key : order->subject_key;
         uint8_t id[PKI_KEY_ID_LEN];
         size_t len = sizeof(id);
         int ret = gnutls_x509_crt_init(out);
@@ -59,23 +117,24 @@ static int create(const struct pki_order *order, gnutls_x509_privkey_t issuer_ke
         if (ret >= 0)
                 ret = gnutls_x509_crt_set_version(*out, 3);
         if (ret >= 0)
-                ret = order->role == PKI_ROOT ? gnutls_x509_crt_set_key(*out, issuer_key)
-                                              : set_requested_key(*out, order->subject);
-        if (ret >= 0)
                 ret =
-                    order->role == PKI_LEAF ? describe_leaf(*out) : describe_authority(*out, order);
+                    key != NULL ? set_own_key(*out, key) : set_requested_key(*out, order->subject);
+        if (ret >= 0 && order->role != PKI_LEAF)
+                ret = gnutls_x509_crt_set_dn_by_oid(*out, GNUTLS_OID_X520_COMMON_NAME, 0,
+                                                    order->common_name,
+                                                    (unsigned)strlen(order->common_name));
         if (ret >= 0)
-                ret = pki_key_id(*out, id, &len);
+                ret = set_profile(*out, order->role);
+        if (ret >= 0)
+                ret = gnutls_x509_crt_get_key_id(
+                    *out, is_of_mesh(order) ? GNUTLS_KEYID_USE_SHA256 : GNUTLS_KEYID_USE_SHA1, id,
+                    &len);
         if (ret >= 0)
                 ret = gnutls_x509_crt_set_subject_key_id(*out, id, len);
-        if (ret >= 0)
-                ret = pki_names_encode(order->names, &names);
-        // Without a subject the alternative names are critical (RFC 5280, 4.2.1.6).
-        if (ret >= 0)
-                ret = gnutls_x509_crt_set_extension_by_oid(*out, GNUTLS_X509EXT_OID_SAN, names.data,
-                                                           names.size, order->role == PKI_LEAF);
-        gnutls_free(names.data);
-        return ret;
+        if (ret < 0)
+                return ret;
+        return order->role == PKI_TLS_ROOT ? set_name_constraints(*out, order->names)
+                                           : set_names(*out, order);
 }
 
 // Written as a raw extension, because GnuTLS's setter does not replace the one that a root has.
@@ -135,14 +194,17 @@ json_t *pki_issue(const struct pki_order *order, struct error *error)
         gnutls_x509_crt_t crt = NULL, issuer = NULL;
         gnutls_x509_privkey_t key = NULL;
         gnutls_datum_t pem = {0};
-        int ret = pki_load_key(order->issuer_key, &key);
-        const char *doing = ret < 0 ? "parsing private key" : "generating certificate";
+        // The mesh's errors have Consul's words; `lictor tls` names the file that is at fault.
+        const char *doing = is_of_mesh(order) ? "generating certificate" : NULL;
+        int ret = order->issuer != NULL ? pki_load_certificate(order->issuer, &issuer) : 0;
 
-        if (ret >= 0 && order->issuer != NULL)
-                ret = pki_load_certificate(order->issuer, &issuer);
+        if (ret < 0 && !is_of_mesh(order))
+                doing = "parsing CA";
+        if (ret >= 0 && (ret = pki_load_key(order->issuer_key, &key)) < 0)
+                doing = is_of_mesh(order) ? "parsing private key" : "parsing CA key";
         if (ret >= 0)
                 ret = order->role == PKI_CROSS_SIGNED ? pki_load_certificate(order->subject, &crt)
-                                                      : create(order, key, &crt);
+                                                      : create(order, &crt);
         if (ret >= 0)
                 ret = sign(crt, order, issuer != NULL ? issuer : crt, key);
         if (ret >= 0)

@@ -3,10 +3,12 @@
 json_t *pki_result(int ret, gnutls_datum_t *take_pem, const char *doing, struct error *error)
 {
         json_t *text = ret < 0 ? NULL : json_stringn((const char *)take_pem->data, take_pem->size);
+        const char *why = gnutls_strerror(ret < 0 ? ret : GNUTLS_E_MEMORY_ERROR);
 
-        if (text == NULL)
-                error_format(error, "error %s: %s", doing,
-                             gnutls_strerror(ret < 0 ? ret : GNUTLS_E_MEMORY_ERROR));
+        if (text == NULL && doing != NULL)
+                error_format(error, "error %s: %s", doing, why);
+        else if (text == NULL)
+                error_format(error, "%s", why);
         gnutls_free(take_pem->data);
         return text;
 }

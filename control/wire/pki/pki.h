@@ -33,12 +33,17 @@ enum pki_role {
         PKI_CROSS_SIGNED, /* another root, vouched for by the issuer */
         PKI_INTERMEDIATE, /* may sign leaves only */
         PKI_LEAF,         /* of a TLS client and server */
+        /* Outside the mesh, for `lictor tls`: */
+        PKI_TLS_ROOT,  /* its DNSNames, if any, are the only domains that it may sign for */
+        PKI_TLS_AGENT, /* of a TLS server and client */
+        PKI_TLS_CLI,   /* of a TLS client */
 };
 
 struct pki_order {
         enum pki_role role;
         const char *subject; /* a request, of which only the key counts; the root to cross-sign */
-        const char *common_name; /* of a root or intermediate */
+        const char *subject_key; /* a private key, in place of a request */
+        const char *common_name; /* of all but PKI_LEAF */
         const json_t *names;
         const char *issuer; /* a certificate; NULL for a root */
         const char *issuer_key;

@@ -29,7 +29,7 @@ int pki_key_id(gnutls_x509_crt_t crt, uint8_t *out, size_t *len);
 int pki_names_encode(const json_t *names, gnutls_datum_t *out);
 json_t *pki_names_decode(const gnutls_datum_t *extension);
 
-// Turns an exported text into a result, or @ret into an error that begins with @doing.
+// Turns an exported text into a result, or @ret into an error that names @doing, if any.
 json_t *pki_result(int ret, gnutls_datum_t *take_pem, const char *doing, struct error *error);
 
 #endif
