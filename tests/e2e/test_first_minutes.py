@@ -45,7 +45,7 @@ class FirstMinutes(TestCase):
             late = {macro: names for macro, *names in map(str.split, file)}
         if not late:
             self.skipTest("the build links every library")
-        sonames, (curl, archive, cares) = zip(*(late[f"LATE_{name}"] for name in ("CURL", "ARCHIVE", "CARES")))
+        sonames, (curl, archive, cares) = zip(*(late[f"DLOPEN_{name}"] for name in ("CURL", "ARCHIVE", "CARES")))
         for name in sonames:
             open(os.path.join(folder, name), "wb").close()
         with mock.patch.dict(os.environ, LD_LIBRARY_PATH=folder), Agent() as agent:
