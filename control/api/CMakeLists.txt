@@ -1,4 +1,4 @@
-foreach(module IN ITEMS consul_rpc grpc relay request ui/serve v1 via_consul)
+foreach(module IN ITEMS consul_rpc grpc reads relay request ui/serve v1 via_consul)
   add_subdirectory(${module})
 endforeach()
 

@@ -145,12 +145,15 @@ static int set_routes(struct api *api, const struct config *config, struct setti
                         limits[i] = HTTP_MEMORY_BODY_MAX;
         }
         api->routes = malloc(api_route_count * sizeof(*api->routes));
-        if (api->routes == NULL)
+        api->reads = calloc(api_route_count, sizeof(*api->reads));
+        if (api->routes == NULL || api->reads == NULL)
                 return -ENOMEM;
         for (size_t i = 0; i < api_route_count; i++) {
                 const struct api_route *route = &api_routes[i];
                 const char *pattern = route->handler == api_ui ? config->ui_path : route->pattern;
 
+                if (route->methods == HTTP_GET)
+                        api->reads[i] = read_find_path(route->pattern);
                 if (*pattern != '\0')
                         api->routes[count++] = (struct http_route){
                             route->methods, pattern, route->handler, limits[route->body], route};
@@ -184,6 +187,7 @@ static void free_api(struct api *api)
         free(api->headers);
         free(api->blocked);
         free(api->routes);
+        free(api->reads);
         free(api->spool_dir);
         json_decref(api->header_strings);
         json_decref(api->blocked_strings);
@@ -265,7 +269,7 @@ int api_create(struct api **out, struct agent *agent, char *error, size_t error_
         allow_hosts(api);
         http_precheck_set(api->http, api_restore_precheck);
         http_server_set_limit_link(api->http, limit_link);
-        api_read_start(api);
+        api_seed_waits(api);
         *out = api;
         return 0;
 }

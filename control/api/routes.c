@@ -14,7 +14,7 @@
 
 // The endpoints: methods, path, handler (of handlers.h), permission (rights/permission.h),
 // rules, and rarely more. The longest path wins; lines of one path stand together, in the order of
-// the Allow header.
+// the Allow header. A GET whose path is in the table of reads/ is served by that entry.
 //
 // Who answers? A server of the datacenter in ?dc, to which agents pass the request on. Otherwise:
 //   HERE        the agent that was asked
@@ -105,34 +105,33 @@ const struct api_route api_routes[] = {
     {HTTP_PUT, "/v1/catalog/deregister", api_catalog_deregister, NODE_WRITE,
      ANY_DC | COMMANDS | NS},
     {HTTP_GET, "/v1/catalog/datacenters", api_catalog_datacenters, ANYONE, ANY_DC},
-    {HTTP_GET, "/v1/catalog/nodes", api_catalog_nodes, NODE_READ, FRESH | WAN},
-    {HTTP_GET, "/v1/catalog/services", api_catalog_services, SERVICE_READ, FRESH | NS | RENEWED,
+    {HTTP_GET, "/v1/catalog/nodes", api_serve_read, NODE_READ, FRESH | WAN},
+    {HTTP_GET, "/v1/catalog/services", api_serve_read, SERVICE_READ, FRESH | NS | RENEWED,
      .cache_key = {"node-meta", "filter"}},
-    {HTTP_GET, "/v1/catalog/service/", api_catalog_service, SERVICE_READ,
-     FRESH | NS | WAN | RENEWED, .cache_key = {"node-meta", "tag", "filter"}},
-    {HTTP_GET, "/v1/catalog/connect/", api_catalog_connect, SERVICE_READ,
-     FRESH | NS | WAN | RENEWED, .cache_key = {"node-meta", "tag", "filter"}},
+    {HTTP_GET, "/v1/catalog/service/", api_serve_read, SERVICE_READ, FRESH | NS | WAN | RENEWED,
+     .cache_key = {"node-meta", "tag", "filter"}},
+    {HTTP_GET, "/v1/catalog/connect/", api_serve_read, SERVICE_READ, FRESH | NS | WAN | RENEWED,
+     .cache_key = {"node-meta", "tag", "filter"}},
     {HTTP_GET, "/v1/catalog/gateway-services/", api_gateway_services, BY_HANDLER, COMMANDS | NS},
-    {HTTP_GET, "/v1/catalog/node/", api_catalog_node, NODE_READ, FRESH | NS | WAN},
-    {HTTP_GET, "/v1/catalog/node-services/", api_catalog_node_services, NODE_READ,
-     FRESH | NS | WAN},
+    {HTTP_GET, "/v1/catalog/node/", api_serve_read, NODE_READ, FRESH | NS | WAN},
+    {HTTP_GET, "/v1/catalog/node-services/", api_serve_read, NODE_READ, FRESH | NS | WAN},
 
     {HTTP_GET, "/v1/coordinate/datacenters", api_coordinate_datacenters, ANYONE, ANY_DC},
-    {HTTP_GET, "/v1/coordinate/nodes", api_coordinate_nodes, NODE_READ},
+    {HTTP_GET, "/v1/coordinate/nodes", api_serve_read, NODE_READ},
     {HTTP_GET, "/v1/coordinate/node/", api_coordinate_node, NODE_READ},
     {HTTP_PUT, "/v1/coordinate/update", api_coordinate_update, NODE_WRITE, COMMANDS},
 
-    {HTTP_GET, "/v1/health/node/", api_health_node, NODE_READ, FRESH | NS | WAN},
-    {HTTP_GET, "/v1/health/checks/", api_health_checks, SERVICE_READ, FRESH | NS | WAN},
+    {HTTP_GET, "/v1/health/node/", api_serve_read, NODE_READ, FRESH | NS | WAN},
+    {HTTP_GET, "/v1/health/checks/", api_serve_read, SERVICE_READ, FRESH | NS | WAN},
     {HTTP_GET, "/v1/health/service/", api_health_service, SERVICE_READ, FRESH | NS | WAN | RENEWED,
      .cache_key = {"node-meta", "tag", "filter", "near", "peer"}},
-    {HTTP_GET, "/v1/health/connect/", api_health_connect, SERVICE_READ, FRESH | NS | WAN | RENEWED,
+    {HTTP_GET, "/v1/health/connect/", api_health_service, SERVICE_READ, FRESH | NS | WAN | RENEWED,
      .cache_key = {"node-meta", "tag", "filter", "near", "peer"}},
     {HTTP_GET, "/v1/health/ingress/", api_health_ingress, SERVICE_READ, FRESH | NS | WAN | RENEWED,
      .cache_key = {"node-meta", "tag", "filter", "near", "peer"}},
-    {HTTP_GET, "/v1/health/state/", api_health_state, NODE_READ, FRESH | NS | WAN},
+    {HTTP_GET, "/v1/health/state/", api_serve_read, NODE_READ, FRESH | NS | WAN},
 
-    {HTTP_GET, "/v1/kv/", api_kv_get, KEY_READ, FRESH | NS, BODY_VALUE},
+    {HTTP_GET, "/v1/kv/", api_serve_read, KEY_READ, FRESH | NS, BODY_VALUE},
     {HTTP_PUT, "/v1/kv/", api_kv_put, KEY_WRITE, FRESH_LOCK | COMMANDS | NS, BODY_VALUE},
     {HTTP_DELETE, "/v1/kv/", api_kv_delete, KEY_WRITE, COMMANDS | NS, BODY_VALUE},
 
@@ -143,8 +142,8 @@ const struct api_route api_routes[] = {
     {HTTP_PUT, "/v1/session/destroy/", api_session_destroy, SESSION_WRITE, COMMANDS | NS},
     {HTTP_PUT, "/v1/session/renew/", api_session_renew, SESSION_WRITE, NS},
     {HTTP_GET, "/v1/session/info/", api_session_info, SESSION_READ, FRESH | NS},
-    {HTTP_GET, "/v1/session/node/", api_session_node, SESSION_READ, FRESH | NS},
-    {HTTP_GET, "/v1/session/list", api_session_list, SESSION_READ, FRESH | NS},
+    {HTTP_GET, "/v1/session/node/", api_serve_read, SESSION_READ, FRESH | NS},
+    {HTTP_GET, "/v1/session/list", api_serve_read, SESSION_READ, FRESH | NS},
 
     {HTTP_PUT, "/v1/event/fire/", api_event_fire, EVENT_WRITE, HERE_IN_DC | COMMANDS},
     {HTTP_GET, "/v1/event/list", api_event_list, EVENT_READ, HERE},
@@ -238,7 +237,7 @@ const struct api_route api_routes[] = {
 
     {HTTP_PUT, "/v1/txn", api_txn, BY_HANDLER, FRESH | COMMANDS, BODY_TXN, api_txn_only_reads},
 
-    {HTTP_GET, "/v1/query", api_query_list, QUERY_READ, FRESH},
+    {HTTP_GET, "/v1/query", api_serve_read, QUERY_READ, FRESH},
     {HTTP_POST, "/v1/query", api_query_create, QUERY_WRITE, COMMANDS},
     {HTTP_GET, "/v1/query/", api_query_get, QUERY_READ, FRESH | WAN_ALWAYS,
      .cache_key = {"limit", "connect"}},

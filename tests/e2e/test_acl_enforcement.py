@@ -180,7 +180,7 @@ class Enforcement(TestCase):
         self.assertEqual(len(routes), table.count("{HTTP_"))
         with self.nothing_changes():
             for methods, pattern, permission in routes:
-                pattern = {"REMOTE_QUERY_PATH": "/v1/internal/query",
+                pattern = {"QUERY_FAILOVER_PATH": "/v1/internal/query",
                            "API_KEYRING_REMOTE_PATH": "/v1/internal/keyring"}.get(pattern, pattern)
                 for method in re.findall(r"HTTP_(\w+)", methods.replace("ANY", "GET")):
                     for path in self.paths_of(pattern):

@@ -5,11 +5,9 @@ lictor_shell(ct_api_consul_rpc
     auto_config.c
     bridge.c
     call.c
-    catalog.c
     change.c
     connect_ca.c
-    health.c
-    keys.c
+    dumps.c
     mesh.c
     methods.c
     metrics.c
@@ -18,6 +16,7 @@ lictor_shell(ct_api_consul_rpc
     read.c
     relay.c
     reports.c
+    rows.c
     service.c
     sessions.c
     snapshot.c

@@ -4,7 +4,6 @@
 
 #include "control/api/consul_rpc/consul_internal.h"
 #include "control/state/acl/methods/model.h"
-#include "control/state/acl/visible.h"
 
 // The members of any method's arguments that admission depends on.
 struct credentials {
@@ -93,32 +92,5 @@ bool consul_require(struct consul_call *call, enum acl_resource resource, enum a
         if (acl_require(call->identity, resource, access, name, &error))
                 return true;
         consul_call_refuse(call, "%s", error.text);
-        return false;
-}
-
-bool consul_may_list(const struct consul_read *read, enum acl_resource resource, const char *name)
-{
-        if (acl_allows(read->identity, resource, ACL_READ, name))
-                return true;
-        *read->is_filtered = true;
-        return false;
-}
-
-bool consul_sees(const struct consul_read *read, const struct record *record)
-{
-        if (acl_sees(read->identity, record))
-                return true;
-        *read->is_filtered = true;
-        return false;
-}
-
-bool consul_read_require(const struct consul_read *read, enum acl_resource resource,
-                         enum acl_access access, const char *name, struct error *error)
-{
-        struct error why;
-
-        if (acl_require(read->identity, resource, access, name, &why))
-                return true;
-        snprintf(error->text, sizeof(error->text), "%.*s", (int)sizeof(error->text) - 1, why.text);
         return false;
 }

@@ -54,22 +54,24 @@ static uint64_t index_in(const struct store *store)
         return record != NULL ? record->head.modify_index : 0;
 }
 
-static uint64_t roots_index(const struct consul_read *read)
+static uint64_t roots_index(const struct store *store, const char *name)
 {
-        return index_in(read->store);
+        (void)name;
+        return index_in(store);
 }
 
 // A restore may take the authority away from a call that waits.
-static void refuse_without_roots(const struct consul_read *read, struct error *error)
+static bool has_roots(const struct read *read, struct error *error)
 {
         if (index_in(read->store) == 0)
                 error_format(error, "CA has not finished initializing");
+        return index_in(read->store) > 0;
 }
 
-static void watch_roots(const struct consul_read *read)
+static void watch_roots(const struct store *store, struct watch *watch, const char *name)
 {
-        store_watch_document(read->store, consul_next_watch(read), CA_DOCUMENT_KIND,
-                             CA_DOCUMENT_NAME);
+        (void)name;
+        store_watch_document(store, watch, CA_DOCUMENT_KIND, CA_DOCUMENT_NAME);
 }
 
 json_t *consul_ca_stored_roots(const struct store *store, connect_time_fn time_of)
@@ -83,9 +85,9 @@ json_t *consul_ca_stored_roots(const struct store *store, connect_time_fn time_o
         return shaped;
 }
 
-static void write_roots(const struct consul_read *read, struct byte_buffer *b)
+static void write_roots(struct consul_read *read, struct byte_buffer *b)
 {
-        json_t *roots = consul_ca_stored_roots(read->store, consul_ca_time);
+        json_t *roots = consul_ca_stored_roots(read->base.store, consul_ca_time);
 
         wire_pair_text(b, "ActiveRootID", json_schema_string(roots, "ActiveRootID"));
         wire_pair_text(b, "TrustDomain", json_schema_string(roots, "TrustDomain"));
@@ -94,11 +96,9 @@ static void write_roots(const struct consul_read *read, struct byte_buffer *b)
         json_decref(roots);
 }
 
-const struct consul_read_kind consul_ca_roots_kind = {.refuse = refuse_without_roots,
-                                                      .index = roots_index,
-                                                      .watch = watch_roots,
-                                                      .write = write_roots,
-                                                      .pair_count = 3};
+static const struct read_key by_roots = {roots_index, watch_roots};
+const struct consul_read_kind consul_ca_roots_kind = {
+    {.key = &by_roots, .permits = has_roots}, .write = write_roots, .pair_count = 3};
 
 static void on_first_use(void *arg, const char *error, json_t *state)
 {

@@ -8,6 +8,7 @@
 #include "control/agent/agent.h"
 #include "control/api/consul_rpc/service.h"
 #include "control/api/grpc/grpc_api.h"
+#include "control/api/reads/selection.h"
 #include "control/api/request/acl/permission.h"
 #include "control/api/request/render.h"
 #include "control/cluster/server/server.h"
@@ -15,8 +16,6 @@
 #include "control/state/store/store_write.h"
 #include "control/wire/consul_codec/args.h"
 #include "control/wire/consul_rpc/rpc_call.h"
-
-struct filter;
 
 #define CONSUL_UNREADABLE_TEXT "the arguments cannot be read"
 #define CONSUL_MEMORY_TEXT     "out of memory"
@@ -138,48 +137,29 @@ bool consul_require(struct consul_call *call, enum acl_resource resource, enum a
 
 // --- read.c: methods that read.
 
-#define CONSUL_WATCHES_MAX 4
-
-struct consul_waiting;
-
 // One reading of the store for a call.
 struct consul_read {
         const struct consul_call *call;
-        struct consul_service *service;
-        const struct store *store;
         const struct consul_read_kind *kind;
         struct consul_query query;
-        struct filter *filter;
-        struct consul_waiting *waiting;      // once the call waits for a change
-        const struct acl_identity *identity; // the caller; NULL with ACLs off
-        bool *is_filtered;                   // set by write when ACLs hide something
+        struct read base;
+        struct selection found; // while it is written; ACLs that hide something are noted there
 };
 
-// A set of store tables, a bit each.
-#define CONSUL_TABLE(table) (1u << (table))
-#define CONSUL_CATALOG                                                                             \
-        (CONSUL_TABLE(STORE_NODES) | CONSUL_TABLE(STORE_SERVICES) | CONSUL_TABLE(STORE_CHECKS))
-
+// How a method that reads is answered: its consul_method.what.
 struct consul_read_kind {
-        // Checks the arguments. returns  an error text or NULL. May be NULL.
-        const char *(*check)(const struct consul_query *query);
-        // Sets @error when the store cannot answer. May be NULL.
-        void (*refuse)(const struct consul_read *read, struct error *error);
-        // The tables that the answer depends on: its index is the largest of theirs, and a change
-        // in one of them wakes the call.
-        unsigned tables;
-        // Instead, for answers that depend on less. watch adds consul_next_watch() to a hub.
-        uint64_t (*index)(const struct consul_read *read);
-        void (*watch)(const struct consul_read *read);
+        struct read_kind kind; // the scope and refusals of a method outside the table in api/reads/
+        // As read_kind.permits, for those that need the call. May be NULL.
+        bool (*permits)(const struct consul_read *read, struct error *error);
         // The pairs beside those of the meta data; NULL: @pair alone, which is always @empty.
-        void (*write)(const struct consul_read *read, struct byte_buffer *b);
+        void (*write)(struct consul_read *read, struct byte_buffer *b);
         // Instead of write, for an answer that is made later.
         void (*answer)(struct consul_call *take_call, const struct consul_read *read,
                        const struct consul_meta *meta);
         uint32_t pair_count;          // 0: 1
-        const char *const *selectors; // fields a filter may name; NULL: no filter
-        const char *pair; // with write: nil when nothing has changed, if the caller allows it
-        uint8_t empty;    // one of the msgpack values below
+        const char *const *selectors; // fields a filter may name; NULL: those of the kind's rows
+        const char *pair;
+        uint8_t empty; // one of the msgpack values below
 };
 
 #define CONSUL_NIL         0xc0
@@ -187,72 +167,21 @@ struct consul_read_kind {
 #define CONSUL_EMPTY_MAP   0x80
 
 void consul_read_serve(struct consul_call *call);
-// Whether an item of a list may be read; if not, the answer says that it is filtered.
-bool consul_may_list(const struct consul_read *read, enum acl_resource resource, const char *name);
-// Likewise for a record of the store, by acl_sees().
-bool consul_sees(const struct consul_read *read, const struct record *record);
-// For consul_read_kind.refuse: asks for a right. returns  false with @error set.
-bool consul_read_require(const struct consul_read *read, enum acl_resource resource,
-                         enum acl_access access, const char *name, struct error *error);
 // consul_call_when_readable() for the freshness that the arguments ask for.
 void consul_call_when_fresh(struct consul_call *call, void (*go_on)(struct consul_call *call));
-struct watch *consul_next_watch(const struct consul_read *read);
-uint64_t consul_tables_index(const struct consul_read *read, unsigned tables);
-void consul_watch_tables(const struct consul_read *read, unsigned tables);
-// Whether a node has the metadata asked for.
-bool consul_node_matches(const struct consul_read *read, const char *node_name);
 // Meta data of an answer given at this moment.
 void consul_meta_now(const struct agent *agent, bool stale, uint64_t index,
                      struct consul_meta *out);
 
-// Records in a list: filtered by expression, in the order of distance if asked for. Ask
-// consul_sees() before selecting by tag, metadata or status, as for api_near_put().
-struct consul_items {
-        const struct consul_read *read;
-        struct byte_buffer *b;
-        api_item_fn shape; // as a filter sees it
-        void (*put)(const struct consul_items *items, const void *record);
-        struct nearest list;
-        size_t at;
-        uint32_t count;
-        bool is_barred; // from all items
-};
+// --- rows.c: the reads in the table of api/reads/, whose entry the method's name finds.
 
-// As api_is_barred() and api_list_is_settled().
-bool consul_is_barred(const struct consul_read *read, enum acl_resource resource);
-bool consul_list_is_settled(const struct consul_read *read, bool is_barred);
-// Whether more items could change the answer.
-bool consul_items_want_more(const struct consul_items *items);
+extern const struct consul_read_kind consul_rows;
+void consul_write_rows(struct consul_read *read, struct byte_buffer *b);
 
-void consul_items_begin(struct consul_items *items, const struct consul_read *read,
-                        struct byte_buffer *b, const char *name, api_item_fn shape,
-                        void (*put)(const struct consul_items *items, const void *record));
-void consul_items_begin_instances(struct consul_items *items, const struct consul_read *read,
-                                  struct byte_buffer *b, const char *name, api_item_fn shape,
-                                  void (*put)(const struct consul_items *items,
-                                              const void *record));
-void consul_items_add(struct consul_items *items, const char *node, const void *record);
-void consul_items_end(struct consul_items *items);
+// --- dumps.c
 
-// Instances of one service; with ?connect those that take its mesh's traffic are among them.
-void consul_walk_service(const struct consul_read *read, struct store_iter *it);
-void consul_watch_service(const struct consul_read *read);
-void consul_watch_node(const struct consul_read *read);
-uint64_t consul_service_index(const struct consul_read *read);
-uint64_t consul_node_index(const struct consul_read *read);
-const char *consul_needs_node(const struct consul_query *query);
-// The node that is asked for; NULL if it is unknown or hidden.
-const struct node_record *consul_readable_node(const struct consul_read *read);
-// Whether an instance is readable and asked for: of the service, or its mesh's, with all tags, on a
-// node with the metadata.
-bool consul_is_wanted(const struct consul_read *read, const struct service_record *service);
-
-extern const struct consul_read_kind consul_list_nodes, consul_list_services, consul_service_list,
-    consul_service_nodes, consul_node_services, consul_node_service_list, consul_checks_in_state,
-    consul_node_checks, consul_service_checks, consul_health_nodes, consul_kvs_read,
-    consul_kvs_list, consul_kvs_keys, consul_session_get, consul_session_list,
-    consul_session_of_node, consul_coordinates, consul_node_coordinates, consul_node_info,
-    consul_node_dump, consul_service_dump, consul_query_get_kind, consul_query_list;
+extern const struct consul_read_kind consul_service_list, consul_node_info, consul_node_dump,
+    consul_service_dump;
 
 // --- change.c: methods that change something.
 

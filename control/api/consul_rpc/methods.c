@@ -4,6 +4,7 @@
 #include "control/api/v1/acl/endpoints.h"
 
 // The last argument is what a method needs with ACLs on: api/request/acl/permission.h.
+// A READ of consul_rows is served by the entry of its name in the table of api/reads/.
 #define METHOD(name, serve, what, anywhere, permission)                                            \
         {                                                                                          \
                 {name, consul_serve}, serve, what, anywhere, permission                            \
@@ -25,37 +26,37 @@ const struct consul_method consul_methods[] = {
     CALL("Catalog.Register", consul_register, false, NODE_WRITE),
     CALL("Catalog.Deregister", consul_deregister, false, NODE_WRITE),
     CALL("Catalog.ListDatacenters", consul_datacenters, true, ANYONE),
-    READ("Catalog.ListNodes", consul_list_nodes, NODE_READ),
-    READ("Catalog.ListServices", consul_list_services, SERVICE_READ),
+    READ("Catalog.ListNodes", consul_rows, NODE_READ),
+    READ("Catalog.ListServices", consul_rows, SERVICE_READ),
     READ("Catalog.ServiceList", consul_service_list, SERVICE_READ),
-    READ("Catalog.ServiceNodes", consul_service_nodes, SERVICE_READ),
-    READ("Catalog.NodeServices", consul_node_services, NODE_READ),
-    READ("Catalog.NodeServiceList", consul_node_service_list, NODE_READ),
+    READ("Catalog.ServiceNodes", consul_rows, SERVICE_READ),
+    READ("Catalog.NodeServices", consul_rows, NODE_READ),
+    READ("Catalog.NodeServiceList", consul_rows, NODE_READ),
     MESH("Catalog.GatewayServices", mesh_gateway_services),
 
-    READ("Health.ChecksInState", consul_checks_in_state, NODE_READ),
-    READ("Health.NodeChecks", consul_node_checks, NODE_READ),
-    READ("Health.ServiceChecks", consul_service_checks, SERVICE_READ),
-    READ("Health.ServiceNodes", consul_health_nodes, SERVICE_READ),
+    READ("Health.ChecksInState", consul_rows, NODE_READ),
+    READ("Health.NodeChecks", consul_rows, NODE_READ),
+    READ("Health.ServiceChecks", consul_rows, SERVICE_READ),
+    READ("Health.ServiceNodes", consul_rows, SERVICE_READ),
 
     CALL("KVS.Apply", consul_kvs_apply, false, KEY_WRITE),
-    READ("KVS.Get", consul_kvs_read, KEY_READ),
-    READ("KVS.List", consul_kvs_list, KEY_READ),
-    READ("KVS.ListKeys", consul_kvs_keys, KEY_READ),
+    READ("KVS.Get", consul_rows, KEY_READ),
+    READ("KVS.List", consul_rows, KEY_READ),
+    READ("KVS.ListKeys", consul_rows, KEY_READ),
 
     CALL("Session.Apply", consul_session_apply, false, SESSION_WRITE),
     CALL("Session.Renew", consul_session_renew, false, SESSION_WRITE),
-    READ("Session.Get", consul_session_get, SESSION_READ),
-    READ("Session.List", consul_session_list, SESSION_READ),
-    READ("Session.NodeSessions", consul_session_of_node, SESSION_READ),
+    READ("Session.Get", consul_rows, SESSION_READ),
+    READ("Session.List", consul_rows, SESSION_READ),
+    READ("Session.NodeSessions", consul_rows, SESSION_READ),
 
     CALL("Txn.Apply", consul_txn_apply, false, BY_HANDLER),
     CALL("Txn.Read", consul_txn_read, false, BY_HANDLER),
 
     CALL("Coordinate.Update", consul_coordinate_update, false, NODE_WRITE),
     CALL("Coordinate.ListDatacenters", consul_coordinate_datacenters, true, ANYONE),
-    READ("Coordinate.ListNodes", consul_coordinates, NODE_READ),
-    READ("Coordinate.Node", consul_node_coordinates, NODE_READ),
+    READ("Coordinate.ListNodes", consul_rows, NODE_READ),
+    READ("Coordinate.Node", consul_rows, NODE_READ),
 
     READ("Internal.NodeInfo", consul_node_info, NODE_READ),
     READ("Internal.NodeDump", consul_node_dump, NODE_READ),
@@ -70,8 +71,8 @@ const struct consul_method consul_methods[] = {
     CALL("Internal.KeyringOperation", consul_keyring, true, BY_HANDLER),
 
     CALL("PreparedQuery.Apply", consul_query_apply, false, QUERY_WRITE),
-    READ("PreparedQuery.Get", consul_query_get_kind, QUERY_READ),
-    READ("PreparedQuery.List", consul_query_list, QUERY_READ),
+    READ("PreparedQuery.Get", consul_rows, QUERY_READ),
+    READ("PreparedQuery.List", consul_rows, QUERY_READ),
     CALL("PreparedQuery.Execute", consul_query_execute, false, QUERY_READ),
     CALL("PreparedQuery.ExecuteRemote", consul_query_execute_remote, false, BY_HANDLER),
     CALL("PreparedQuery.Explain", consul_query_explain, false, QUERY_READ),

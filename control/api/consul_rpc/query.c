@@ -2,7 +2,6 @@
 
 #include "control/agent/dns/query_failover.h"
 #include "control/api/consul_rpc/consul_internal.h"
-#include "control/base/json/json_read.h"
 #include "control/base/json/json_text.h"
 #include "control/state/acl/command_check.h"
 #include "control/state/acl/visible.h"
@@ -10,62 +9,6 @@
 #include "control/state/requests/decode.h"
 #include "control/state/requests/query_change.h"
 #include "lictor/random.h"
-
-// --- Reads of definitions.
-
-static void put_query(const struct consul_read *read, struct byte_buffer *b,
-                      const struct query_record *record)
-{
-        json_t *definition = json_read_text(record->query.raw_json);
-
-        acl_redact_query(read->identity, definition);
-        query_add_indexes(definition, record);
-        wire_put_json(b, definition);
-        json_decref(definition);
-}
-
-static void write_query(const struct consul_read *read, struct byte_buffer *b)
-{
-        wire_put_name(b, "Queries");
-        pack_put_array(b, 1);
-        put_query(read, b, store_query_get(read->store, read->query.query_id));
-}
-
-static void refuse_missing(const struct consul_read *read, struct error *error)
-{
-        const struct query_record *record = store_query_get(read->store, read->query.query_id);
-
-        if (record == NULL)
-                error_format(error, "Query not found");
-        else if (acl_governs_query(&record->query) && !acl_sees(read->identity, &record->head))
-                error_format(error, ACL_DENIED_TEXT);
-}
-
-const struct consul_read_kind consul_query_get_kind = {
-    .refuse = refuse_missing, .tables = CONSUL_TABLE(STORE_QUERIES), .write = write_query};
-
-static void write_queries(const struct consul_read *read, struct byte_buffer *b)
-{
-        const bool is_barred = !acl_sees_any_query(read->identity);
-        const struct query_record *record;
-        struct store_iter it;
-        uint32_t count = 0;
-        size_t at = consul_begin_list(b, "Queries");
-        store_queries(read->store, &it);
-        while (!consul_list_is_settled(read, is_barred) &&
-               (record = store_next_query(&it)) != NULL) {
-                if (acl_sees(read->identity, &record->head)) {
-                        put_query(read, b, record);
-                        count++;
-                } else if (acl_governs_query(&record->query)) {
-                        *read->is_filtered = true;
-                }
-        }
-        consul_end_list(b, at, count);
-}
-
-const struct consul_read_kind consul_query_list = {.tables = CONSUL_TABLE(STORE_QUERIES),
-                                                   .write = write_queries};
 
 // --- Changes.
 

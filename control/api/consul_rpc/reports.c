@@ -20,11 +20,10 @@ static void answer_usage(struct consul_call *take_call, const struct consul_read
                                         .meta = meta};
 
         consul_call_hold(take_call);
-        report_usage(read->service->agent, &wish, on_report, take_call);
+        report_usage(take_call->service->agent, &wish, on_report, take_call);
 }
 
-const struct consul_read_kind consul_usage = {
-    .tables = CONSUL_TABLE(STORE_NODES) | CONSUL_TABLE(STORE_SERVICES), .answer = answer_usage};
+const struct consul_read_kind consul_usage = {{.tables = READ_CATALOG}, .answer = answer_usage};
 
 static void answer_overview(struct consul_call *call)
 {
@@ -51,11 +50,11 @@ void consul_raft_configuration(struct consul_call *call)
         consul_call_when_fresh(call, answer_raft);
 }
 
-static const char *needs_peer(const struct consul_query *query)
+static const char *needs_peer(const struct read *read)
 {
-        return *query->options.peer == '\0' ? "must provide PeerName" : NULL;
+        return *read->options.peer == '\0' ? "must provide PeerName" : NULL;
 }
 
 // There are no peerings, so nothing is exported.
 const struct consul_read_kind consul_exported_to_peer = {
-    .check = needs_peer, .pair = "Services", .empty = CONSUL_NIL};
+    {.check_call = needs_peer}, .pair = "Services", .empty = CONSUL_NIL};

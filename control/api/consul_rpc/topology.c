@@ -7,7 +7,7 @@
 #include "control/base/json/json_schema.h"
 #include "control/config/blocks/connect.h"
 
-static uint32_t put_instances(const struct consul_read *read, struct byte_buffer *b,
+static uint32_t put_instances(struct consul_read *read, struct byte_buffer *b,
                               struct store_iter *it, bool proxies_only)
 {
         const struct service_record *record;
@@ -15,15 +15,15 @@ static uint32_t put_instances(const struct consul_read *read, struct byte_buffer
 
         while ((record = store_next_service(it)) != NULL) {
                 if ((proxies_only && *record->service.kind == '\0') ||
-                    !consul_sees(read, &record->head))
+                    !selection_sees(&read->found, &record->head))
                         continue;
-                consul_put_instance(b, read->store, record);
+                consul_put_instance(b, read->base.store, record);
                 count++;
         }
         return count;
 }
 
-static void put_side(const struct consul_read *read, struct byte_buffer *b, const json_t *topology,
+static void put_side(struct consul_read *read, struct byte_buffer *b, const json_t *topology,
                      const struct ui_side *side)
 {
         json_t *edges = json_object_get(topology, side->instances), *edge;
@@ -35,11 +35,11 @@ static void put_side(const struct consul_read *read, struct byte_buffer *b, cons
 
         json_object_foreach(edges, name, edge)
         {
-                if (!consul_may_list(read, ACL_SERVICE, name))
+                if (!selection_may_list(&read->found, ACL_SERVICE, name))
                         continue;
-                store_instances(read->store, name, &it);
+                store_instances(read->base.store, name, &it);
                 count += put_instances(read, b, &it, false);
-                store_mesh_instances(read->store, name, &it);
+                store_mesh_instances(read->base.store, name, &it);
                 count += put_instances(read, b, &it, true);
                 json_object_set(sources, name, json_object_get(edge, "Source"));
                 json_object_set(decisions, name, json_object_get(edge, "Intention"));
@@ -53,12 +53,12 @@ static void put_side(const struct consul_read *read, struct byte_buffer *b, cons
         json_decref(decisions);
 }
 
-static void write_topology(const struct consul_read *read, struct byte_buffer *b)
+static void write_topology(struct consul_read *read, struct byte_buffer *b)
 {
         const struct topology_request wanted = {read->query.service_name,
-                                                read->service->agent->config->datacenter,
-                                                acl_allows_by_default(read->identity)};
-        json_t *topology = topology_of(read->store, &wanted);
+                                                read->call->service->agent->config->datacenter,
+                                                acl_allows_by_default(read->base.identity)};
+        json_t *topology = topology_of(read->base.store, &wanted);
 
         wire_put_name(b, "ServiceTopology");
         pack_put_map(b, 2 + 3 * UI_SIDE_COUNT);
@@ -66,25 +66,25 @@ static void write_topology(const struct consul_read *read, struct byte_buffer *b
         wire_pair_bool(b, "TransparentProxy", json_schema_bool(topology, "TransparentProxy"));
         for (size_t i = 0; i < UI_SIDE_COUNT; i++)
                 put_side(read, b, topology, &ui_sides[i]);
-        wire_pair_bool(b, "FilteredByACLs", *read->is_filtered && *read->query.token != '\0');
+        wire_pair_bool(b, "FilteredByACLs", read->found.is_filtered && read->base.tells_filtered);
         json_decref(topology);
 }
 
-static void refuse(const struct consul_read *read, struct error *error)
+static bool permits(const struct consul_read *read, struct error *error)
 {
-        const char *name = read->query.service_name;
-
-        if (consul_read_require(read, ACL_SERVICE, ACL_READ, name, error) &&
-            !config_connect_enabled(read->service->agent->config))
-                error_format(
-                    error,
-                    "failed to get sources for discovery chain target \"%.128s\": failed to fetch "
-                    "discovery chain for \"%.128s\": no cluster ca config setup",
-                    name, name);
+        if (config_connect_enabled(read->call->service->agent->config))
+                return true;
+        error_format(error,
+                     "failed to get sources for discovery chain target \"%.128s\": failed to fetch "
+                     "discovery chain for \"%.128s\": no cluster ca config setup",
+                     read->base.name, read->base.name);
+        return false;
 }
 
-const struct consul_read_kind consul_service_topology = {.refuse = refuse,
-                                                         .tables = CONSUL_CATALOG |
-                                                                   CONSUL_TABLE(STORE_DOCUMENTS),
-                                                         .write = write_topology,
-                                                         .pair_count = 2};
+const struct consul_read_kind consul_service_topology = {
+    {.argument = READ_ARGUMENT(service_name),
+     .tables = READ_HEALTH | READ_TABLE(STORE_DOCUMENTS),
+     .permits = read_permits_service},
+    .permits = permits,
+    .write = write_topology,
+    .pair_count = 2};

@@ -13,16 +13,16 @@ void consul_refuse(struct consul_call *call)
 
 // --- The mesh.
 
-static void require_gateway(const struct consul_read *read, struct error *error)
+static bool permits_gateway(const struct read *read, struct error *error)
 {
-        if (*read->query.service_name != '\0')
-                consul_read_require(read, ACL_SERVICE, ACL_READ, read->query.service_name, error);
+        return *read->name == '\0' || read_permits_service(read, error);
 }
 
 // A read whose answer is always @value, a msgpack value of one byte.
 #define EMPTY(kind, name, value)                                                                   \
-        const struct consul_read_kind kind = {.refuse = require_gateway,                           \
-                                              .tables = CONSUL_TABLE(STORE_SERVICES),              \
+        const struct consul_read_kind kind = {{.argument = READ_ARGUMENT(service_name),            \
+                                               .tables = READ_TABLE(STORE_SERVICES),               \
+                                               .permits = permits_gateway},                        \
                                               .pair = (name),                                      \
                                               .empty = (value)}
 
@@ -32,21 +32,23 @@ EMPTY(consul_federation_state, "State", CONSUL_NIL);
 EMPTY(consul_mesh_gateways, "DatacenterNodes", CONSUL_EMPTY_MAP);
 
 // The gateway is the first of Match.Entries.
-static void require_matched(const struct consul_read *read, struct error *error)
+static bool permits_matched(const struct consul_read *read, struct error *error)
 {
         struct msgpack_reader r =
             wire_reader_of(wire_member(wire_member(read->call->args, "Match"), "Entries"));
         json_t *entries;
+        bool permits;
 
         if (wire_get_json(&r, &entries) < 0)
                 entries = NULL;
-        consul_read_require(read, ACL_SERVICE, ACL_READ,
-                            json_text(json_array_get(entries, 0), "Name"), error);
+        permits = acl_require(read->base.identity, ACL_SERVICE, ACL_READ,
+                              json_text(json_array_get(entries, 0), "Name"), error);
         json_decref(entries);
+        return permits;
 }
 
-const struct consul_read_kind consul_gateway_intentions = {.refuse = require_matched,
-                                                           .tables = CONSUL_TABLE(STORE_SERVICES),
+const struct consul_read_kind consul_gateway_intentions = {{.tables = READ_TABLE(STORE_SERVICES)},
+                                                           .permits = permits_matched,
                                                            .pair = "Intentions",
                                                            .empty = CONSUL_EMPTY_ARRAY};
 

@@ -3,10 +3,11 @@ lictor_shell(ct_api_request
     blocking.c
     cache.c
     dispatch.c
+    filter.c
     follow_mode.c
     forward.c
     limits.c
-    near.c
+    params.c
     read.c
     render.c
     request_log.c

@@ -55,7 +55,9 @@ static const struct {
 };
 
 struct kept {
-        struct api_read read; // for its watches; has no request
+        struct api_cache *cache;
+        struct read_scope scope;
+        struct watch_set watches;
         struct kept **place;
         uint64_t hash;
         uint64_t applied; // the log's index up to which the answer is known to be up to date
@@ -93,8 +95,7 @@ int api_cache_create(struct api *api)
 
 static void drop(struct api_cache *cache, struct kept *kept)
 {
-        while (kept->read.watch_count > 0)
-                watch_remove(kept->read.hub, &kept->read.watches[--kept->read.watch_count]);
+        watch_set_clear(&kept->watches);
         *kept->place = NULL;
         cache->total -= kept->size;
         http_answer_release(kept->answer);
@@ -122,9 +123,9 @@ void api_cache_destroy(struct api_cache *take_cache)
 
 static void on_touched(struct watch *watch)
 {
-        struct api_read *read = watch->arg;
+        struct kept *kept = watch->arg;
 
-        drop(read->api->cache, (struct kept *)read);
+        drop(kept->cache, kept);
 }
 
 static uint64_t hash_of(const struct api_cache *cache, const char *target, size_t len, bool gzip)
@@ -132,22 +133,15 @@ static uint64_t hash_of(const struct api_cache *cache, const char *target, size_
         return XXH3_64bits_withSeed(target, len, cache->seed ^ (gzip ? 1 : 0));
 }
 
-static uint64_t index_of(const struct kept *kept)
-{
-        uint64_t index = kept->read.query->index(kept->read.api->agent->store, kept->read.name);
-
-        return index > 0 ? index : 1;
-}
-
 // An unfired watch means that the body is up to date. X-Consul-Index may have grown without it.
 static bool is_true(struct kept *kept)
 {
-        uint64_t applied = store_applied_index(kept->read.api->agent->store);
+        uint64_t applied = store_applied_index(kept->scope.store);
 
         if (kept->applied == applied)
                 return true;
         kept->applied = applied;
-        return index_of(kept) == kept->index;
+        return read_scope_index(&kept->scope) == kept->index;
 }
 
 // Only requests without a token get kept answers, and so the default token's rights decide.
@@ -198,8 +192,7 @@ static bool may_keep(const struct api_read *read)
         const struct http_request *request = read->request;
         size_t count = 0;
 
-        if (!http_request_is_plain(request) || read->query->watch == NULL ||
-            read->query->has_changed != NULL)
+        if (!http_request_is_plain(request) || read->query->has_changed != NULL)
                 return false;
         for (size_t i = 0; i < sizeof(known) / sizeof(known[0]); i++) {
                 for (size_t n = 0; http_request_param_at(request, known[i], n) != NULL; n++)
@@ -326,7 +319,7 @@ void api_cache_keep(const struct api_read *read, size_t size, const struct servi
 {
         struct api_cache *cache = read->api->cache;
         const char *target = http_request_target(read->request);
-        size_t target_size = strlen(target) + 1, name_size = strlen(read->name) + 1;
+        size_t target_size = strlen(target) + 1, name_size = strlen(read->base.name) + 1;
         bool gzip = http_request_takes_gzip(read->request);
         uint64_t hash = hash_of(cache, target, target_size - 1, gzip);
         struct kept *kept;
@@ -346,23 +339,20 @@ void api_cache_keep(const struct api_read *read, size_t size, const struct servi
                 return;
         }
         memcpy(kept->text, target, target_size);
-        memcpy(kept->text + target_size, read->name, name_size);
-        kept->read = (struct api_read){.api = read->api,
-                                       .query = read->query,
-                                       .name = kept->text + target_size,
-                                       .hash = "",
-                                       .hub = read->hub,
-                                       .touched = on_touched};
+        kept->cache = cache;
+        kept->scope = read_scope_of(&read->base);
+        kept->scope.name = memcpy(kept->text + target_size, read->base.name, name_size);
+        kept->watches = (struct watch_set){.fire = on_touched, .arg = kept};
         kept->identity = acl_identity_hold(api_identity(read->request));
         if (tally != NULL)
                 kept->tally = *tally;
         kept->hash = hash;
         kept->gzip = gzip;
         kept->size = size;
-        kept->index = index_of(kept);
+        kept->index = read_scope_index(&kept->scope);
         kept->applied = store_applied_index(read->api->agent->store);
         kept->place = find_place(cache, hash);
         *kept->place = kept;
         cache->total += size;
-        kept->read.query->watch(&kept->read);
+        read_scope_watch(&kept->scope, &kept->watches);
 }

@@ -9,6 +9,7 @@
 
 struct api_cache;
 struct api_request_times;
+struct read_kind;
 
 // The HTTP API of an agent: what every handler gets as @app.
 struct api {
@@ -16,7 +17,8 @@ struct api {
         struct http_server *http;
         struct http_header *headers; // of every answer; strings of the first configuration
         const char **blocked;
-        struct http_route *routes; // of api_routes, with configured paths and limits
+        struct http_route *routes;      // of api_routes, with configured paths and limits
+        const struct read_kind **reads; // the first entry of api/reads/ for each of api_routes
         char *spool_dir;
         json_t *header_strings;
         json_t *blocked_strings;

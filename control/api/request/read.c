@@ -2,284 +2,213 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 
+#include "control/agent/acl/caller.h"
+#include "control/api/request/acl/admit.h"
+#include "control/api/request/cache.h"
 #include "control/api/request/context.h"
+#include "control/api/request/dispatch.h"
 #include "control/api/request/forward.h"
+#include "control/api/request/request_log.h"
 #include "control/api/routes.h"
-#include "control/base/filter/filter.h"
-#include "control/base/json/json_read.h"
-#include "control/state/acl/visible.h"
-#include "control/state/mesh/central.h"
 
-uint64_t api_index_nodes(const struct store *store, const char *name)
+const struct read_kind *api_read_kind_of(const struct api *api, const struct http_request *request)
 {
-        (void)name;
-        return store_table_index(store, STORE_NODES);
+        const struct read_kind *kind = api->reads[api_route_of(request) - api_routes];
+
+        while (kind != NULL && kind->param != NULL &&
+               http_request_param(request, kind->param) == NULL)
+                kind++;
+        return kind;
 }
 
-static uint64_t larger(uint64_t a, uint64_t b)
+void api_reply_index(const struct api_read *read)
 {
-        return a > b ? a : b;
+        const struct read_scope scope = read_scope_of(&read->base);
+        struct http_request *request = read->request;
+
+        http_reply_header_uint(request, "X-Consul-Index", read_scope_index(&scope));
+        api_reply_contact(read->api, request);
+        http_reply_header(request, "X-Consul-Query-Backend", "blocking-query");
+        if (read->base.kind->shows_consistency)
+                http_reply_header(request, "X-Consul-Effective-Consistency",
+                                  query_consistency_name(&read->base.options));
+        if (api_route_of(request)->rules & RENEWED)
+                api_reply_cached(read->api, request);
 }
 
-uint64_t api_index_services(const struct store *store, const char *name)
-{
-        (void)name;
-        return store_table_index(store, STORE_SERVICES);
-}
-
-uint64_t api_index_catalog(const struct store *store, const char *name)
-{
-        return larger(api_index_nodes(store, name), api_index_services(store, name));
-}
-
-uint64_t api_index_checks(const struct store *store, const char *name)
-{
-        (void)name;
-        return store_table_index(store, STORE_CHECKS);
-}
-
-uint64_t api_index_health(const struct store *store, const char *name)
-{
-        return larger(api_index_catalog(store, name), api_index_checks(store, name));
-}
-
-void api_watch_nodes(struct api_read *read)
-{
-        store_watch_table(read->api->agent->store, api_next_watch(read), STORE_NODES);
-}
-
-void api_watch_services(struct api_read *read)
-{
-        store_watch_table(read->api->agent->store, api_next_watch(read), STORE_SERVICES);
-}
-
-void api_watch_catalog(struct api_read *read)
-{
-        api_watch_nodes(read);
-        api_watch_services(read);
-}
-
-void api_watch_checks(struct api_read *read)
-{
-        store_watch_table(read->api->agent->store, api_next_watch(read), STORE_CHECKS);
-}
-
-void api_watch_health(struct api_read *read)
-{
-        api_watch_catalog(read);
-        api_watch_checks(read);
-}
-
-void api_watch_node(struct api_read *read)
-{
-        store_watch_name(read->api->agent->store, api_next_watch(read), STORE_WATCH_NODE,
-                         read->name);
-}
-
-void api_watch_service(struct api_read *read)
-{
-        store_watch_name(read->api->agent->store, api_next_watch(read), STORE_WATCH_SERVICE,
-                         read->name);
-}
-
-bool api_permits_service(const struct api_read *read)
-{
-        return api_require(read->request, ACL_SERVICE, ACL_READ, read->name);
-}
-
-bool api_permits_destination(const struct api_read *read)
-{
-        if (acl_allows(api_identity(read->request), ACL_SERVICE, ACL_READ, read->name))
-                return true;
-        api_reply_refusal(read->request, ACL_DENIED_TEXT);
-        return false;
-}
-
-const char *api_param(const struct http_request *request, const char *key)
-{
-        const char *value = http_request_param(request, key);
-
-        return value != NULL ? value : "";
-}
-
-bool api_check_datacenter(const struct api *api, struct http_request *request)
-{
-        if (!api_is_elsewhere(api, api_options(request)->datacenter) ||
-            ((api_route_of(request)->rules & COMMANDS) && api_asks_consul(api, request)))
-                return true;
-        http_reply_text(request, 500, "No path to datacenter");
-        return false;
-}
-
-// Whether Go's Atoi would read the text as a number.
-static bool is_seconds(const char *text, size_t len)
-{
-        size_t sign = len > 0 && (text[0] == '-' || text[0] == '+') ? 1 : 0;
-
-        // Nineteen digits may be too many for 64 bits.
-        return len > sign && len - sign < 19 && strspn(text + sign, "0123456789") >= len - sign;
-}
-
-// Whether Consul would accept a Cache-Control header: it reads the numbers of max-age and
-// stale-if-error.
-static bool is_cache_control(const char *header)
-{
-        static const char *const timed[] = {"max-age=", "stale-if-error="};
-
-        while (header != NULL && *header != '\0') {
-                size_t len;
-
-                header += strspn(header, " \t");
-                len = strcspn(header, ",");
-                for (size_t i = 0; i < sizeof(timed) / sizeof(timed[0]); i++) {
-                        size_t name_len = strlen(timed[i]), value_len = len;
-
-                        if (strncasecmp(header, timed[i], name_len) != 0)
-                                continue;
-                        while (value_len > name_len && strchr(" \t", header[value_len - 1]))
-                                value_len--;
-                        if (!is_seconds(header + name_len, value_len - name_len))
-                                return false;
-                }
-                header += len;
-                header += *header == ',';
-        }
-        return true;
-}
-
-bool api_check_consistency(struct http_request *request)
-{
-        const struct query_options *options = api_options(request);
-
-        if (options->bad_max_stale != NULL) {
-                http_reply_text(request, 400, "Invalid max_stale value \"%.60s\"",
-                                options->bad_max_stale);
-                return false;
-        }
-        if (options->consistent && (options->stale || options->cached)) {
-                http_reply_text(request, 400,
-                                "Cannot specify ?%s with ?consistent, conflicting semantics.",
-                                options->stale ? "stale" : "cached");
-                return false;
-        }
-        if (!is_cache_control(http_request_header(request, "Cache-Control"))) {
-                http_reply_text(request, 400, "Invalid Cache-Control header.");
-                return false;
-        }
-        return true;
-}
-
-bool api_compile_filter(struct http_request *request, const char *const *selectors,
-                        struct filter **out)
-{
-        const char *text = api_options(request)->filter;
-        bool is_barred;
-        char error[FILTER_ERROR_MAX];
-
-        *out = NULL;
-        if (text[0] == '\0' || selectors == NULL)
-                return true;
-        is_barred = !acl_sees_any_of_catalog(api_identity(request));
-        if ((is_barred ? filter_compile_barred : filter_compile)(text, selectors, out, error) ==
-            0) {
-                filter_set_clock(*out, uv_hrtime);
-                return true;
-        }
-        http_reply_text(request, 500, "Failed to create boolean expression evaluator: %s", error);
-        return false;
-}
-
-bool api_check_filtered(struct http_request *request, const struct filter *filter,
-                        struct json_writer *w)
-{
-        size_t len;
-
-        if (filter_failure(filter) == NULL)
-                return true;
-        free(json_writer_take(w, &len));
-        http_reply_text(request, 500, FILTER_FAILED_TEXT "%s", filter_failure(filter));
-        return false;
-}
-
-bool api_filter_keeps(const struct api *api, const struct filter *filter, api_item_fn write,
-                      const void *item)
+void api_reply_read(const struct api_read *read)
 {
         struct json_writer w;
-        json_t *value;
-        bool keeps;
-        char *text;
-        size_t len;
+        size_t size;
 
-        if (filter == NULL)
-                return true;
-        if (filter_failure(filter) != NULL)
+        json_writer_init(&w, http_request_pretty(read->request));
+        read->query->write(read, &w);
+        if (!api_check_filtered(read->request, read->base.filter, &w))
+                return;
+        api_reply_index(read);
+        size = w.len;
+        http_reply_json(read->request, 200, &w);
+        api_cache_keep(read, size, NULL);
+}
+
+static void answer(const struct api_read *read)
+{
+        if (read->query->reply != NULL)
+                read->query->reply(read);
+        else
+                api_reply_read(read);
+}
+
+// Asks for the read's right, then compiles its filter. A read that has blocked comes here again,
+// since its token may have lost rights, or gained its first. returns  false when it has refused.
+static bool authorize(struct api_read *read)
+{
+        struct read *base = &read->base;
+        struct error error;
+
+        base->identity = api_identity(read->request);
+        if (base->identity != NULL) {
+                base->tells_filtered = !api_list_is_settled(read->request, true);
+                base->governs_key_lists = acl_govern_key_lists(read->api->agent);
+        }
+        if (read->query->permits != NULL && !read->query->permits(read))
                 return false;
-        json_writer_init(&w, false);
-        write(api, &w, item);
-        text = json_writer_take(&w, &len);
-        value = text != NULL ? json_read(text, len, 0, NULL) : NULL;
-        keeps = value != NULL && filter_matches(filter, value);
-        json_decref(value);
-        free(text);
-        return keeps;
-}
-
-void api_write_item(const struct api_read *read, struct json_writer *w, const char *key,
-                    api_item_fn write, const void *item)
-{
-        if (read->merges)
-                item = central_merge(read->api->agent->store, item);
-        if (api_filter_keeps(read->api, read->filter, write, item)) {
-                if (key != NULL)
-                        json_writer_key(w, key);
-                write(read->api, w, item);
+        if (!read_is_permitted(base, &error)) {
+                api_reply_refusal(read->request, error.text);
+                return false;
         }
-        if (read->merges)
-                record_release(item);
-}
-
-bool api_matches_node_meta(const struct http_request *request, const struct catalog_node *node)
-{
-        const char *wanted;
-
-        for (size_t n = 0; (wanted = http_request_param_at(request, "node-meta", n)) != NULL; n++) {
-                const char *colon = strchr(wanted, ':');
-                size_t key_len = colon != NULL ? (size_t)(colon - wanted) : strlen(wanted);
-                const char *value = colon != NULL ? colon + 1 : "";
-                bool found = false;
-
-                for (uint32_t i = 0; i < node->meta.count; i++) {
-                        const struct text_pair *pair = &node->meta.pairs[i];
-
-                        found = found || (strlen(pair->key) == key_len &&
-                                          memcmp(pair->key, wanted, key_len) == 0 &&
-                                          strcmp(pair->value, value) == 0);
-                }
-                if (!found)
-                        return false;
-        }
-        return true;
-}
-
-bool api_node_matches(const struct api_read *read, const char *node_name)
-{
-        const struct node_record *node;
-
-        if (http_request_param(read->request, "node-meta") == NULL)
+        if (base->filter != NULL && !filter_is_barred(base->filter))
                 return true;
-        node = store_node_get(read->api->agent->store, node_name);
-        return node != NULL && api_matches_node_meta(read->request, &node->node);
+        filter_destroy(base->filter);
+        if (api_compile_read_filter(read->api, base, read->query->selectors, &error))
+                return true;
+        http_reply_text(read->request, 500, "%s", error.text);
+        return false;
 }
 
-bool api_matches_tags(const struct http_request *request, const struct catalog_service *service)
+static void end_blocked(struct api_read *take_read)
 {
-        const char *tag;
+        blocking_query_end(take_read->blocking);
+        filter_destroy(take_read->base.filter);
+        free(take_read);
+}
 
-        for (size_t n = 0; (tag = http_request_param_at(request, "tag", n)) != NULL; n++) {
-                if (!text_list_has(&service->tags, tag))
-                        return false;
+static void on_readmitted(void *arg, bool is_admitted)
+{
+        if (is_admitted && authorize(arg))
+                answer(arg);
+        end_blocked(arg);
+}
+
+static void on_woken(void *arg)
+{
+        struct api_read *read = arg;
+
+        api_readmit(read->request, on_readmitted, read);
+}
+
+static void on_cancelled(void *arg)
+{
+        struct api_read *read = arg;
+
+        api_readmit_cancel(read->request);
+        end_blocked(read);
+}
+
+static bool own_state_has_changed(const void *arg)
+{
+        const struct api_read *read = arg;
+
+        return (*read->base.options.hash == '\0' && read->base.options.min_index == 0) ||
+               read->query->has_changed(read);
+}
+
+static void watch_own_state(const void *arg, struct watch_set *set)
+{
+        const struct api_read *read = arg;
+
+        read->query->watch(read, set);
+}
+
+// returns  whether the read waits, as a copy on the heap that has taken its filter.
+static bool block(struct api_read *from)
+{
+        struct blocking_options options = {
+            .scope = read_scope_of(&from->base),
+            .min_index = from->base.options.min_index,
+            .max_wait_ns = from->base.options.max_wait_ns,
+            .has_changed = from->query->has_changed != NULL ? own_state_has_changed : NULL,
+            .watch = watch_own_state,
+            .wake = on_woken,
+            .arg = from};
+        struct api_read *read;
+
+        if (!blocking_query_must_wait(&options))
+                return false;
+        options.arg = read = malloc(sizeof(*read));
+        if (read == NULL)
+                return false;
+        *read = *from;
+        read->blocking = blocking_query_start(read->api, &options);
+        if (read->blocking == NULL) {
+                free(read);
+                return false;
         }
+        http_request_on_cancel(read->request, on_cancelled, read);
         return true;
+}
+
+void api_read_init(struct api_read *read, struct api *api, struct http_request *request,
+                   const struct api_query *query, const struct read_kind *kind, const char *name)
+{
+        struct query_options *options = &read->base.options;
+
+        *read = (struct api_read){
+            .api = api,
+            .request = request,
+            .query = query,
+            .base = {kind, api->agent->store, name, .options = *api_options(request)}};
+        options->merge_central = options->merge_central && kind->may_merge;
+        options->connect = kind->connect;
+        // ?tag does not apply to proxies, which have tags of their own.
+        options->tag_filter = options->tag_filter && !kind->connect;
+        if (!kind->takes_peer)
+                options->peer = "";
+        if (strcmp(options->near, "_agent") == 0)
+                options->near = api_asking_node(api, request);
+}
+
+bool api_read_has_name(const struct api_read *read)
+{
+        if (*read->base.name != '\0' || read->base.kind->missing == NULL)
+                return true;
+        http_reply_text(read->request, 400, "%s", read->base.kind->missing);
+        return false;
+}
+
+void api_read_run(struct api_read *read)
+{
+        const bool is_of_store = read->query->has_changed == NULL;
+
+        // The agent's own state has no datacenter and is always fresh.
+        if (!(is_of_store ? api_check_read(read->api, read->request)
+                          : api_check_wait(read->request)) ||
+            !authorize(read))
+                return;
+        api_query_counts(read->api)->begun += is_of_store;
+        if (block(read))
+                return;
+        answer(read);
+        filter_destroy(read->base.filter);
+}
+
+void api_read(struct api *api, struct http_request *request, const struct api_query *query,
+              const char *name)
+{
+        struct api_read read;
+
+        api_read_init(&read, api, request, query, &query->kind, name);
+        if (api_read_has_name(&read))
+                api_read_run(&read);
 }

@@ -54,14 +54,6 @@ const char *const api_service_node_selectors[] = {
     NULL,
 };
 
-bool api_filter_reads_node(const struct filter *filter)
-{
-        static const char *const fields[] = {
-            "ID", "Node", "Address", "Datacenter", "TaggedAddresses", "NodeMeta", NULL};
-
-        return filter_tests_any(filter, fields);
-}
-
 const char *const api_health_selectors[] = {
     "Node.ID",
     "Node.Node",

@@ -79,12 +79,6 @@ extern const char *const api_service_node_selectors[];
 extern const char *const api_health_selectors[];
 extern const char *const ui_node_selectors[];
 
-/**
- * Whether a filter over api_service_node_selectors tests the instance's node, and so needs the
- * right to read that node even where the answer shows only services.
- */
-bool api_filter_reads_node(const struct filter *filter);
-
 /** Whether an item's JSON satisfies a filter; NULL keeps everything. */
 bool api_filter_keeps(const struct api *api, const struct filter *filter, api_item_fn write,
                       const void *item);

@@ -6,15 +6,19 @@
 #include <xxhash.h>
 
 #include "control/agent/metric.h"
-#include "control/api/request/context.h"
-#include "control/api/request/read.h"
-#include "control/api/request/request_log.h"
+#include "control/api/reads/selection.h"
 #include "control/base/bytes/id_table.h"
 #include "control/base/bytes/memory.h"
-#include "control/wire/consul_codec/args.h"
 
 #define OTHER      "(other)"
 #define LABEL_SIZE sizeof(((struct metric_label *)NULL)->value)
+
+enum service_endpoint {
+        ENDPOINT_CATALOG_SERVICE,
+        ENDPOINT_CATALOG_CONNECT,
+        ENDPOINT_HEALTH_SERVICE,
+        ENDPOINT_HEALTH_CONNECT
+};
 
 #define NAMES(prefix)                                                                              \
         {                                                                                          \
@@ -146,33 +150,23 @@ static struct service_tally count_answer(struct service_counts *counts,
         return tally;
 }
 
-// Consul repeats the label for each of the sorted tags, and in a map of labels the last one stays.
-static const char *later_tag(const char *last, const char *tag)
+struct service_tally service_counts_add(struct service_counts *counts,
+                                        const struct selection *found)
 {
-        return last == NULL || strcmp(tag, last) > 0 ? tag : last;
-}
-
-struct service_tally service_counts_add_http(const struct api_read *read,
-                                             enum service_endpoint endpoint, bool is_empty)
-{
-        const char *last = NULL, *tag;
-
-        if (read->api->agent->server == NULL)
-                return (struct service_tally){0};
-        for (size_t i = 0; (tag = http_request_param_at(read->request, "tag", i)) != NULL; i++)
-                last = later_tag(last, tag);
-        return count_answer(api_query_counts(read->api)->services, endpoint, read->name, last,
-                            is_empty);
-}
-
-void service_counts_add_rpc(struct service_counts *counts, const struct consul_query *query,
-                            enum service_endpoint endpoint, bool is_empty)
-{
+        const struct query_options *options = &found->read->options;
+        enum service_endpoint endpoint =
+            options->connect ? ENDPOINT_CATALOG_CONNECT : ENDPOINT_CATALOG_SERVICE;
         const char *last = NULL;
 
-        for (uint32_t i = 0; i < query->options.tags.count; i++)
-                last = later_tag(last, query->options.tags.items[i]);
-        count_answer(counts, endpoint, query->service_name, last, is_empty);
+        if (found->read->kind->rows == ROWS_INSTANCES)
+                endpoint = options->connect ? ENDPOINT_HEALTH_CONNECT : ENDPOINT_HEALTH_SERVICE;
+        // Consul repeats the label for each of the sorted tags, and in a map of labels the last one
+        // stays.
+        for (uint32_t i = 0; i < options->tags.count; i++) {
+                if (last == NULL || strcmp(options->tags.items[i], last) > 0)
+                        last = options->tags.items[i];
+        }
+        return count_answer(counts, endpoint, found->read->name, last, found->count == 0);
 }
 
 void service_counts_report(const struct service_counts *counts,

@@ -7,17 +7,10 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-struct api_read;
-struct consul_query;
 struct metric;
+struct selection;
 struct service_counts;
 
-enum service_endpoint {
-        ENDPOINT_CATALOG_SERVICE,
-        ENDPOINT_CATALOG_CONNECT,
-        ENDPOINT_HEALTH_SERVICE,
-        ENDPOINT_HEALTH_CONNECT
-};
 enum service_counter { SERVICE_QUERY, SERVICE_QUERY_TAGS, SERVICE_NOT_FOUND, SERVICE_COUNTERS };
 
 // The counters of one answer, or NULLs. They never move, so a kept answer needs no lookup.
@@ -29,20 +22,14 @@ struct service_tally {
 struct service_counts *service_counts_create(void);
 void service_counts_destroy(struct service_counts *take_counts);
 
-// Count an answer by HTTP. returns  its counters.
-struct service_tally service_counts_add_http(const struct api_read *read,
-                                             enum service_endpoint endpoint, bool is_empty);
-// Count an answer by Consul's RPC.
-void service_counts_add_rpc(struct service_counts *counts, const struct consul_query *query,
-                            enum service_endpoint endpoint, bool is_empty);
+// Count the answer to a read whose kind is_counted. returns  its counters.
+struct service_tally service_counts_add(struct service_counts *counts,
+                                        const struct selection *found);
 // Count an answer once more.
 void service_tally_add(const struct service_tally *tally);
 
 // Report the counts as consul.catalog.* and consul.health.*.
 void service_counts_report(const struct service_counts *counts,
                            void (*add)(void *arg, const struct metric *metric), void *arg);
-
-// As api_reply_read(), and count the answer (blocking.c).
-void api_reply_counted(const struct api_read *read, enum service_endpoint endpoint);
 
 #endif

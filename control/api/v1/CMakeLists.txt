@@ -17,11 +17,11 @@ lictor_shell(ct_api_v1
     peering_codec.c
     query.c
     query_execute.c
+    rows.c
     session.c
     snapshot.c
     snapshot_restore.c
     status.c
-    tag_set.c
     txn.c
     agent/check.c
     agent/cluster.c

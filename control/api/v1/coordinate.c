@@ -1,9 +1,9 @@
 #include <string.h>
 
 #include "control/api/request/forward.h"
-#include "control/api/request/read.h"
 #include "control/api/request/write.h"
 #include "control/api/v1/handlers.h"
+#include "control/api/v1/rows.h"
 #include "control/gossip/member/members.h"
 #include "control/state/requests/decode.h"
 
@@ -65,78 +65,13 @@ void api_coordinate_datacenters(struct http_request *request, void *app)
         http_reply_json(request, 200, &w);
 }
 
-static uint64_t coordinates_index(const struct store *store, const char *name)
-{
-        (void)name;
-        return store_table_index(store, STORE_COORDINATES);
-}
-
-static void write_coordinates(const struct api_read *read, struct json_writer *w)
-{
-        const bool is_barred = api_is_barred(read->request, ACL_NODE);
-        const char *segment = http_request_param(read->request, "segment");
-        const struct coordinate_record *record;
-        struct store_iter it;
-
-        json_writer_begin_array(w);
-        if (read->name[0] == '\0')
-                store_coordinates(read->api->agent->store, &it);
-        else
-                store_coordinates_of_node(read->api->agent->store, read->name, &it);
-        while (!api_list_is_settled(read->request, is_barred) &&
-               (record = store_next_coordinate(&it)) != NULL) {
-                const struct catalog_coordinate *c = &record->coordinate;
-
-                if (api_sees(read->request, &record->head) &&
-                    (segment == NULL || strcmp(segment, c->segment) == 0))
-                        api_write_coordinate_of(w, c->node, c->segment, &c->at);
-        }
-        json_writer_end_array(w);
-}
-
-static void watch_coordinates(struct api_read *read)
-{
-        store_watch_table(read->api->agent->store, api_next_watch(read), STORE_COORDINATES);
-}
-
-void api_coordinate_nodes(struct http_request *request, void *app)
-{
-        static const struct api_query query = {
-            .index = coordinates_index, .write = write_coordinates, .watch = watch_coordinates};
-
-        api_read(app, request, &query, "");
-}
-
-static void watch_node_coordinates(struct api_read *read)
-{
-        store_watch_name(read->api->agent->store, api_next_watch(read), STORE_WATCH_COORDINATE,
-                         read->name);
-}
-
-static void reply_node(const struct api_read *read)
-{
-        struct store_iter it;
-
-        store_coordinates_of_node(read->api->agent->store, read->name, &it);
-        if (store_next_coordinate(&it) == NULL)
-                http_reply_empty(read->request, 404);
-        else
-                api_reply_read(read);
-}
-
-static bool permits_node(const struct api_read *read)
-{
-        return api_require(read->request, ACL_NODE, ACL_READ, read->name);
-}
-
+// A path without a name is not refused here: no node of that name has coordinates.
 void api_coordinate_node(struct http_request *request, void *app)
 {
-        static const struct api_query query = {.index = coordinates_index,
-                                               .write = write_coordinates,
-                                               .watch = watch_node_coordinates,
-                                               .reply = reply_node,
-                                               .permits = permits_node};
-        api_read(app, request, &query, http_request_rest(request));
+        struct api_read read;
+
+        api_rows_init(&read, app, request);
+        api_read_run(&read);
 }
 
 static void answer_updated(const struct api *api, struct http_request *request,

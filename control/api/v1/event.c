@@ -114,7 +114,7 @@ static const struct event *last_listed(const struct events *events, const char *
 static uint64_t listed_index(const struct api_read *read)
 {
         const struct event *last =
-            last_listed(read->api->agent->events, read->name, api_identity(read->request));
+            last_listed(read->api->agent->events, read->base.name, api_identity(read->request));
 
         // 0 would not block: the client would ask again at once.
         return last != NULL ? uuid_fold(last->id) : 1;
@@ -122,13 +122,15 @@ static uint64_t listed_index(const struct api_read *read)
 
 static bool has_other_index(const struct api_read *read)
 {
-        return read->min_index == 0 || listed_index(read) != read->min_index;
+        return read->base.options.min_index == 0 ||
+               listed_index(read) != read->base.options.min_index;
 }
 
-static void watch_events(struct api_read *read)
+static void watch_events(const struct api_read *read, struct watch_set *set)
 {
-        read->hub = events_watches(read->api->agent->events);
-        watch_add(read->hub, api_next_watch(read), 0, WATCH_EXACT, "", 0);
+        struct watch_hub *hub = events_watches(read->api->agent->events);
+
+        watch_add(hub, watch_set_next(set, hub), 0, WATCH_EXACT, "", 0);
 }
 
 static void reply_events(const struct api_read *read)
@@ -143,7 +145,7 @@ static void reply_events(const struct api_read *read)
              i < events_count(events) && !api_list_is_settled(read->request, is_barred); i++) {
                 const struct event *event = events_at(events, i);
 
-                if ((*read->name == '\0' || strcmp(event->name, read->name) == 0) &&
+                if ((*read->base.name == '\0' || strcmp(event->name, read->base.name) == 0) &&
                     api_may_list(read->request, ACL_EVENT, event->name))
                         write_event(&w, event);
         }

@@ -6,6 +6,9 @@
 // The handlers of the endpoints in routes.c, each as http_handler says; @app is a struct api.
 typedef void api_handler(struct http_request *request, void *app);
 
+// The reads in the table of api/reads/ that need no checks of their own: rows.c.
+api_handler api_serve_read;
+
 api_handler api_root, api_ui;
 api_handler api_status_leader, api_status_peers;
 api_handler api_acl_why;
@@ -22,19 +25,15 @@ api_handler api_agent_checks, api_agent_check_register, api_agent_check_deregist
 api_handler api_agent_health_id, api_agent_health_name;
 
 api_handler api_catalog_register, api_catalog_deregister;
-api_handler api_catalog_datacenters, api_catalog_nodes, api_catalog_services, api_catalog_service,
-    api_catalog_connect, api_catalog_node, api_catalog_node_services;
-api_handler api_coordinate_datacenters, api_coordinate_nodes, api_coordinate_node,
-    api_coordinate_update;
-api_handler api_health_node, api_health_checks, api_health_state, api_health_service,
-    api_health_connect;
+api_handler api_catalog_datacenters;
+api_handler api_coordinate_datacenters, api_coordinate_node, api_coordinate_update;
+api_handler api_health_service;
 
-api_handler api_kv_get, api_kv_put, api_kv_delete;
+api_handler api_kv_put, api_kv_delete;
 api_handler api_txn;
-api_handler api_session_create, api_session_destroy, api_session_info, api_session_node,
-    api_session_list, api_session_renew;
+api_handler api_session_create, api_session_destroy, api_session_info, api_session_renew;
 api_handler api_event_fire, api_event_list;
-api_handler api_query_list, api_query_create, api_query_get, api_query_update, api_query_delete;
+api_handler api_query_create, api_query_get, api_query_update, api_query_delete;
 api_handler api_query_execute_remote; // for a server of another datacenter
 
 api_handler api_snapshot_save, api_snapshot_restore;

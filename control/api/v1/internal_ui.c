@@ -134,10 +134,11 @@ static void write_nodes(const struct api_read *read, struct json_writer *w)
         store_nodes(read->api->agent->store, &it);
         while (!api_list_is_settled(read->request, is_barred) &&
                (node = store_next_node(&it)) != NULL) {
-                if (api_sees(read->request, &node->head))
-                        api_write_item(
-                            read, w, NULL, write_versioned,
-                            &(struct versioned_node){{node, read->request, NULL}, &versions});
+                const struct versioned_node item = {{node, read->request, NULL}, &versions};
+
+                if (api_sees(read->request, &node->head) &&
+                    api_filter_keeps(read->api, read->base.filter, write_versioned, &item))
+                        write_versioned(read->api, w, &item);
         }
         json_decref(versions);
         json_writer_end_array(w);
@@ -145,16 +146,16 @@ static void write_nodes(const struct api_read *read, struct json_writer *w)
 
 void api_ui_nodes(struct http_request *request, void *app)
 {
-        static const struct api_query query = {api_index_health, write_nodes, ui_node_selectors,
-                                               .watch = api_watch_health,
-                                               .shows_consistency = true};
+        static const struct api_query query = {{.tables = READ_HEALTH, .shows_consistency = true},
+                                               .write = write_nodes,
+                                               .selectors = ui_node_selectors};
 
         api_read(app, request, &query, "");
 }
 
 static void reply_node(const struct api_read *read)
 {
-        const struct node_record *node = store_node_get(read->api->agent->store, read->name);
+        const struct node_record *node = store_node_get(read->api->agent->store, read->base.name);
 
         // No node is imported from a peer.
         if (node != NULL && *api_options(read->request)->peer == '\0' &&
@@ -168,7 +169,7 @@ static void reply_node(const struct api_read *read)
 
 static void write_node(const struct api_read *read, struct json_writer *w)
 {
-        const struct ui_node dump = {store_node_get(read->api->agent->store, read->name),
+        const struct ui_node dump = {store_node_get(read->api->agent->store, read->base.name),
                                      read->request, NULL};
         json_t *versions = NULL;
 
@@ -179,10 +180,11 @@ static void write_node(const struct api_read *read, struct json_writer *w)
 void api_ui_node(struct http_request *request, void *app)
 {
         static const struct api_query query = {
-            store_node_index,        write_node,          NULL,
-            .watch = api_watch_node, .reply = reply_node, .shows_consistency = true};
+            {.key = &read_by_node, .missing = "Missing node name", .shows_consistency = true},
+            .write = write_node,
+            .reply = reply_node};
 
-        api_read_named(app, request, &query, "Missing node name");
+        api_read(app, request, &query, http_request_rest(request));
 }
 
 // --- Services.
@@ -355,7 +357,7 @@ static bool keeps(const struct api_read *read, const struct service_record *reco
 {
         return read == NULL ||
                (api_sees(read->request, &record->head) &&
-                api_filter_keeps(read->api, read->filter, api_write_instance, record));
+                api_filter_keeps(read->api, read->base.filter, api_write_instance, record));
 }
 
 // A hidden proxy does not make a topology count as filtered.
@@ -435,9 +437,9 @@ static void write_services(const struct api_read *read, struct json_writer *w)
 
 void api_ui_services(struct http_request *request, void *app)
 {
-        static const struct api_query query = {api_index_health, write_services,
-                                               api_health_selectors, .watch = api_watch_health,
-                                               .shows_consistency = true};
+        static const struct api_query query = {{.tables = READ_HEALTH, .shows_consistency = true},
+                                               .write = write_services,
+                                               .selectors = api_health_selectors};
 
         api_read(app, request, &query, "");
 }
@@ -452,7 +454,7 @@ const struct ui_side ui_sides[UI_SIDE_COUNT] = {
 static void write_topology(const struct api_read *read, struct json_writer *w)
 {
         const struct agent *agent = read->api->agent;
-        const struct topology_request wanted = {read->name, agent->config->datacenter,
+        const struct topology_request wanted = {read->base.name, agent->config->datacenter,
                                                 acl_allows_by_default(api_identity(read->request))};
         json_t *topology = topology_of(agent->store, &wanted);
 
@@ -469,18 +471,24 @@ static void write_topology(const struct api_read *read, struct json_writer *w)
         json_decref(topology);
 }
 
+// Of the documents, only the mesh's count for the index.
 static uint64_t topology_index(const struct store *store, const char *name)
 {
-        uint64_t catalog = api_index_health(store, name), entries = mesh_index(store);
+        const struct read_scope catalog = {.store = store, .tables = READ_HEALTH};
+        uint64_t index = read_scope_index(&catalog);
 
-        return catalog > entries ? catalog : entries;
+        (void)name;
+        return index > mesh_index(store) ? index : mesh_index(store);
 }
 
 void api_ui_topology(struct http_request *request, void *app)
 {
-        static const struct api_query query = {topology_index, write_topology,
-                                               .shows_consistency = true,
-                                               .permits = api_permits_service};
+        static const struct read_key by_mesh = {topology_index, NULL};
+        static const struct api_query query = {{.tables = READ_HEALTH | READ_TABLE(STORE_DOCUMENTS),
+                                                .key = &by_mesh,
+                                                .permits = read_permits_service,
+                                                .shows_consistency = true},
+                                               .write = write_topology};
 
         api_read(app, request, &query, http_request_rest(request));
 }

@@ -2,13 +2,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "control/agent/acl/caller.h"
-#include "control/api/request/cache.h"
 #include "control/api/request/forward.h"
 #include "control/api/request/read.h"
 #include "control/api/request/write.h"
 #include "control/api/v1/handlers.h"
-#include "control/api/v1/kv_stream.h"
 #include "control/base/bytes/memory.h"
 #include "control/base/text/strconv.h"
 #include "control/base/text/uri.h"
@@ -23,141 +20,6 @@ static bool parse_uint(struct http_request *request, const char *text, uint64_t 
                                 fault);
         return fault == NULL;
 }
-
-// --- Reading.
-
-static uint64_t key_index(const struct store *store, const char *key)
-{
-        const struct kv_record *row = store_kv_get(store, key);
-
-        return row != NULL ? row->head.modify_index : store_table_index(store, STORE_KV);
-}
-
-static void reply_key(const struct api_read *read)
-{
-        const struct kv_record *row = store_kv_get(read->api->agent->store, read->name);
-        struct http_request *request = read->request;
-        struct json_writer w;
-
-        api_reply_index(read);
-        if (row == NULL) {
-                http_reply_empty(request, 404);
-        } else if (http_request_param(request, "raw") != NULL) {
-                api_reply_raw_kv(request, row);
-        } else {
-                json_writer_init(&w, http_request_pretty(request));
-                json_writer_begin_array(&w);
-                api_write_kv(&w, row, true);
-                json_writer_end_array(&w);
-                http_reply_json(request, 200, &w);
-        }
-        api_cache_keep(read, row != NULL ? row->value_len * 4u / 3 : 0, NULL);
-}
-
-static void reply_tree(const struct api_read *read)
-{
-        api_reply_index(read);
-        kv_stream_reply(read->request, read->api->agent->store, read->name);
-}
-
-// The length of a key up to and with the first separator behind the prefix; all of it without one.
-static size_t shown_len(const struct kv_record *row, size_t prefix_len, const char *separator)
-{
-        const char *key = kv_record_key(row);
-        const char *at = *separator != '\0' ? strstr(key + prefix_len, separator) : NULL;
-
-        return at != NULL ? (size_t)(at - key) + strlen(separator) : row->key_len;
-}
-
-static void reply_keys(const struct api_read *read)
-{
-        const bool is_barred = api_is_barred(read->request, ACL_KEY);
-        const char *separator = http_request_param(read->request, "separator");
-        size_t prefix_len = strlen(read->name), last_len = SIZE_MAX;
-        const struct kv_record *row;
-        const char *last = NULL;
-        struct json_writer w;
-        struct store_iter it;
-        size_t size;
-
-        if (separator == NULL)
-                separator = http_request_param(read->request, "seperator");
-        json_writer_init(&w, http_request_pretty(read->request));
-        json_writer_begin_array(&w);
-        store_kv(read->api->agent->store, read->name, &it);
-        while (!api_list_is_settled(read->request, is_barred) &&
-               (row = store_next_kv(&it)) != NULL) {
-                size_t len = shown_len(row, prefix_len, separator != NULL ? separator : "");
-
-                if (!api_sees(read->request, &row->head))
-                        continue;
-                if (last != NULL && len == last_len && memcmp(last, kv_record_key(row), len) == 0)
-                        continue;
-                last = kv_record_key(row);
-                last_len = len;
-                json_writer_string_len(&w, last, len);
-        }
-        json_writer_end_array(&w);
-        api_reply_index(read);
-        size = w.len;
-        if (last != NULL || prefix_len == 0) {
-                http_reply_json(read->request, 200, &w);
-        } else {
-                json_writer_fini(&w);
-                http_reply_empty(read->request, 404);
-        }
-        api_cache_keep(read, size, NULL);
-}
-
-static void watch_key(struct api_read *read)
-{
-        watch_add(read->hub, api_next_watch(read), STORE_WATCH_KEY, WATCH_EXACT, read->name,
-                  strlen(read->name));
-}
-
-static void watch_prefix(struct api_read *read)
-{
-        watch_add(read->hub, api_next_watch(read), STORE_WATCH_KEY, WATCH_PREFIX, read->name,
-                  strlen(read->name));
-}
-
-static bool permits_key(const struct api_read *read)
-{
-        return api_require(read->request, ACL_KEY, ACL_READ, read->name);
-}
-
-static bool permits_prefix(const struct api_read *read)
-{
-        return !acl_govern_key_lists(read->api->agent) ||
-               api_require(read->request, ACL_KEY, ACL_LIST, read->name);
-}
-
-static const struct api_query one_key = {
-    .index = key_index, .reply = reply_key, .watch = watch_key, .permits = permits_key};
-static const struct api_query whole_tree = {.index = store_kv_prefix_index,
-                                            .reply = reply_tree,
-                                            .watch = watch_prefix,
-                                            .permits = permits_prefix};
-static const struct api_query keys_only = {.index = store_kv_prefix_index,
-                                           .reply = reply_keys,
-                                           .watch = watch_prefix,
-                                           .permits = permits_prefix};
-
-void api_kv_get(struct http_request *request, void *app)
-{
-        const char *key = http_request_rest(request);
-
-        if (http_request_param(request, "keys") != NULL)
-                api_read(app, request, &keys_only, key);
-        else if (http_request_param(request, "recurse") != NULL)
-                api_read(app, request, &whole_tree, key);
-        else if (*key == '\0')
-                http_reply_text(request, 400, "Missing key name");
-        else
-                api_read(app, request, &one_key, key);
-}
-
-// --- Writing.
 
 struct pair {
         const char *key;

@@ -3,7 +3,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "control/api/request/acl/require.h"
 #include "control/api/request/render.h"
 #include "control/state/store/store.h"
 #include "control/wire/http/http.h"
@@ -100,65 +99,30 @@ static void end_stream(void *arg)
         free(s);
 }
 
-static const struct kv_record *next_readable(struct http_request *request, struct store_iter *it)
+bool kv_stream_reply(struct http_request *request, const void *const rows[], size_t count)
 {
-        const struct kv_record *row = store_next_kv(it);
-
-        if (row != NULL && !api_sees(request, &row->head) && api_is_barred(request, ACL_KEY))
-                return NULL;
-        while (row != NULL && !api_sees(request, &row->head))
-                row = store_next_kv(it);
-        return row;
-}
-
-static void reply_at_once(struct http_request *request, const struct store *store,
-                          const char *prefix)
-{
-        const struct kv_record *row;
-        struct json_writer w;
-        struct store_iter it;
-
-        json_writer_init(&w, http_request_pretty(request));
-        json_writer_begin_array(&w);
-        store_kv(store, prefix, &it);
-        while ((row = next_readable(request, &it)) != NULL)
-                api_write_kv(&w, row, true);
-        json_writer_end_array(&w);
-        http_reply_json(request, 200, &w);
-}
-
-void kv_stream_reply(struct http_request *request, const struct store *store, const char *prefix)
-{
-        size_t count = 0, json_len = 0;
-        const struct kv_record *row;
+        size_t json_len = 0;
         struct kv_stream *s;
-        struct store_iter it;
 
-        store_kv(store, prefix, &it);
-        while ((row = next_readable(request, &it)) != NULL) {
+        for (size_t i = 0; i < count && json_len <= AT_ONCE_LEN; i++) {
+                const struct kv_record *row = rows[i];
+
                 json_len += ENTRY_LEN + row->key_len + (size_t)row->value_len * 4 / 3;
-                count++;
         }
-        if (count == 0) {
-                http_reply_empty(request, 404);
-                return;
-        }
-        if (json_len <= AT_ONCE_LEN) {
-                reply_at_once(request, store, prefix);
-                return;
-        }
+        if (json_len <= AT_ONCE_LEN)
+                return false;
         s = calloc(1, sizeof(*s) + count * sizeof(s->rows[0]));
         if (s == NULL) {
                 http_reply_text(request, 500, "out of memory");
-                return;
+                return true;
         }
-        store_kv(store, prefix, &it);
-        while ((row = next_readable(request, &it)) != NULL) {
-                record_take(&row->head);
-                s->rows[s->count++] = row;
+        for (; s->count < count; s->count++) {
+                s->rows[s->count] = rows[s->count];
+                record_take(&s->rows[s->count]->head);
         }
         json_writer_init(&s->w, http_request_pretty(request));
         json_writer_begin_array(&s->w);
         write_piece(s);
         http_reply_stream(request, 200, HTTP_JSON, read_stream, end_stream, s);
+        return true;
 }

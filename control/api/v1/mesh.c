@@ -15,19 +15,7 @@ static bool require_name(struct http_request *request, const char *refusal)
         return false;
 }
 
-// --- Empty lists.
-
-static uint64_t index_of_nothing(const struct store *store, const char *name)
-{
-        (void)store;
-        (void)name;
-        return 1;
-}
-
-static void watch_nothing(struct api_read *read)
-{
-        (void)read;
-}
+// --- Empty lists. They depend on no table, so their index is always 1.
 
 static void write_empty_list(const struct api_read *read, struct json_writer *w)
 {
@@ -49,48 +37,48 @@ static void reply_missing(const struct api_read *read)
         http_reply_empty(read->request, 404);
 }
 
-static const struct api_query empty_list = {
-    index_of_nothing,       write_empty_list,         NULL, .permits = api_permits_service,
-    .watch = watch_nothing, .shows_consistency = true};
-
 void api_health_ingress(struct http_request *request, void *app)
 {
-        static const struct api_query query = {
-            index_of_nothing,       write_empty_list,
-            api_health_selectors,   .permits = api_permits_destination,
-            .watch = watch_nothing, .shows_consistency = true};
+        static const struct api_query query = {{.missing = "Missing service name",
+                                                .permits = read_permits_destination,
+                                                .shows_consistency = true},
+                                               .write = write_empty_list,
+                                               .selectors = api_health_selectors};
 
-        api_read_named(app, request, &query, "Missing service name");
+        api_read(app, request, &query, http_request_rest(request));
 }
 
 void api_gateway_list(struct http_request *request, void *app)
 {
-        api_read_named(app, request, &empty_list, "Missing gateway name");
+        static const struct api_query query = {{.missing = "Missing gateway name",
+                                                .permits = read_permits_service,
+                                                .shows_consistency = true},
+                                               .write = write_empty_list};
+
+        api_read(app, request, &query, http_request_rest(request));
 }
 
 // Federation states list the mesh gateways of datacenters; none are kept.
 void api_federation_states(struct http_request *request, void *app)
 {
-        static const struct api_query query = {index_of_nothing, write_empty_list,
-                                               .watch = watch_nothing};
+        static const struct api_query query = {.write = write_empty_list};
 
         api_read(app, request, &query, "");
 }
 
 void api_federation_gateways(struct http_request *request, void *app)
 {
-        static const struct api_query query = {index_of_nothing, write_empty_map,
-                                               .watch = watch_nothing};
+        static const struct api_query query = {.write = write_empty_map};
 
         api_read(app, request, &query, "");
 }
 
 void api_federation_state(struct http_request *request, void *app)
 {
-        static const struct api_query query = {index_of_nothing, .watch = watch_nothing,
+        static const struct api_query query = {{.missing = "Missing datacenter name"},
                                                .reply = reply_missing};
 
-        api_read_named(app, request, &query, "Missing datacenter name");
+        api_read(app, request, &query, http_request_rest(request));
 }
 
 void api_service_topology(struct http_request *request, void *app)

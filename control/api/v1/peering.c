@@ -17,17 +17,6 @@ static bool check_enabled(const struct api *api, struct http_request *request)
         return false;
 }
 
-static uint64_t first_index(const struct store *store, const char *name)
-{
-        (void)store, (void)name;
-        return 1;
-}
-
-static void watch_nothing(struct api_read *read)
-{
-        (void)read;
-}
-
 static void write_none(const struct api_read *read, struct json_writer *w)
 {
         (void)read;
@@ -37,11 +26,10 @@ static void write_none(const struct api_read *read, struct json_writer *w)
 
 static void reply_unknown(const struct api_read *read)
 {
-        http_reply_text(read->request, 404, "Peering not found for \"%.200s\"", read->name);
+        http_reply_text(read->request, 404, "Peering not found for \"%.200s\"", read->base.name);
 }
 
-static const struct api_query none = {
-    .index = first_index, .write = write_none, .watch = watch_nothing};
+static const struct api_query none = {.write = write_none};
 
 void api_peering_list(struct http_request *request, void *app)
 {
@@ -51,8 +39,7 @@ void api_peering_list(struct http_request *request, void *app)
 
 void api_peering(struct http_request *request, void *app)
 {
-        static const struct api_query unknown = {
-            .index = first_index, .watch = watch_nothing, .reply = reply_unknown};
+        static const struct api_query unknown = {.reply = reply_unknown};
 
         if (*http_request_rest(request) == '\0')
                 http_reply_text(request, 400, "Must specify a name to fetch.");

@@ -9,10 +9,8 @@
 #include "control/api/v1/handlers.h"
 #include "control/api/v1/queries.h"
 #include "control/base/bytes/uuid.h"
-#include "control/base/json/json_read.h"
 #include "control/base/text/duration.h"
 #include "control/state/acl/command_check.h"
-#include "control/state/acl/visible.h"
 #include "control/state/query/query.h"
 #include "control/state/records/record_json.h"
 #include "control/state/requests/decode.h"
@@ -31,83 +29,8 @@ void api_write_query(struct json_writer *w, json_t *definition, const struct que
         free(text);
 }
 
-static void write_query(const struct api_read *read, struct json_writer *w,
-                        const struct query_record *record)
-{
-        json_t *definition = json_read_text(record->query.raw_json);
-
-        acl_redact_query(api_identity(read->request), definition);
-        api_write_query(w, definition, record);
-        json_decref(definition);
-}
-
-static uint64_t queries_index(const struct store *store, const char *name)
-{
-        (void)name;
-        return store_table_index(store, STORE_QUERIES);
-}
-
-static void watch_queries(struct api_read *read)
-{
-        store_watch_table(read->api->agent->store, api_next_watch(read), STORE_QUERIES);
-}
-
-static void write_queries(const struct api_read *read, struct json_writer *w)
-{
-        const bool is_barred = !acl_sees_any_query(api_identity(read->request));
-        const struct query_record *record;
-        struct store_iter it;
-
-        json_writer_begin_array(w);
-        store_queries(read->api->agent->store, &it);
-        while (!api_list_is_settled(read->request, is_barred) &&
-               (record = store_next_query(&it)) != NULL) {
-                if (acl_sees(api_identity(read->request), &record->head))
-                        write_query(read, w, record);
-                else if (acl_governs_query(&record->query))
-                        api_mark_filtered(read->request);
-        }
-        json_writer_end_array(w);
-}
-
-void api_query_list(struct http_request *request, void *app)
-{
-        static const struct api_query query = {queries_index, write_queries, NULL,
-                                               .watch = watch_queries, .shows_consistency = true};
-
-        api_read(app, request, &query, "");
-}
-
-static void write_one(const struct api_read *read, struct json_writer *w)
-{
-        const struct query_record *record = store_query_get(read->api->agent->store, read->name);
-
-        json_writer_begin_array(w);
-        if (record != NULL)
-                write_query(read, w, record);
-        json_writer_end_array(w);
-}
-
-static bool permits_one(const struct api_read *read)
-{
-        const struct query_record *record = store_query_get(read->api->agent->store, read->name);
-
-        if (record == NULL || !acl_governs_query(&record->query) ||
-            acl_sees(api_identity(read->request), &record->head))
-                return true;
-        api_reply_refusal(read->request, ACL_DENIED_TEXT);
-        return false;
-}
-
 static void get_query(struct api *api, struct http_request *request, const char *id)
 {
-        static const struct api_query query = {queries_index,
-                                               write_one,
-                                               NULL,
-                                               .permits = permits_one,
-                                               .watch = watch_queries,
-                                               .shows_consistency = true};
-
         struct error error;
 
         if (!api_check_read(api, request))
@@ -117,7 +40,7 @@ static void get_query(struct api *api, struct http_request *request, const char 
         else if (store_query_get(api->agent->store, id) == NULL)
                 http_reply_text(request, 404, "Query not found");
         else
-                api_read(api, request, &query, id);
+                api_serve_read(request, api);
 }
 
 // An endpoint below a query's name.

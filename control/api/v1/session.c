@@ -77,85 +77,6 @@ void api_write_session(const struct api *api, struct json_writer *w, const void 
         json_writer_end_object(w);
 }
 
-static uint64_t sessions_index(const struct store *store, const char *name)
-{
-        (void)name;
-        return store_table_index(store, STORE_SESSIONS);
-}
-
-static void watch_sessions(struct api_read *read)
-{
-        store_watch_table(read->api->agent->store, api_next_watch(read), STORE_SESSIONS);
-}
-
-static void write_readable(const struct api_read *read, struct json_writer *w,
-                           const struct session_record *session)
-{
-        if (api_sees(read->request, &session->head))
-                api_write_session(read->api, w, session);
-}
-
-static void write_all(const struct api_read *read, struct json_writer *w)
-{
-        const bool is_barred = api_is_barred(read->request, ACL_SESSION);
-        const struct session_record *session;
-        struct store_iter it;
-
-        json_writer_begin_array(w);
-        store_sessions(read->api->agent->store, &it);
-        while (!api_list_is_settled(read->request, is_barred) &&
-               (session = store_next_session(&it)) != NULL)
-                write_readable(read, w, session);
-        json_writer_end_array(w);
-}
-
-void api_session_list(struct http_request *request, void *app)
-{
-        static const struct api_query query = {
-            .index = sessions_index, .write = write_all, .watch = watch_sessions};
-
-        api_read(app, request, &query, "");
-}
-
-static void write_of_node(const struct api_read *read, struct json_writer *w)
-{
-        const bool is_barred = api_is_barred(read->request, ACL_SESSION);
-        const struct session_record *session;
-        struct store_iter it;
-
-        json_writer_begin_array(w);
-        store_sessions_of_node(read->api->agent->store, read->name, &it);
-        while (!api_list_is_settled(read->request, is_barred) &&
-               (session = store_next_session(&it)) != NULL)
-                write_readable(read, w, session);
-        json_writer_end_array(w);
-}
-
-void api_session_node(struct http_request *request, void *app)
-{
-        static const struct api_query query = {
-            .index = sessions_index, .write = write_of_node, .watch = watch_sessions};
-
-        api_read_named(app, request, &query, "Missing node name");
-}
-
-static void write_one(const struct api_read *read, struct json_writer *w)
-{
-        const struct session_record *session =
-            store_session_get(read->api->agent->store, read->name);
-
-        json_writer_begin_array(w);
-        if (session != NULL)
-                write_readable(read, w, session);
-        json_writer_end_array(w);
-}
-
-static void watch_session(struct api_read *read)
-{
-        store_watch_name(read->api->agent->store, api_next_watch(read), STORE_WATCH_SESSION,
-                         read->name);
-}
-
 // returns  false when the path has no valid ID, and the request has been refused.
 static bool check_id(struct http_request *request, const char *prefix)
 {
@@ -175,11 +96,8 @@ static bool check_id(struct http_request *request, const char *prefix)
 
 void api_session_info(struct http_request *request, void *app)
 {
-        static const struct api_query query = {
-            .index = sessions_index, .write = write_one, .watch = watch_session};
-
         if (check_id(request, ""))
-                api_read(app, request, &query, http_request_rest(request));
+                api_serve_read(request, app);
 }
 
 static void reply_renewed(const struct api *api, struct http_request *request)

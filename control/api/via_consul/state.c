@@ -101,14 +101,9 @@ static int write_coordinate(struct via_consul_reply *reply, struct msgpack_reade
 
 void via_consul_print_coordinates(struct via_consul_reply *reply)
 {
-        via_consul_print_items(reply, via_consul_member(reply, "Coordinates"), write_coordinate);
-}
-
-void via_consul_print_coordinate(struct via_consul_reply *reply)
-{
         struct pack_slice list = via_consul_member(reply, "Coordinates");
 
-        if (via_consul_is_empty(list))
+        if (*reply->name != '\0' && via_consul_is_empty(list))
                 http_reply_empty(reply->request, 404);
         else
                 via_consul_print_items(reply, list, write_coordinate);

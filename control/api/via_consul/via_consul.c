@@ -21,7 +21,7 @@
 struct asking {
         struct api *api;
         struct http_request *request;
-        const struct via_consul_read *read;
+        struct via_consul_read read;
         struct consul_client_call *call;
         struct arena arena; // of the query's texts
         struct consul_query query;
@@ -46,12 +46,12 @@ static void on_cancel(void *arg)
 
 static void set_name(struct asking *asking)
 {
-        const struct via_consul_read *read = asking->read;
+        const struct via_consul_read *read = &asking->read;
         const char *rest = http_request_rest(asking->request);
         size_t len = strlen(rest) - (read->ending != NULL ? strlen(read->ending) : 0);
 
         asking->name = arena_text(&asking->arena, rest, len);
-        if (read->name_offset != VIA_CONSUL_NO_NAME)
+        if (read->name_offset != 0)
                 memcpy((uint8_t *)&asking->query + read->name_offset, &asking->name,
                        sizeof(asking->name));
 }
@@ -59,7 +59,7 @@ static void set_name(struct asking *asking)
 static void fill_query(struct asking *asking)
 {
         const struct config *config = asking->api->agent->config;
-        const struct via_consul_read *read = asking->read;
+        const struct via_consul_read *read = &asking->read;
         struct http_request *request = asking->request;
         const char *datacenter = api_datacenter(asking->api, request);
         const char *secret = api_secret(asking->api, request);
@@ -138,7 +138,7 @@ static void print(struct asking *asking, struct pack_slice body)
                                          .peer = asking->query.options.peer};
         struct consul_meta meta;
 
-        if (!asking->read->plain) {
+        if (!asking->read.plain) {
                 if (consul_meta_get(body, &meta) < 0) {
                         via_consul_refuse(&reply, NULL);
                         return;
@@ -146,7 +146,7 @@ static void print(struct asking *asking, struct pack_slice body)
                 via_consul_reply_meta(asking->request, &meta);
                 reply.meta = &meta;
         }
-        asking->read->print(&reply);
+        asking->read.print(&reply);
         arena_fini(&reply.arena);
 }
 
@@ -156,7 +156,7 @@ static void on_answered(void *arg, const char *error, struct pack_slice body)
         struct consul_meta meta = {0};
 
         http_request_on_cancel(asking->request, NULL, NULL);
-        if (error == NULL && !asking->read->plain && consul_meta_get(body, &meta) == 0 &&
+        if (error == NULL && !asking->read.plain && consul_meta_get(body, &meta) == 0 &&
             is_too_old(asking, &meta)) {
                 // Older than ?max_stale: the leader is asked.
                 asking->query.options.stale = false;
@@ -174,7 +174,7 @@ static void on_answered(void *arg, const char *error, struct pack_slice body)
 static bool start(struct asking *asking)
 {
         const struct consul_client_question question = {
-            .method = asking->read->method,
+            .method = asking->read.method,
             .repeatable = true,
             .timeout_ms = api_call_timeout_ms(asking->api, asking->request),
             .done = on_answered,
@@ -196,7 +196,7 @@ static void ask(struct api *api, struct http_request *request, const struct via_
                 return;
         }
         *asking = (struct asking){
-            .api = api, .request = request, .read = read, .arena = ARENA_INIT, .name = ""};
+            .api = api, .request = request, .read = *read, .arena = ARENA_INIT, .name = ""};
         if (!api_check_consistency(request) || !api_check_wait(request)) {
                 free_asking(asking);
                 return;
@@ -213,11 +213,11 @@ static void ask(struct api *api, struct http_request *request, const struct via_
 
 bool api_via_consul(struct api *api, struct http_request *request)
 {
-        const struct via_consul_read *read = via_consul_find(request);
         http_handler handler = api_route_of(request)->handler;
+        struct via_consul_read read;
 
-        if (read != NULL)
-                ask(api, request, read);
+        if (via_consul_find(api, request, &read))
+                ask(api, request, &read);
         else if (handler == api_snapshot_save || handler == api_snapshot_restore)
                 via_consul_snapshot(api, request);
         else if (api_route_of(request)->rules & COMMANDS)

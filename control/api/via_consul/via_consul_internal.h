@@ -24,20 +24,18 @@ struct via_consul_reply {
 struct via_consul_read {
         http_handler handler; // the endpoint's
         const char *method;
-        size_t name_offset; // of the query's member for the path's name, or VIA_CONSUL_NO_NAME
+        size_t name_offset; // of the query's member for the path's name; 0: there is none
         void (*print)(struct via_consul_reply *reply); // replies
         const char *missing; // refusal of a path without a name; NULL: it may lack
-        const char *param;   // only for requests with this parameter; NULL: for all
         const char *ending;  // only for names with this ending, which is cut off; NULL: for all
         bool connect;
         bool takes_peer; // other endpoints ignore ?peer
         bool plain;      // the answer has no index, so that the call does not block
 };
 
-#define VIA_CONSUL_NO_NAME SIZE_MAX
-
-// The call that answers a request; NULL when there is none.
-const struct via_consul_read *via_consul_find(const struct http_request *request);
+// The call that answers a request. returns  false when there is none.
+bool via_consul_find(const struct api *api, const struct http_request *request,
+                     struct via_consul_read *out);
 
 // A member of the body; empty when it is missing or nil.
 struct pack_slice via_consul_member(struct via_consul_reply *reply, const char *name);
@@ -90,7 +88,6 @@ void via_consul_print_key(struct via_consul_reply *reply);
 void via_consul_print_sessions(struct via_consul_reply *reply);
 void via_consul_print_renewed(struct via_consul_reply *reply);
 void via_consul_print_coordinates(struct via_consul_reply *reply);
-void via_consul_print_coordinate(struct via_consul_reply *reply);
 // autopilot.c
 void via_consul_print_server_health(struct via_consul_reply *reply);
 void via_consul_print_autopilot_state(struct via_consul_reply *reply);

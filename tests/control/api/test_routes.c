@@ -1,7 +1,9 @@
 #include <criterion/criterion.h>
 #include <string.h>
 
+#include "control/api/reads/reads.h"
 #include "control/api/routes.h"
+#include "control/api/v1/handlers.h"
 
 // A forgotten rule would go unnoticed on a single server.
 Test(api_routes, endpoints_of_one_area_share_its_rules)
@@ -36,5 +38,29 @@ Test(api_routes, endpoints_of_one_area_share_its_rules)
                 }
                 cr_expect_not((route->rules & HERE) && (route->rules & (FRESH | COMMANDS)), "%s",
                               route->pattern);
+        }
+}
+
+// The two tables find each other by the path alone.
+Test(api_routes, each_read_has_a_route_and_each_route_of_a_read_its_entry)
+{
+        static const struct read_kind *const parts[] = {catalog_reads, health_reads, kv_reads,
+                                                        prepared_query_reads};
+
+        for (size_t i = 0; i < api_route_count; i++) {
+                if (api_routes[i].handler == api_serve_read)
+                        cr_expect(api_routes[i].methods == HTTP_GET &&
+                                      read_find_path(api_routes[i].pattern) != NULL,
+                                  "%s", api_routes[i].pattern);
+        }
+        for (size_t i = 0; i < sizeof(parts) / sizeof(parts[0]); i++) {
+                for (const struct read_kind *kind = parts[i]; kind->method != NULL; kind++) {
+                        size_t routes = 0;
+
+                        for (size_t k = 0; k < api_route_count; k++)
+                                routes += api_routes[k].methods == HTTP_GET &&
+                                          strcmp(api_routes[k].pattern, kind->path) == 0;
+                        cr_expect_eq(routes, 1, "%s", kind->path);
+                }
         }
 }

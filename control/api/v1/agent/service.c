@@ -108,33 +108,36 @@ static void content_hash(const struct api *api, const struct catalog_service *se
         free(text);
 }
 
-static void watch_own_service(struct api_read *read)
+static void watch_own_service(const struct api_read *read, struct watch_set *set)
 {
-        watch_add(read->hub, api_next_watch(read), LOCAL_WATCH_SERVICE, WATCH_EXACT, read->name,
-                  strlen(read->name));
+        struct watch_hub *hub = local_watches(read->api->agent->local);
+
+        watch_add(hub, watch_set_next(set, hub), LOCAL_WATCH_SERVICE, WATCH_EXACT, read->base.name,
+                  strlen(read->base.name));
 }
 
 static bool has_other_hash(const struct api_read *read)
 {
-        const struct catalog_service *service = local_service(read->api->agent->local, read->name);
+        const struct catalog_service *service =
+            local_service(read->api->agent->local, read->base.name);
         char hash[17];
 
         if (service == NULL)
                 return true;
         content_hash(read->api, service, hash);
-        return strcmp(hash, read->hash) != 0;
+        return strcmp(hash, read->base.options.hash) != 0;
 }
 
 static void reply_service(const struct api_read *read)
 {
         const struct api *api = read->api;
-        const struct catalog_service *service = local_service(api->agent->local, read->name);
+        const struct catalog_service *service = local_service(api->agent->local, read->base.name);
         struct http_request *request = read->request;
         struct json_writer w;
         char hash[17];
 
         if (service == NULL) {
-                http_reply_text(request, 404, "unknown service ID: %s", read->name);
+                http_reply_text(request, 404, "unknown service ID: %s", read->base.name);
                 return;
         }
         content_hash(api, service, hash);
@@ -146,7 +149,8 @@ static void reply_service(const struct api_read *read)
 
 static bool permits_service(const struct api_read *read)
 {
-        const struct catalog_service *service = local_service(read->api->agent->local, read->name);
+        const struct catalog_service *service =
+            local_service(read->api->agent->local, read->base.name);
 
         return service == NULL || api_require(read->request, ACL_SERVICE, ACL_READ, service->name);
 }

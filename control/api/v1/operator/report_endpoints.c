@@ -21,7 +21,8 @@ static void on_report(void *pending, json_t *take_report)
 static void reply_usage(const struct api_read *read)
 {
         struct http_request *request = read->request;
-        struct consul_meta meta = {.index = api_index_catalog(read->api->agent->store, "")};
+        const struct read_scope scope = read_scope_of(&read->base);
+        struct consul_meta meta = {.index = read_scope_index(&scope)};
         const struct usage_wish wish = {.global = http_request_param(request, "global") != NULL,
                                         .token = api_secret(read->api, request),
                                         .consistency = query_consistency_name(api_options(request)),
@@ -37,10 +38,8 @@ static void reply_usage(const struct api_read *read)
 
 void api_operator_usage(struct http_request *request, void *app)
 {
-        static const struct api_query query = {.index = api_index_catalog,
-                                               .watch = api_watch_catalog,
-                                               .reply = reply_usage,
-                                               .shows_consistency = true};
+        static const struct api_query query = {{.tables = READ_CATALOG, .shows_consistency = true},
+                                               .reply = reply_usage};
 
         api_read(app, request, &query, "");
 }
