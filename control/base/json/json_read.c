@@ -450,15 +450,17 @@ static json_t *read_document(struct reader *r)
 // Lets jansson word and place the mistake in a text that was refused. What it builds is dropped.
 static void locate(const struct encoded_text *text, size_t flags, json_error_t *error)
 {
-        char *mended = utf8_repair(text->bytes, text->length);
+        // utf8_repair() takes no NUL, which jansson refuses in any case.
+        const bool has_nul = memchr(text->bytes, '\0', text->length) != NULL;
+        char *mended = has_nul ? NULL : utf8_repair(text->bytes, text->length);
         json_error_t located;
         json_t *value;
 
-        if (mended == NULL)
-                return;
         flags &= JSON_DECODE_ANY | JSON_DISABLE_EOF_CHECK | JSON_REJECT_DUPLICATES;
         // With these two flags jansson passes what is no mistake here.
-        value = json_loads(mended, flags | JSON_ALLOW_NUL | JSON_DECODE_INT_AS_REAL, &located);
+        flags |= JSON_ALLOW_NUL | JSON_DECODE_INT_AS_REAL;
+        value = mended != NULL ? json_loads(mended, flags, &located)
+                               : json_loadb(text->bytes, text->length, flags, &located);
         if (value == NULL)
                 *error = located;
         json_decref(value);
