@@ -1,6 +1,5 @@
 lictor_core(ct_msgpack
   SOURCES
-    head.c
     msgpack.c
     pack_read.c
     pack_write.c

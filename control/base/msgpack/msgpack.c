@@ -103,7 +103,7 @@ void msgpack_put_map(struct byte_buffer *b, uint32_t count)
                 put_marked(b, 0xdf, count, 4);
 }
 
-static inline bool take(struct msgpack_reader *r, enum pack_type type, struct msgpack_head *out)
+MSGPACK_INLINE bool take(struct msgpack_reader *r, enum pack_type type, struct msgpack_head *out)
 {
         return msgpack_get_bounded_head(r, out) == 0 && out->type == type;
 }

@@ -7,14 +7,14 @@
  * and a receiver skips names it does not know. Reading accepts the second specification too.
  *
  * Pure. Bytes read may be hostile: every bound is checked, nothing is allocated, nesting is walked
- * with a counter.
+ * with a counter. wire_struct.h reads and writes whole structures, wire_json.h JSON values.
  */
 
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
-#include "control/base/msgpack/head.h"
+#include "control/base/msgpack/msgpack.h"
 
 /* Borrowed bytes or text, without a NUL at the end. */
 struct pack_slice {
@@ -52,6 +52,19 @@ int pack_get_raw(struct msgpack_reader *r, struct pack_slice *out);
 /** A count is never more than the bytes left can hold. */
 int pack_get_map(struct msgpack_reader *r, uint32_t *pair_count);
 int pack_get_array(struct msgpack_reader *r, uint32_t *count);
+
+enum pack_type {
+        PACK_IS_NIL,
+        PACK_IS_BOOL,
+        PACK_IS_UINT,
+        PACK_IS_INT, /* may be negative */
+        PACK_IS_FLOAT,
+        PACK_IS_RAW,
+        PACK_IS_ARRAY,
+        PACK_IS_MAP,
+        PACK_IS_OTHER, /* an extension */
+        PACK_IS_BROKEN /* or the end */
+};
 
 /** The type of the next value, which is not consumed. */
 enum pack_type pack_peek(const struct msgpack_reader *r);

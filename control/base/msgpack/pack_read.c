@@ -1,3 +1,4 @@
+#include "control/base/msgpack/head.h"
 #include "control/base/msgpack/pack.h"
 
 #include <errno.h>
@@ -12,7 +13,7 @@ enum pack_type pack_peek(const struct msgpack_reader *r)
 }
 
 // Reads the head of a value of one type, or of nil, whose members are all zero.
-static inline bool take(struct msgpack_reader *r, enum pack_type type, struct msgpack_head *out)
+MSGPACK_INLINE bool take(struct msgpack_reader *r, enum pack_type type, struct msgpack_head *out)
 {
         return msgpack_get_bounded_head(r, out) == 0 &&
                (out->type == type || out->type == PACK_IS_NIL);

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "control/base/msgpack/head.h"
 #include "control/base/text/utf8.h"
 
 // --- JSON to msgpack.

@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "control/base/msgpack/head.h"
 #include "control/base/msgpack/wire_struct.h"
 
 void rpc_reader_fini(struct rpc_reader *reader)

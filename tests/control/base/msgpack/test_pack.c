@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "control/base/msgpack/head.h"
 #include "control/base/msgpack/wire_json.h"
 #include "control/base/msgpack/wire_struct.h"
 
