@@ -114,6 +114,22 @@ Test(api_agent, a_conversation_gets_the_expected_answers)
         fixture_stop(&f);
 }
 
+Test(api_agent, an_integer_beyond_63_bits_is_a_float_in_opaque_settings_and_no_port)
+{
+        struct fixture f;
+
+        fixture_start(&f, "{}");
+        fixture_expect(&f, "PUT", "/v1/agent/service/register",
+                       "{\"Name\":\"p\",\"Kind\":\"connect-proxy\",\"Port\":1,\"Proxy\":{"
+                       "\"DestinationServiceName\":\"w\",\"Config\":{\"n\":18446744073709551615}}}",
+                       200, "");
+        fixture_expect(&f, "GET", "/v1/agent/service/p", NULL, 200, "~\"n\":1.8446744073709552e19");
+        fixture_expect(&f, "PUT", "/v1/agent/service/register",
+                       "{\"Name\":\"w\",\"Port\":18446744073709551615}", 400,
+                       "~cannot unmarshal number");
+        fixture_stop(&f);
+}
+
 Test(api_agent, configured_headers_and_blocks_apply)
 {
         struct exchange got;
