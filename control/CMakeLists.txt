@@ -24,7 +24,7 @@ get_property(objects GLOBAL PROPERTY lictor_modules_control)
 add_library(lictor-cores STATIC EXCLUDE_FROM_ALL)
 set_target_properties(lictor-cores PROPERTIES LINKER_LANGUAGE C)
 target_link_libraries(lictor-cores PUBLIC
-  ct_bytes ct_msgpack ct_btree ct_text ct_pattern ct_json ct_filter ct_protobuf ct_records ct_record_json ct_store)
+  ct_bytes ct_msgpack ct_btree ct_text ct_pattern ct_json ct_catalog_schema ct_filter ct_protobuf ct_records ct_record_json ct_store)
 
 # Everything but main(), for the program and the tests alike.
 if(objects)

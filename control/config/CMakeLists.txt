@@ -36,10 +36,7 @@ lictor_shell(ct_config
     blocks/tls.c
     blocks/tls_suites.c
     schema/check.c
-    schema/definitions.c
     schema/durations.c
     schema/features.c
-    schema/go_text.c
     schema/keys.c
-    schema/nulls.c
   DEPENDS PkgConfig::JANSSON PkgConfig::URCU PkgConfig::GNUTLS)

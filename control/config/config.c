@@ -29,7 +29,7 @@ static int add_settings(json_t *merged, const char *name, const json_t *raw, boo
                         struct lines *later, char **error)
 {
         char *problem = NULL;
-        json_t *settings = schema_apply(config_schema, raw, hcl, later, &problem);
+        json_t *settings = settings_check(raw, hcl, later, &problem);
         int ret;
 
         if (settings == NULL) {
@@ -156,7 +156,7 @@ static int build_all(struct build *build)
                      {build_cluster, false},   {build_gossip, false},  {build_dataplane, false},
                      {build_features, false},  {build_reflect, false}, {build_probes, false},
                      {build_connect, false},   {build_guard, false},   {build_automatic, false}};
-        int ret = schema_check_durations(config_schema, build->merged, &build->errors);
+        int ret = settings_check_durations(build->merged, &build->errors);
 
         build->listed = true;
         for (size_t i = 0; i < sizeof(steps) / sizeof(steps[0]); i++) {

@@ -8,44 +8,9 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "control/base/json/json_schema.h"
 #include "control/config/config.h"
-#include "control/config/schema/go_text.h"
 #include "control/config/settings.h"
-
-enum schema_kind {
-        SCHEMA_END,
-        SCHEMA_STRING,
-        SCHEMA_INT,
-        SCHEMA_UINT, /* not negative; the names are Go's */
-        SCHEMA_UINT32,
-        SCHEMA_UINT64,
-        SCHEMA_FLOAT,
-        SCHEMA_BOOL,
-        SCHEMA_DURATION, /* a string in Go's syntax; checked once everything is merged */
-        SCHEMA_STRINGS,
-        SCHEMA_INTS,
-        SCHEMA_MAP,       /* string to string */
-        SCHEMA_TTL_MAP,   /* string to duration */
-        SCHEMA_LISTS_MAP, /* string to list of strings */
-        SCHEMA_ANY,
-        SCHEMA_ANY_MAP, /* an object with any values */
-        SCHEMA_ANY_LIST,
-        SCHEMA_OBJECT,
-        SCHEMA_OBJECTS, /* list of objects */
-        SCHEMA_OBJECT_MAP
-};
-
-enum schema_flags {
-        SCHEMA_LATER = 1, /* a known key without a feature behind it: a warning */
-        SCHEMA_LOOSE = 2  /* underscores are optional in all keys within */
-};
-
-struct schema_field {
-        const char *name;
-        enum schema_kind kind;
-        unsigned flags;
-        const struct schema_field *fields; /* of SCHEMA_OBJECT, SCHEMA_OBJECTS, SCHEMA_OBJECT_MAP */
-};
 
 /* Every key the agent knows. */
 extern const struct schema_field config_schema[];
@@ -76,18 +41,10 @@ char *lines_join(const struct lines *lines, bool listed);
  * @error   all values of a wrong type, else all unknown keys; owned by the caller.
  * returns  a new reference; NULL with an error, or without one when memory ran out.
  */
-json_t *schema_apply(const struct schema_field *root, const json_t *settings, bool hcl,
-                     struct lines *later, char **error);
-
-/**
- * Replace the nulls that stand in a list or map of plain values by the empty values that Go's
- * decoder makes of them. In a list of objects they are left out.
- */
-void schema_replace_nulls(json_t *value, enum schema_kind kind);
+json_t *settings_check(const json_t *settings, bool hcl, struct lines *later, char **error);
 
 /** Check all durations in merged settings; adds lines "KEY: invalid duration: ...". */
-int schema_check_durations(const struct schema_field *root, const json_t *merged,
-                           struct lines *errors);
+int settings_check_durations(const json_t *merged, struct lines *errors);
 
 /** Add an error for a text that is no IP address. returns 0 or -ENOMEM. */
 int address_refuse(struct build *build, const char *key, const char *text);

@@ -9,16 +9,16 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
-static void fuzz_catalog(const struct json_schema *schema, bool is_txn, const char *body,
+static void fuzz_catalog(const struct schema_field *schema, bool is_txn, const char *body,
                          size_t len)
 {
-        char error[JSON_SCHEMA_ERROR_MAX];
+        char error[SCHEMA_ERROR_MAX];
         struct arena arena = ARENA_INIT;
         struct command command;
         json_t *value;
 
         if ((is_txn ? api_parse_txn(body, len, &value, error)
-                    : json_schema_parse(schema, 0, body, len, 0, &value, error)) == 0) {
+                    : schema_parse(schema, 0, body, len, 0, &value, error)) == 0) {
                 if (is_txn)
                         api_decode_txn(value, "dc1", &arena, &command, error);
                 else
@@ -31,11 +31,11 @@ static void fuzz_catalog(const struct json_schema *schema, bool is_txn, const ch
 static void fuzz_service(const char *body, size_t len)
 {
         const struct definition_rules rules = {.source = DEFINITION_REMOTE};
-        char error[JSON_SCHEMA_ERROR_MAX];
+        char error[SCHEMA_ERROR_MAX];
         struct local_result refusal;
         json_t *value;
 
-        if (json_schema_parse(&definition_service_body, 0, body, len, 0, &value, error) < 0)
+        if (schema_parse(service_body_schema, 0, body, len, 0, &value, error) < 0)
                 return;
         if (definition_check_service(value, &rules, &refusal) == 0) {
                 struct service_record *record = definition_service_record(value, "node");
@@ -52,11 +52,11 @@ static void fuzz_check(const char *body, size_t len)
         const struct definition_check_context context = {
             .node = "node", .status = "", .output = ""};
         const struct definition_rules rules = {.source = DEFINITION_REMOTE};
-        char error[JSON_SCHEMA_ERROR_MAX];
+        char error[SCHEMA_ERROR_MAX];
         struct local_result refusal;
         json_t *value;
 
-        if (json_schema_parse(&definition_check_body, 0, body, len, 0, &value, error) < 0)
+        if (schema_parse(check_body_schema, 0, body, len, 0, &value, error) < 0)
                 return;
         if (definition_check_check(value, &rules, &refusal) == 0) {
                 struct check_record *record = definition_check_record(value, &context);
@@ -75,10 +75,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
                 return 0;
         switch (data[0] % 4) {
         case 0:
-                fuzz_catalog(&api_register_schema, false, body, size - 1);
+                fuzz_catalog(api_register_schema, false, body, size - 1);
                 break;
         case 1:
-                fuzz_catalog(&api_txn_schema, true, body, size - 1);
+                fuzz_catalog(api_txn_schema, true, body, size - 1);
                 break;
         case 2:
                 fuzz_service(body, size - 1);

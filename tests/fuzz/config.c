@@ -20,10 +20,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         free(error);
         error = NULL;
         if (json_is_object(raw))
-                settings = schema_apply(config_schema, raw, size % 2 == 1, &later, &error);
+                settings = settings_check(raw, size % 2 == 1, &later, &error);
         free(error);
         if (settings != NULL) {
-                schema_check_durations(config_schema, settings, &errors);
+                settings_check_durations(settings, &errors);
                 settings_merge(merged, settings);
                 // Merging what is already there must leave it well formed, too.
                 settings_merge(merged, settings);

@@ -15,13 +15,13 @@
 #define NAME_LENGTH_MAX 255
 
 // The block has the keys of a JWT auth method, in the files' spelling. returns  a new reference.
-static json_t *method_of(const struct config *config, char error[JSON_SCHEMA_ERROR_MAX])
+static json_t *method_of(const struct config *config, char error[SCHEMA_ERROR_MAX])
 {
         const json_t *block = setting_get(config->merged, AUTHORIZER);
         json_t *settings;
 
-        if (json_schema_apply(&auth_jwt.schema, JSON_SCHEMA_SNAKE_CASE | JSON_SCHEMA_IGNORE_UNKNOWN,
-                              block != NULL ? block : json_null(), &settings, error) < 0)
+        if (schema_apply(auth_jwt.schema, SCHEMA_SNAKE_CASE | SCHEMA_IGNORE_UNKNOWN,
+                         block != NULL ? block : json_null(), &settings, error) < 0)
                 return NULL;
         return json_pack("{ss ss so}", "Name", "Auto Config Authorizer", "Type", "jwt", "Config",
                          settings);
@@ -121,7 +121,7 @@ static void abandon_login(struct task *task)
 
 void auto_config_verify(struct task *task)
 {
-        char error[JSON_SCHEMA_ERROR_MAX];
+        char error[SCHEMA_ERROR_MAX];
 
         task_suspend(task, abandon_login, on_claims);
         if (json_object_set_new(task->vars, "Method", method_of(task->agent->config, error)) == 0)

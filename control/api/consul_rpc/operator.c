@@ -177,7 +177,7 @@ static void set_autopilot(struct consul_call *call, const json_t *settings, bool
         struct command command = {.type = COMMAND_SETTING, .setting.cas = cas};
         const json_t *index = cas ? json_object_get(settings, "ModifyIndex") : NULL;
         char *given = json_dumps(settings, JSON_COMPACT), *text = NULL;
-        char error[JSON_SCHEMA_ERROR_MAX] = CONSUL_MEMORY_TEXT;
+        char error[SCHEMA_ERROR_MAX] = CONSUL_MEMORY_TEXT;
         struct autopilot_config config;
 
         if (given != NULL && autopilot_config_parse(given, strlen(given), &config, error) == 0)

@@ -14,14 +14,14 @@
 
 static void set_query(struct consul_call *call, enum query_op op, const json_t *query)
 {
-        char new_id[37] = "", wrong[JSON_SCHEMA_ERROR_MAX];
+        char new_id[37] = "", wrong[SCHEMA_ERROR_MAX];
         const char *id = op == QUERY_CREATE ? new_id : json_text(query, "ID");
         struct query_change change = {.definition = NULL};
         struct error refusal;
         struct error error;
         json_t *body;
 
-        if (json_schema_apply(&api_query_schema, 0, query, &body, wrong) < 0) {
+        if (schema_apply(api_query_schema, 0, query, &body, wrong) < 0) {
                 consul_call_refuse(call, "Request decode failed: %s", wrong);
                 return;
         }

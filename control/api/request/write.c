@@ -168,15 +168,15 @@ void api_answer_local(void *pending, const struct local_result *result)
                 http_reply_empty(request, result->status);
 }
 
-bool api_parse_body(struct http_request *request, const struct json_schema *schema, unsigned flags,
+bool api_parse_body(struct http_request *request, const struct schema_field *schema, unsigned flags,
                     bool list, json_t **out)
 {
-        char error[JSON_SCHEMA_ERROR_MAX];
+        char error[SCHEMA_ERROR_MAX];
         bool is_namespace;
         size_t len;
         const char *body = http_request_body(request, &len);
 
-        if (json_schema_parse(schema, flags, body, len, list, out, error) == 0)
+        if (schema_parse(schema, flags, body, len, list, out, error) == 0)
                 return true;
         is_namespace = strcmp(error, "json: unknown field \"Namespace\"") == 0;
         http_reply_text(request, 400, "Request decode failed: %s%s", error,

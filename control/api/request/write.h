@@ -10,12 +10,12 @@ struct api;
 struct http_request;
 struct local_result;
 
-// Beside the flags of json_schema_parse(): the refusal of a namespace says why.
+// Beside the flags of schema_parse(): the refusal of a namespace says why.
 #define API_EXPLAIN_NAMESPACE (1u << 16)
 
 // Parse a body. @list  of objects. returns  false when the request has been refused, else *out is
 // the caller's.
-bool api_parse_body(struct http_request *request, const struct json_schema *schema, unsigned flags,
+bool api_parse_body(struct http_request *request, const struct schema_field *schema, unsigned flags,
                     bool list, json_t **out);
 
 // Answers a request whose command was applied.

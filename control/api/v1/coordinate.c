@@ -130,7 +130,7 @@ void api_coordinate_update(struct http_request *request, void *app)
         struct api *api = app;
         json_t *body;
 
-        if (!api_parse_body(request, &api_coordinate_schema, 0, false, &body))
+        if (!api_parse_body(request, api_coordinate_schema, 0, false, &body))
                 return;
         update.node = json_schema_string(body, "Node");
         update.segment = json_schema_string(body, "Segment");

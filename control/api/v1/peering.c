@@ -3,6 +3,7 @@
 #include "control/api/request/read.h"
 #include "control/api/v1/handlers.h"
 #include "control/base/json/json_schema.h"
+#include "control/base/json/schema_fields.h"
 #include "control/config/settings.h"
 
 // Cluster peering: these servers answer as ones without peerings, and refuse to make any.
@@ -53,22 +54,16 @@ void api_peering(struct http_request *request, void *app)
 
 json_t *api_peering_body(struct http_request *request, bool establishes)
 {
-        static const struct json_field fields[] = {
-            {"PeerName", JSON_KIND_STRING, NULL},
-            {"PeeringToken", JSON_KIND_STRING, NULL},
-            {"Partition", JSON_KIND_STRING, NULL},
-            {"Meta", JSON_KIND_STRING_MAP, NULL},
-            {"ServerExternalAddresses", JSON_KIND_STRINGS, NULL},
-        };
-        static const struct json_schema schema = JSON_SCHEMA(fields);
+        static SCHEMA(schema, TEXT("PeerName"), TEXT("PeeringToken"), TEXT("Partition"),
+                      TEXT_MAP("Meta"), TEXTS("ServerExternalAddresses"));
         const char *doing =
             establishes ? "establishing a peering" : "generating a new peering token";
-        char error[JSON_SCHEMA_ERROR_MAX];
+        char error[SCHEMA_ERROR_MAX];
         json_t *body = NULL;
         size_t len;
         const char *text = http_request_body(request, &len);
 
-        if (json_schema_parse(&schema, 0, text, len, 0, &body, error) < 0)
+        if (schema_parse(schema, 0, text, len, 0, &body, error) < 0)
                 http_reply_text(request, 400, "Body decoding failed: %s", error);
         else if (*json_schema_string(body, "PeerName") == '\0')
                 http_reply_text(request, 400, "PeerName is required in the payload when %s.",

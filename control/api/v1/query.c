@@ -128,7 +128,7 @@ static void set_query(struct api *api, struct http_request *request, const char 
         // Without a body an update fails for the members that every query must have.
         if (len == 0 && op != QUERY_CREATE)
                 body = json_object();
-        else if (!api_parse_body(request, &api_query_schema, 0, false, &body))
+        else if (!api_parse_body(request, api_query_schema, 0, false, &body))
                 return;
         if (!api_asks_consul(api, request) &&
             !acl_check_template(api_identity(request), body, &refusal))

@@ -4,6 +4,7 @@
 #include "control/api/request/read.h"
 #include "control/api/request/write.h"
 #include "control/api/v1/handlers.h"
+#include "control/base/json/schema_fields.h"
 #include "control/base/text/duration.h"
 #include "control/cluster/leader/leader.h"
 #include "control/cluster/server/server.h"
@@ -16,23 +17,19 @@
 #define LOCK_DELAY_MIN 1000 // smaller numbers are seconds, not nanoseconds
 #define SERF_HEALTH    "serfHealth"
 
-static const struct json_field service_check_fields[] = {
-    {"ID", JSON_KIND_STRING, NULL},
-    {"Namespace", JSON_KIND_STRING, NULL},
-};
-static const struct json_schema service_check_schema = JSON_SCHEMA(service_check_fields);
+static SCHEMA(service_check_schema, TEXT("ID"), TEXT("Namespace"));
 
-static const struct json_field create_fields[] = {
-    {"Name", JSON_KIND_STRING, NULL},
-    {"Node", JSON_KIND_STRING, NULL},
-    {"LockDelay", JSON_KIND_ANY, NULL},
-    {"Behavior", JSON_KIND_STRING, NULL},
-    {"TTL", JSON_KIND_STRING, NULL},
-    {"Checks", JSON_KIND_STRINGS, NULL},
-    {"NodeChecks", JSON_KIND_STRINGS, NULL},
-    {"ServiceChecks", JSON_KIND_OBJECTS, &service_check_schema},
+static const struct schema_field create_schema[] = {
+    TEXT("Name"),
+    TEXT("Node"),
+    ANY("LockDelay"),
+    TEXT("Behavior"),
+    TEXT("TTL"),
+    TEXTS("Checks"),
+    TEXTS("NodeChecks"),
+    OBJECTS("ServiceChecks", service_check_schema),
+    END,
 };
-static const struct json_schema create_schema = JSON_SCHEMA(create_fields);
 
 // --- Reading.
 
@@ -289,9 +286,8 @@ void api_session_create(struct http_request *request, void *app)
         size_t len;
 
         http_request_body(request, &len);
-        if (len > 0 &&
-            !api_parse_body(request, &create_schema,
-                            JSON_SCHEMA_IGNORE_UNKNOWN | JSON_SCHEMA_KEEP_NULLS, false, &body))
+        if (len > 0 && !api_parse_body(request, create_schema,
+                                       SCHEMA_IGNORE_UNKNOWN | SCHEMA_KEEP_NULLS, false, &body))
                 goto free_arena;
         if (!fill_session(api, request, body, &arena, &command.session_create) ||
             !api_check_datacenter(api, request) ||

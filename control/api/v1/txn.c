@@ -187,7 +187,7 @@ static bool check_sizes(const struct api *api, struct http_request *request,
 bool api_txn_only_reads(const struct api *api, const struct http_request *request)
 {
         struct arena arena = ARENA_INIT;
-        char error[JSON_SCHEMA_ERROR_MAX];
+        char error[SCHEMA_ERROR_MAX];
         struct command command;
         json_t *body = NULL;
         size_t len;
@@ -207,7 +207,7 @@ bool api_txn_only_reads(const struct api *api, const struct http_request *reques
 static void decode_and_run(struct api *api, struct http_request *request, const json_t *body)
 {
         struct arena arena = ARENA_INIT;
-        char error[JSON_SCHEMA_ERROR_MAX];
+        char error[SCHEMA_ERROR_MAX];
         struct command command;
 
         if (api_decode_txn(body,
@@ -224,7 +224,7 @@ static void decode_and_run(struct api *api, struct http_request *request, const 
 
 void api_txn(struct http_request *request, void *app)
 {
-        char error[JSON_SCHEMA_ERROR_MAX];
+        char error[SCHEMA_ERROR_MAX];
         json_t *body;
         size_t len;
         const char *text = http_request_body(request, &len);

@@ -61,7 +61,7 @@ static void apply(const struct rule *rule, json_t *object)
 
         json_object_foreach_safe(object, next, key, value)
         {
-                if (mesh_is_among(key, rule->omitted) && mesh_is_zero(value))
+                if (mesh_is_among(key, rule->omitted) && schema_is_zero(value))
                         json_object_del(object, key);
         }
         for (const char *at = rule->last; sscanf(at, "%63s%n", name, &len) == 1; at += len) {

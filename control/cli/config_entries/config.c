@@ -156,7 +156,7 @@ static int read_entry(struct invocation *in)
                 return 1;
         entry_to_client_form(entry);
         json_writer_init(&w, true);
-        shape_write(&w, entry);
+        mesh_write(&w, entry);
         printf("%.*s\n", (int)w.len, w.data);
         json_writer_fini(&w);
         return 0;

@@ -137,7 +137,7 @@ static int create_from_files(struct invocation *in)
 
                 if (written == NULL)
                         return 1;
-                intention = shape_decode(intention_shape, written, SHAPE_FROM_ANY, &error);
+                intention = schema_decode(intention_schema, written, SCHEMA_FROM_ANY, &error);
                 if (json_array_append_new(list, intention) < 0)
                         return invocation_fail("Error: %s", error.text);
                 if (mesh_has(intention, "Permissions"))

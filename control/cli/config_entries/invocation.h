@@ -4,7 +4,7 @@
 /** What the commands of this folder share: flags, requests, and the JSON values they own. */
 
 #include "control/cli/common/fetch.h"
-#include "control/state/mesh/schema/schema.h"
+#include "control/state/mesh/value.h"
 
 struct invocation {
         struct client_options client;

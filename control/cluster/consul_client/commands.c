@@ -90,7 +90,7 @@ static const char *put_autopilot(struct byte_buffer *args, const char *datacente
                                  const struct command_setting *change)
 {
         const char *text = change->setting.value;
-        char error[JSON_SCHEMA_ERROR_MAX];
+        char error[SCHEMA_ERROR_MAX];
         struct autopilot_config config;
 
         if (autopilot_config_parse(text, strlen(text), &config, error) < 0)

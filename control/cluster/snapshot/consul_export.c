@@ -69,7 +69,7 @@ static int put_query(struct byte_buffer *b, const struct query_record *record)
 static int put_setting(struct byte_buffer *b, const struct setting_record *record)
 {
         const char *text = record->setting.value;
-        char error[JSON_SCHEMA_ERROR_MAX];
+        char error[SCHEMA_ERROR_MAX];
         struct autopilot_config config;
         int ret;
 

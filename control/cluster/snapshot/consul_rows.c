@@ -61,11 +61,11 @@ static int load_parts(struct consul_rows *rows, const json_t *value, struct comm
         return ret;
 }
 
-static int apply_schema(const struct json_schema *schema, const json_t *value, json_t **out)
+static int apply_schema(const struct schema_field *schema, const json_t *value, json_t **out)
 {
-        char error[JSON_SCHEMA_ERROR_MAX];
+        char error[SCHEMA_ERROR_MAX];
 
-        return json_schema_apply(schema, JSON_SCHEMA_IGNORE_UNKNOWN, value, out, error);
+        return schema_apply(schema, SCHEMA_IGNORE_UNKNOWN, value, out, error);
 }
 
 int consul_rows_register(struct consul_rows *rows, const json_t *value)
@@ -79,7 +79,7 @@ int consul_rows_register(struct consul_rows *rows, const json_t *value)
         // Services that a peered cluster exports are none of this one.
         if (json_string_length(json_object_get(value, "PeerName")) > 0)
                 return -EINVAL;
-        ret = apply_schema(&api_register_schema, value, &body);
+        ret = apply_schema(api_register_schema, value, &body);
         fsm_result_init(&refusal);
         if (ret == 0)
                 ret = api_decode_register(body, rows->datacenter, &arena, &command);
@@ -170,7 +170,7 @@ static int load_query(struct consul_rows *rows, const json_t *value, const json_
 int consul_rows_query(struct consul_rows *rows, const json_t *value)
 {
         json_t *body, *definition;
-        int ret = apply_schema(&api_query_schema, value, &body);
+        int ret = apply_schema(api_query_schema, value, &body);
 
         if (ret < 0)
                 return ret;
@@ -190,7 +190,7 @@ int consul_rows_autopilot(struct consul_rows *rows, const json_t *value)
             "UpgradeVersionTag",  "ServerStabilizationTime",
         };
         struct catalog_setting setting = {.name = SETTING_AUTOPILOT};
-        char error[JSON_SCHEMA_ERROR_MAX], *text = NULL;
+        char error[SCHEMA_ERROR_MAX], *text = NULL;
         struct autopilot_config config;
         json_t *known = json_object();
         struct json_writer w;

@@ -82,7 +82,7 @@ static char *name_of(const json_t *merged, const char *key, const char *fallback
 static int build_zone(struct build *build)
 {
         struct config *config = build->config;
-        int ret = schema_check_durations(config_schema, build->merged, &build->errors);
+        int ret = settings_check_durations(build->merged, &build->errors);
 
         if (ret < 0 || build->errors.count > 0)
                 return ret;
@@ -123,7 +123,7 @@ int config_follow_adopt(struct config *config, const json_t *learned, char *erro
 {
         struct build build = {.config = calloc(1, sizeof(*config))};
         char *problem = NULL;
-        json_t *checked = schema_apply(config_schema, learned, false, &build.warnings, &problem);
+        json_t *checked = settings_check(learned, false, &build.warnings, &problem);
         json_t *merged = json_deep_copy(checked);
         int ret = -ENOMEM;
 

@@ -66,43 +66,30 @@ static int check_ttl_map(const char *path, const json_t *map, struct lines *erro
 }
 
 // Durations of services and checks are checked by build_definitions(), which reports their names.
-int schema_check_durations(const struct schema_field *root, const json_t *merged,
-                           struct lines *errors)
+static int check_block(const struct schema_field *fields, const json_t *block, const char *prefix,
+                       struct lines *errors)
 {
-        const struct schema_field *levels[8] = {root};
-        const json_t *objects[8] = {merged};
-        size_t prefix[8] = {0}, depth = 1;
-        char path[PATH_LENGTH_MAX] = "";
+        char path[PATH_LENGTH_MAX];
         int ret = 0;
 
-        while (depth > 0 && ret == 0) {
-                const struct schema_field *field = levels[depth - 1];
-                const json_t *value;
+        for (const struct schema_field *field = fields; ret == 0 && field->name != NULL; field++) {
+                const json_t *value = json_object_get(block, field->name);
 
-                if (field->kind == SCHEMA_END) {
-                        depth--;
+                if (value == NULL || (field->flags & (SCHEMA_LIST | SCHEMA_LOOSE)))
                         continue;
-                }
-                levels[depth - 1]++;
-                value = json_object_get(objects[depth - 1], field->name);
-                if (value == NULL)
-                        continue;
-                snprintf(path + prefix[depth - 1], sizeof(path) - prefix[depth - 1], "%s",
+                snprintf(path, sizeof(path), "%.400s%s%.100s", prefix, *prefix != '\0' ? "." : "",
                          field->name);
-                if (field->kind == SCHEMA_DURATION) {
-                        ret = check_duration(path, value, errors);
-                } else if (field->kind == SCHEMA_TTL_MAP) {
+                if (field->type == SCHEMA_DURATION && (field->flags & SCHEMA_MAP))
                         ret = check_ttl_map(path, value, errors);
-                } else if (field->kind == SCHEMA_OBJECT && !(field->flags & SCHEMA_LOOSE) &&
-                           depth < 8) {
-                        size_t length = strlen(path);
-
-                        path[length] = '.';
-                        path[length + 1] = '\0';
-                        levels[depth] = field->fields;
-                        objects[depth] = value;
-                        prefix[depth++] = length + 1;
-                }
+                else if (field->type == SCHEMA_DURATION)
+                        ret = check_duration(path, value, errors);
+                else if (field->fields != NULL && !(field->flags & SCHEMA_MAP))
+                        ret = check_block(field->fields, value, path, errors);
         }
         return ret;
+}
+
+int settings_check_durations(const json_t *merged, struct lines *errors)
+{
+        return check_block(config_schema, merged, "", errors);
 }

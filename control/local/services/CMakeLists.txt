@@ -21,9 +21,7 @@ lictor_shell(ct_services
     local_tables.c
     local_time.c
     definition/check.c
-    definition/mesh_schema.c
     definition/record.c
     definition/runner.c
-    definition/schema.c
     definition/sidecar.c
   DEPENDS PkgConfig::JANSSON PkgConfig::UV PkgConfig::URCU PkgConfig::XXHASH PkgConfig::CURL)

@@ -90,8 +90,8 @@ typedef void (*local_done_fn)(void *arg, const struct local_result *result);
 
 /**
  * Register a service or a check.
- * @definition  as a request's body, keys in canonical form (local_service_schema and
- *              local_check_schema); borrowed.
+ * @definition  as a request's body, keys in canonical form (service_definition_schema and
+ *              check_definition_schema); borrowed.
  * @replace_checks  remove checks of the service that the definition does not have.
  * @done        called when the change is on the disk and the catalog has answered, be it a
  *              refusal, or has not for a short time; may be NULL.

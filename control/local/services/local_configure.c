@@ -62,13 +62,13 @@ static int check_check(const json_t *definition, const struct definition_rules *
         return ret;
 }
 
-static int read_list(const json_t *list, const struct json_schema *schema,
+static int read_list(const json_t *list, const struct schema_field *schema,
                      const struct definition_rules *rules,
                      int (*check)(const json_t *definition, const struct definition_rules *rules,
                                   char *error, size_t error_size),
                      const char *what, json_t **out, char *error, size_t error_size)
 {
-        char problem[JSON_SCHEMA_ERROR_MAX];
+        char problem[SCHEMA_ERROR_MAX];
         const json_t *item;
         size_t i;
 
@@ -76,8 +76,7 @@ static int read_list(const json_t *list, const struct json_schema *schema,
         json_array_foreach(list, i, item)
         {
                 json_t *definition;
-                int ret =
-                    json_schema_apply(schema, JSON_SCHEMA_SNAKE_CASE, item, &definition, problem);
+                int ret = schema_apply(schema, SCHEMA_SNAKE_CASE, item, &definition, problem);
 
                 if (ret < 0) {
                         snprintf(error, error_size, "%ss[%zu]: %s", what, i, problem);
@@ -154,13 +153,13 @@ static int read_definitions(const struct config *config, const struct local_stat
         int ret;
 
         *out = (struct definitions){0};
-        ret = read_list(config->services, &local_service_schema, &rules, check_service, "service",
-                        &out->services, error, error_size);
+        ret = read_list(config->services, service_definition_schema, &rules, check_service,
+                        "service", &out->services, error, error_size);
         if (ret == 0)
                 ret = add_sidecars(local, config, &rules, out->services);
         if (ret == 0)
-                ret = read_list(config->checks, &local_check_schema, &rules, check_check, "check",
-                                &out->checks, error, error_size);
+                ret = read_list(config->checks, check_definition_schema, &rules, check_check,
+                                "check", &out->checks, error, error_size);
         return ret;
 }
 

@@ -249,7 +249,7 @@ static void load_check(struct local_state *local, const json_t *definition)
 
 struct kept_kind {
         const char *folder, *member;
-        const struct json_schema *schema;
+        const struct schema_field *schema;
         void (*load)(struct local_state *local, const json_t *definition);
 };
 
@@ -258,15 +258,15 @@ struct kept_kind {
 static int load_file(struct local_state *local, const struct kept_kind *kind, const char *path,
                      char *error, size_t error_size)
 {
-        char problem[JSON_SCHEMA_ERROR_MAX];
+        char problem[SCHEMA_ERROR_MAX];
         json_t *content, *definition;
         int ret = read_file(path, &content);
 
         if (ret < 0)
                 return file_access_explain(path, ret, error, error_size);
         if (content != NULL &&
-            json_schema_apply(kind->schema, JSON_SCHEMA_IGNORE_UNKNOWN,
-                              json_object_get(content, kind->member), &definition, problem) == 0) {
+            schema_apply(kind->schema, SCHEMA_IGNORE_UNKNOWN,
+                         json_object_get(content, kind->member), &definition, problem) == 0) {
                 kind->load(local, definition);
                 json_decref(definition);
         } else {
@@ -308,8 +308,8 @@ static int load_folder(struct local_state *local, const struct kept_kind *kind, 
 int local_files_load(struct local_state *local, char *error, size_t error_size)
 {
         static const struct kept_kind kinds[] = {
-            {SERVICES, "Service", &local_service_schema, load_service},
-            {CHECKS, "Check", &definition_kept_check, load_check},
+            {SERVICES, "Service", service_definition_schema, load_service},
+            {CHECKS, "Check", kept_check_schema, load_check},
         };
         int ret = 0;
 

@@ -9,6 +9,7 @@
 #include "control/base/json/json_read.h"
 #include "control/base/json/json_schema.h"
 #include "control/base/json/json_text.h"
+#include "control/base/json/schema_fields.h"
 
 // The pool is one document with the number of addresses given out so far, and one empty document
 // for each address that has come back. Holders are counted apart from the addresses, so that
@@ -23,9 +24,7 @@ static const char *const holding_kinds[] = {"service-defaults", "service-intenti
                                             "service-resolver", "service-router",
                                             "service-splitter", NULL};
 
-static const struct json_field settings_fields[] = {
-    {"DestinationServiceName", JSON_KIND_STRING, NULL}, {"Native", JSON_KIND_BOOL, NULL}};
-static const struct json_schema settings_schema = JSON_SCHEMA_WITH(settings_fields, .open = true);
+static SCHEMA(settings_schema, TEXT("DestinationServiceName"), FLAG("Native"));
 
 static bool has_pool(const struct store *s)
 {
@@ -107,13 +106,13 @@ static const char *served_by(const struct catalog_service *service, struct arena
 {
         bool is_proxy = strcmp(service->kind, "connect-proxy") == 0;
         const char *text = is_proxy ? service->proxy_json : service->connect_json, *name;
-        char ignored[JSON_SCHEMA_ERROR_MAX];
+        char ignored[SCHEMA_ERROR_MAX];
         json_t *settings;
 
         if (!is_proxy && strstr(service->connect_json, "true") == NULL)
                 return "";
-        if (json_schema_parse(&settings_schema, JSON_SCHEMA_SNAKE_CASE, text, strlen(text), false,
-                              &settings, ignored) < 0)
+        if (schema_parse(settings_schema, SCHEMA_SNAKE_CASE | SCHEMA_IGNORE_UNKNOWN, text,
+                         strlen(text), false, &settings, ignored) < 0)
                 return "";
         name = json_schema_bool(settings, "Native") ? service->name
                                                     : json_text(settings, "DestinationServiceName");

@@ -26,8 +26,4 @@ lictor_core(ct_mesh
     methods/gateways.c
     methods/intentions.c
     methods/services.c
-    schema/decode.c
-    schema/encode.c
-    schema/scalar.c
-    schema/text.c
   DEPENDS PkgConfig::JANSSON PkgConfig::GNUTLS)

@@ -5,21 +5,6 @@
 
 #include "control/base/json/json_read.h"
 #include "control/state/mesh/entries/entry.h"
-#include "control/state/mesh/schema/fields.h"
-
-static SHAPE(upstream_shape, SHOWN_TEXT("DestinationType"), TEXT("DestinationNamespace"),
-             TEXT("DestinationPartition"), TEXT("DestinationPeer"), SHOWN_TEXT("DestinationName"),
-             SHOWN_TEXT("Datacenter"), TEXT("LocalBindAddress"), NUMBER("LocalBindPort"),
-             TEXT("LocalBindSocketPath"), TEXT("LocalBindSocketMode"),
-             FIELD("Config", ANY, SHAPE_MAP), OBJECT("MeshGateway", entry_mode_shape),
-             FLAG("CentrallyConfigured"));
-static SHAPE(proxy_shape, FIELD("TransparentProxy", OBJECT, 0, .shape = entry_transparent_shape),
-             FIELD("AccessLogs", OBJECT, 0, .shape = entry_logs_shape),
-             OBJECTS("EnvoyExtensions", entry_extension_shape), TEXT("DestinationServiceName"),
-             TEXT("DestinationServiceID"), TEXT("LocalServiceAddress"), NUMBER("LocalServicePort"),
-             TEXT("LocalServiceSocketPath"), SHOWN_TEXT("Mode"), FIELD("Config", ANY, SHAPE_MAP),
-             OBJECTS("Upstreams", upstream_shape), OBJECT("MeshGateway", entry_mode_shape),
-             OBJECT("Expose", entry_expose_shape));
 
 // Members of entries, and their keys in the free-form Config of proxies and upstreams.
 static const char *const proxy_keys[][2] = {
@@ -67,7 +52,7 @@ static json_t *proxy_of(const struct catalog_service *service)
         json_t *given = json_read_text(service->proxy_json), *proxy;
         struct error ignored;
 
-        proxy = shape_decode(proxy_shape, given, SHAPE_FROM_ANY, &ignored);
+        proxy = schema_decode(proxy_schema, given, SCHEMA_FROM_ANY, &ignored);
         json_decref(given);
         return proxy;
 }
@@ -255,7 +240,7 @@ struct service_record *central_apply(const struct service_record *record, const 
         json_object_del(own, "EnvoyExtensions");
         json_object_update_recursive(proxy, own);
         fill_upstreams(proxy, defaults);
-        shown = shape_show(proxy_shape, proxy);
+        shown = schema_show(proxy_schema, proxy);
         text = json_dumps(shown, JSON_COMPACT);
         if (text != NULL)
                 service.proxy_json = text;

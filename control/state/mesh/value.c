@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "control/base/bytes/memory.h"
+#include "control/base/json/json_writer.h"
 #include "control/base/text/utf8.h"
 
 #define CANONICAL (JSON_COMPACT | JSON_SORT_KEYS | JSON_ENCODE_ANY)
@@ -77,12 +78,6 @@ static size_t next_word(const char **words, size_t len)
 static bool is_present(const json_t *value)
 {
         return json_is_array(value) ? json_array_size(value) > 0 : value != NULL;
-}
-
-bool mesh_is_zero(const json_t *value)
-{
-        return !json_is_true(value) && json_number_value(value) == 0 &&
-               json_string_length(value) + json_array_size(value) + json_object_size(value) == 0;
 }
 
 bool mesh_has(const json_t *object, const char *name)
@@ -219,6 +214,44 @@ json_t *mesh_sorted(json_t *take_list, int (*compare)(const void *, const void *
         free(items);
         json_decref(take_list);
         return out;
+}
+
+static void write_scalar(struct json_writer *w, const json_t *value)
+{
+        if (json_is_string(value))
+                json_writer_string(w, json_string_value(value));
+        else if (json_is_integer(value))
+                json_writer_int(w, json_integer_value(value));
+        else if (json_is_real(value))
+                json_writer_double(w, json_real_value(value));
+        else if (json_is_boolean(value))
+                json_writer_bool(w, json_is_true(value));
+        else
+                json_writer_null(w);
+}
+
+void mesh_write(struct json_writer *w, json_t *value)
+{
+        const bool may_nest = w->depth + 1 < JSON_WRITER_DEPTH_MAX;
+        const char *key;
+        json_t *member;
+
+        if (json_is_object(value) && may_nest) {
+                json_writer_begin_object(w);
+                json_object_foreach(value, key, member)
+                {
+                        json_writer_key(w, key);
+                        mesh_write(w, member);
+                }
+                json_writer_end_object(w);
+        } else if (json_is_array(value) && may_nest) {
+                json_writer_begin_array(w);
+                for (size_t i = 0; i < json_array_size(value); i++)
+                        mesh_write(w, json_array_get(value, i));
+                json_writer_end_array(w);
+        } else if (value != NULL) {
+                write_scalar(w, value);
+        }
 }
 
 uint64_t mesh_hash_bytes(const void *bytes, size_t len)

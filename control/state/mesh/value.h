@@ -3,7 +3,7 @@
 
 /**
  * Access to the JSON values that the mesh's modules exchange, and their errors. Values are sparse
- * (shape/shape.h): an absent member, also of a NULL object, reads as zero. Pure.
+ * (json_schema.h): an absent member, also of a NULL object, reads as zero. Pure.
  */
 
 #include <jansson.h>
@@ -11,6 +11,7 @@
 #include <stdint.h>
 
 #include "control/base/bytes/error.h"
+#include "control/base/json/json_schema.h"
 #include "control/base/json/json_text.h"
 
 /** Set the error; put a prefix before the one that is set. returns  false. */
@@ -23,9 +24,6 @@ bool mesh_fail_within(struct error *error, const char *format, ...)
 void mesh_add_fault(struct error *error, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 bool mesh_sum_up(struct error *error);
-
-/** Whether a value is absent, null, false, 0 or empty. */
-bool mesh_is_zero(const json_t *value);
 
 /** Whether a member is present, and no empty list. */
 bool mesh_has(const json_t *object, const char *name);
@@ -57,6 +55,11 @@ size_t mesh_find_repeat(const json_t *list, const char *names);
 
 /** Sort a list. @compare  gets pointers to json_t pointers. returns  a new list. */
 json_t *mesh_sorted(json_t *take_list, int (*compare)(const void *, const void *));
+
+struct json_writer;
+
+/** Write a value with Go's numbers and escapes; what is too deep for the writer as null. */
+void mesh_write(struct json_writer *w, json_t *value);
 
 /** 64-bit FNV-1 of bytes, and of a value's JSON text with sorted keys. */
 uint64_t mesh_hash_bytes(const void *bytes, size_t len);

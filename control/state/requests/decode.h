@@ -11,15 +11,11 @@
 #include "control/base/json/json_schema.h"
 #include "control/state/fsm/command.h"
 
-/* Fields that agents and the catalog have in common: of a service, and of how a check is run. */
-extern const struct json_schema api_instance_schema;
-extern const struct json_schema api_probe_schema;
-
-extern const struct json_schema api_register_schema;
-extern const struct json_schema api_deregister_schema;
-extern const struct json_schema api_coordinate_schema;
-extern const struct json_schema api_txn_schema; // of one operation
-extern const struct json_schema api_query_schema;
+extern const struct schema_field api_register_schema[];
+extern const struct schema_field api_deregister_schema[];
+extern const struct schema_field api_coordinate_schema[];
+extern const struct schema_field api_txn_schema[]; // of one operation
+extern const struct schema_field api_query_schema[];
 
 /**
  * Decode parts of a canonical object.
@@ -47,15 +43,15 @@ json_t *api_complete_query(const json_t *body, const char *id);
 /**
  * Parse the body of PUT /v1/txn, a list of operations, and check it against api_txn_schema.
  * @out     a new reference on success, for api_decode_txn().
- * returns  as json_schema_parse().
+ * returns  as schema_parse().
  */
-int api_parse_txn(const char *body, size_t len, json_t **out, char error[JSON_SCHEMA_ERROR_MAX]);
+int api_parse_txn(const char *body, size_t len, json_t **out, char error[SCHEMA_ERROR_MAX]);
 
 /**
  * Decode its operations as a command, leaving out empty ones.
  * returns  0, or -EINVAL with @error set.
  */
 int api_decode_txn(const json_t *body, const char *datacenter, struct arena *arena,
-                   struct command *out, char error[JSON_SCHEMA_ERROR_MAX]);
+                   struct command *out, char error[SCHEMA_ERROR_MAX]);
 
 #endif

@@ -5,19 +5,19 @@
 #include "control/base/text/base64.h"
 #include "control/state/requests/decode.h"
 
-int api_parse_txn(const char *body, size_t len, json_t **out, char error[JSON_SCHEMA_ERROR_MAX])
+int api_parse_txn(const char *body, size_t len, json_t **out, char error[SCHEMA_ERROR_MAX])
 {
-        return json_schema_parse(&api_txn_schema, JSON_SCHEMA_UINT64, body, len, true, out, error);
+        return schema_parse(api_txn_schema, SCHEMA_READ_UINT64, body, len, true, out, error);
 }
 
-static int refuse(char error[JSON_SCHEMA_ERROR_MAX], const char *text, const char *field)
+static int refuse(char error[SCHEMA_ERROR_MAX], const char *text, const char *field)
 {
-        snprintf(error, JSON_SCHEMA_ERROR_MAX, text, field);
+        snprintf(error, SCHEMA_ERROR_MAX, text, field);
         return -EINVAL;
 }
 
 static int decode_uint(const json_t *op, const char *field, uint64_t *out,
-                       char error[JSON_SCHEMA_ERROR_MAX])
+                       char error[SCHEMA_ERROR_MAX])
 {
         const json_t *value = json_object_get(op, field);
 
@@ -27,7 +27,7 @@ static int decode_uint(const json_t *op, const char *field, uint64_t *out,
 }
 
 static int decode_value(const json_t *op, struct arena *arena, struct kv_entry *out,
-                        char error[JSON_SCHEMA_ERROR_MAX])
+                        char error[SCHEMA_ERROR_MAX])
 {
         const json_t *value = json_object_get(op, "Value");
         size_t len = json_string_length(value), bad_at = 0;
@@ -39,8 +39,7 @@ static int decode_value(const json_t *op, struct arena *arena, struct kv_entry *
         bytes = arena_get(arena, len / 4 * 3 + 3);
         used = base64_decode(json_string_value(value), len, bytes, &bad_at);
         if (used < 0) {
-                snprintf(error, JSON_SCHEMA_ERROR_MAX, "illegal base64 data at input byte %zu",
-                         bad_at);
+                snprintf(error, SCHEMA_ERROR_MAX, "illegal base64 data at input byte %zu", bad_at);
                 return -EINVAL;
         }
         out->value = bytes;
@@ -49,7 +48,7 @@ static int decode_value(const json_t *op, struct arena *arena, struct kv_entry *
 }
 
 static int decode_kv(const json_t *op, struct arena *arena, struct txn_op *out,
-                     char error[JSON_SCHEMA_ERROR_MAX])
+                     char error[SCHEMA_ERROR_MAX])
 {
         int ret;
 
@@ -90,7 +89,7 @@ static int decode_row(const json_t *op, const json_t *row, const char *datacente
 
 // returns 1 when an operation has been decoded, 0 for an empty one.
 static int decode_op(const json_t *body, const char *datacenter, struct arena *arena,
-                     struct txn_op *out, char error[JSON_SCHEMA_ERROR_MAX])
+                     struct txn_op *out, char error[SCHEMA_ERROR_MAX])
 {
         // In the order in which Consul looks for them.
         static const struct {
@@ -122,7 +121,7 @@ static int decode_op(const json_t *body, const char *datacenter, struct arena *a
 }
 
 int api_decode_txn(const json_t *body, const char *datacenter, struct arena *arena,
-                   struct command *out, char error[JSON_SCHEMA_ERROR_MAX])
+                   struct command *out, char error[SCHEMA_ERROR_MAX])
 {
         size_t count = json_array_size(body);
 

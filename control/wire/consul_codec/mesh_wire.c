@@ -47,7 +47,7 @@ static json_t *unpacked(const json_t *string)
 
 static json_t *entry_to_wire(const json_t *entry)
 {
-        json_t *map = shape_to_wire(entry_kind_of(entry)->shape, entry);
+        json_t *map = schema_to_wire(entry_kind_of(entry)->schema, entry);
 
         if (!mesh_is(entry, "Kind", ENTRY_PROXY_DEFAULTS))
                 return map;
@@ -66,7 +66,8 @@ static json_t *entry_from_wire(const json_t *name, const json_t *value)
         if (kind == NULL || value == NULL)
                 return NULL;
         inner = unpacked(value);
-        entry = shape_decode(kind->shape, inner != NULL ? inner : value, SHAPE_FROM_WIRE, &ignored);
+        entry =
+            schema_decode(kind->schema, inner != NULL ? inner : value, SCHEMA_FROM_WIRE, &ignored);
         mesh_put_text(entry, "Kind", kind->name);
         json_decref(inner);
         return entry;
@@ -105,7 +106,7 @@ static json_t *frame_entries(enum mesh_framing framing, const json_t *value, jso
 void mesh_wire_put(struct byte_buffer *b, const struct mesh_message *message, const json_t *value)
 {
         bool is_bare = message->framing == MESH_VALUE;
-        json_t *map = (is_bare ? shape_show : shape_to_wire)(message->shape, value), *item;
+        json_t *map = (is_bare ? schema_show : schema_to_wire)(message->schema, value), *item;
 
         for (size_t i = 0; (item = mesh_at(map, "Matches", i)) != NULL; i++)
                 json_array_set(json_object_get(map, "Matches"), i,
@@ -172,7 +173,7 @@ json_t *mesh_wire_get(struct pack_slice bytes, const struct mesh_message *messag
                 json_array_set_new(json_object_get(map, "Matches"), i,
                                    json_pack("{sO}", "Intentions", item));
         if (map != NULL)
-                out = shape_decode(message->shape, map, SHAPE_FROM_WIRE, &ignored);
+                out = schema_decode(message->schema, map, SCHEMA_FROM_WIRE, &ignored);
         if (out != NULL && message->framing >= MESH_PACKED &&
             !add_entries(message->framing, values, out)) {
                 json_decref(out);

@@ -257,6 +257,44 @@ Test(config, definition_keys_may_leave_out_underscores)
         built_fini(&b);
 }
 
+Test(config, errors_spell_the_keys_of_definitions_in_snake_case)
+{
+        static const char *const rows[][2] = {
+            {"{\"check\": {\"H2PingUseTLS\": 1}}", "'check.h2ping_use_tls' expected type 'bool'"},
+            {"{\"checks\": [{\"OSService\": 1}]}", "'checks[0].os_service' expected type"},
+            {"{\"service\": {\"TaggedAddresses\": {\"a\": {\"Port\": \"\"}}}}",
+             "'service.tagged_addresses.a.port' expected type 'int'"},
+            {"{\"service\": {\"Locality\": {}}, \"x\": 1}",
+             "invalid config key x\n\t* invalid config key service.Locality\n"},
+        };
+
+        for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+                struct built b = build_text(rows[i][0]);
+
+                cr_assert_null(b.config, "%s", rows[i][0]);
+                cr_expect(strstr(b.report.error, rows[i][1]) != NULL, "%s", b.report.error);
+                built_fini(&b);
+        }
+}
+
+Test(config, sidecars_within_sidecars_end_at_a_depth)
+{
+        json_t *service = json_object(), *file;
+        struct built b;
+        char *text;
+
+        for (int i = 0; i < 40; i++)
+                service = json_pack("{s{so}}", "connect", "sidecar_service", service);
+        file = json_pack("{so}", "service", service);
+        text = json_dumps(file, 0);
+        b = build_text(text);
+        cr_assert_null(b.config);
+        cr_expect(strstr(b.report.error, "invalid config key service.connect.") != NULL);
+        built_fini(&b);
+        free(text);
+        json_decref(file);
+}
+
 Test(config, known_settings_without_a_feature_warn_once)
 {
         static const char *const files[] = {"{\"read_replica\": true}",

@@ -3,6 +3,7 @@
 #include "control/agent/acl/resolver.h"
 #include "control/api/request/write.h"
 #include "control/api/v1/acl/endpoints_internal.h"
+#include "control/base/json/schema_fields.h"
 #include "control/state/acl/methods/templates.h"
 
 #define QUESTIONS_MAX 64
@@ -18,8 +19,7 @@ static void reply_bootstrap(const struct acl_exchange *exchange, json_t *answer)
 
 void api_acl_bootstrap(struct http_request *request, void *app)
 {
-        static const struct json_field fields[] = {{"BootstrapSecret", JSON_KIND_STRING, NULL}};
-        static const struct json_schema schema = JSON_SCHEMA(fields);
+        static SCHEMA(schema, TEXT("BootstrapSecret"));
         json_t *args;
         size_t length;
 
@@ -27,7 +27,7 @@ void api_acl_bootstrap(struct http_request *request, void *app)
                 return;
         http_request_body(request, &length);
         args =
-            length > 0 ? acl_http_body(request, &schema, "Request decoding failed") : json_object();
+            length > 0 ? acl_http_body(request, schema, "Request decoding failed") : json_object();
         // Whoever reaches one datacenter must not be able to claim another.
         json_object_set_new(args, "Datacenter", json_string(""));
         if (args != NULL || length == 0)
@@ -37,7 +37,7 @@ void api_acl_bootstrap(struct http_request *request, void *app)
 void api_acl_login(struct http_request *request, void *app)
 {
         json_t *auth = acl_http_enabled(app, request)
-                           ? acl_http_body(request, &acl_login_schema, DECODE_FAILED)
+                           ? acl_http_body(request, acl_login_schema, DECODE_FAILED)
                            : NULL;
 
         if (auth != NULL)
@@ -75,18 +75,15 @@ static void authorize_here(struct http_request *request, const json_t *questions
 
 void api_acl_authorize(struct http_request *request, void *app)
 {
-        static const struct json_field fields[] = {{"Resource", JSON_KIND_STRING, NULL},
-                                                   {"Segment", JSON_KIND_STRING, NULL},
-                                                   {"Access", JSON_KIND_STRING, NULL}};
-        static const struct json_schema schema = JSON_SCHEMA(fields);
-        char error[JSON_SCHEMA_ERROR_MAX];
+        static SCHEMA(schema, TEXT("Resource"), TEXT("Segment"), TEXT("Access"));
+        char error[SCHEMA_ERROR_MAX];
         size_t length;
         const char *body = http_request_body(request, &length);
         json_t *questions;
 
         if (!acl_http_enabled(app, request))
                 return;
-        if (json_schema_parse(&schema, 0, body, length, true, &questions, error) < 0) {
+        if (schema_parse(schema, 0, body, length, true, &questions, error) < 0) {
                 http_reply_text(request, 400, DECODE_FAILED ": %s", error);
                 return;
         }
@@ -105,7 +102,7 @@ void api_acl_authorize(struct http_request *request, void *app)
 
 static void preview(struct http_request *request, const char *name)
 {
-        json_t *variables = acl_http_body(request, &acl_variables_schema, DECODE_FAILED);
+        json_t *variables = acl_http_body(request, acl_variables_schema, DECODE_FAILED);
         const char *variable = json_text(variables, "name"),
                    *fault = acl_template_check(name, variable);
 
@@ -150,14 +147,13 @@ static void on_token_set(void *pending, const char *error)
 
 void api_agent_token(struct http_request *request, void *app)
 {
-        static const struct json_field fields[] = {{"Token", JSON_KIND_STRING, NULL}};
-        static const struct json_schema schema = JSON_SCHEMA(fields);
+        static SCHEMA(schema, TEXT("Token"));
         enum own_token which = config_token_parse(http_request_rest(request));
         struct api_pending *pending = NULL;
         struct api *api = app;
         json_t *body;
 
-        if (!acl_http_enabled(api, request) || !api_parse_body(request, &schema, 0, false, &body))
+        if (!acl_http_enabled(api, request) || !api_parse_body(request, schema, 0, false, &body))
                 return;
         if (which == OWN_TOKEN_COUNT)
                 http_reply_text(request, 404, "Token \"%.200s\" is unknown",

@@ -27,7 +27,7 @@ struct acl_exchange {
 bool acl_http_enabled(const struct api *api, struct http_request *request);
 
 // Parses the body. returns  a new reference, or NULL after a refusal that begins with @context.
-json_t *acl_http_body(struct http_request *request, const struct json_schema *schema,
+json_t *acl_http_body(struct http_request *request, const struct schema_field *schema,
                       const char *context);
 
 // Calls a method. The token, the datacenter, and a GET's options are added unless they are there.

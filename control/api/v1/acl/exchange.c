@@ -15,16 +15,15 @@ bool acl_http_enabled(const struct api *api, struct http_request *request)
         return false;
 }
 
-json_t *acl_http_body(struct http_request *request, const struct json_schema *schema,
+json_t *acl_http_body(struct http_request *request, const struct schema_field *schema,
                       const char *context)
 {
-        char error[JSON_SCHEMA_ERROR_MAX];
+        char error[SCHEMA_ERROR_MAX];
         size_t length;
         const char *body = http_request_body(request, &length);
         json_t *value;
 
-        if (json_schema_parse(schema, JSON_SCHEMA_EMPTY_ITEMS, body, length, false, &value,
-                              error) == 0)
+        if (schema_parse(schema, SCHEMA_EMPTY_ITEMS, body, length, false, &value, error) == 0)
                 return value;
         http_reply_text(request, 400, "%s: %s%s", context, error,
                         strstr(error, "unknown field \"Namespace\"") != NULL

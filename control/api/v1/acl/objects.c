@@ -166,7 +166,7 @@ static json_t *read_body(struct http_request *request, enum acl_kind kind)
         json_t *value;
 
         snprintf(context, sizeof(context), "%s decoding failed", acl_kinds[kind].one);
-        value = acl_http_body(request, &acl_schemas[kind], context);
+        value = acl_http_body(request, acl_schemas[kind], context);
         if (json_object_get(value, "Config") != NULL &&
             !json_is_object(json_object_get(value, "Config"))) {
                 http_reply_text(request, 400,

@@ -5,6 +5,7 @@
 #include "control/api/request/write.h"
 #include "control/api/v1/handlers.h"
 #include "control/base/filter/filter.h"
+#include "control/base/json/schema_fields.h"
 #include "control/local/services/definition/definition.h"
 #include "control/local/services/local.h"
 #include "control/state/acl/visible.h"
@@ -57,7 +58,7 @@ void api_agent_check_register(struct http_request *request, void *app)
         struct api_pending *pending;
         json_t *body;
 
-        if (!api_parse_body(request, &definition_check_body, 0, false, &body))
+        if (!api_parse_body(request, check_body_schema, 0, false, &body))
                 return;
         api_take_token(request, body);
         pending =
@@ -112,15 +113,11 @@ void api_agent_check_fail(struct http_request *request, void *app)
 
 void api_agent_check_update(struct http_request *request, void *app)
 {
-        static const struct json_field fields[] = {
-            {"Status", JSON_KIND_STRING, NULL},
-            {"Output", JSON_KIND_STRING, NULL},
-        };
-        static const struct json_schema schema = JSON_SCHEMA(fields);
+        static SCHEMA(schema, TEXT("Status"), TEXT("Output"));
         const char *status;
         json_t *body;
 
-        if (!api_parse_body(request, &schema, 0, false, &body))
+        if (!api_parse_body(request, schema, 0, false, &body))
                 return;
         status = json_schema_string(body, "Status");
         if (strcmp(status, "passing") == 0 || strcmp(status, "warning") == 0 ||

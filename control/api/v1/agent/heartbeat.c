@@ -6,6 +6,7 @@
 #include "control/api/request/write.h"
 #include "control/api/v1/handlers.h"
 #include "control/base/json/json_schema.h"
+#include "control/base/json/schema_fields.h"
 #include "control/local/heartbeats/heartbeats.h"
 
 // A grant holds a secret, so without ACLs it is given over loopback only.
@@ -82,13 +83,12 @@ void api_agent_beat_check_revoke(struct http_request *request, void *app)
 
 void api_agent_beat_host(struct http_request *request, void *app)
 {
-        static const struct json_field fields[] = {{"Checks", JSON_KIND_STRINGS, NULL}};
-        static const struct json_schema schema = JSON_SCHEMA(fields);
+        static SCHEMA(schema, TEXTS("Checks"));
         struct api_pending *pending;
         struct api *api = app;
         json_t *body;
 
-        if (!api_parse_body(request, &schema, 0, false, &body))
+        if (!api_parse_body(request, schema, 0, false, &body))
                 return;
         pending = admit_host(api, request, json_object_get(body, "Checks"));
         if (pending != NULL)

@@ -202,7 +202,7 @@ void api_agent_service_register(struct http_request *request, void *app)
         json_t *body, *sidecar = NULL;
         struct local_result refusal;
 
-        if (!api_parse_body(request, &definition_service_body, 0, false, &body))
+        if (!api_parse_body(request, service_body_schema, 0, false, &body))
                 return;
         api_take_token(request, body);
         if (*json_schema_string(body, "Name") != '\0' && !mesh_rules_check(body, error))

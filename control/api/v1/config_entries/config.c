@@ -2,11 +2,11 @@
 
 #include "control/api/v1/config_entries/endpoints.h"
 #include "control/api/v1/config_entries/exchange.h"
+#include "control/base/json/schema_fields.h"
 #include "control/base/text/strconv.h"
 #include "control/state/fsm/virtual_ip.h"
 #include "control/state/mesh/chain/chain.h"
 #include "control/state/mesh/entries/entry.h"
-#include "control/state/mesh/schema/fields.h"
 
 // The Kind and Name at the path's end; the latter is there, perhaps empty, after a slash.
 static json_t *named_by(const struct http_request *request)
@@ -85,7 +85,7 @@ static void change(struct api *api, struct http_request *request, const struct m
 void api_config_put(struct http_request *request, void *app)
 {
         struct error error = {0};
-        json_t *body = api_mesh_body(request, NULL, SHAPE_FROM_USER, &error);
+        json_t *body = api_mesh_body(request, NULL, SCHEMA_FROM_USER, &error);
         json_t *entry = body != NULL ? entry_decode(body, &error) : NULL;
 
         if (entry != NULL)
@@ -113,16 +113,17 @@ void api_config_delete(struct http_request *request, void *app)
 static json_t *show_chain(struct http_request *request, const json_t *reply)
 {
         (void)request;
-        return json_pack("{so}", "Chain", shape_show(chain_shape, json_object_get(reply, "Chain")));
+        return json_pack("{so}", "Chain",
+                         schema_show(chain_schema, json_object_get(reply, "Chain")));
 }
 
 void api_discovery_chain(struct http_request *request, void *app)
 {
-        static SHAPE(overrides, OBJECT("OverrideMeshGateway", entry_mode_shape),
-                     TEXT("OverrideProtocol"), DURATION("OverrideConnectTimeout"));
+        static SCHEMA(overrides, OBJECT("OverrideMeshGateway", mesh_gateway_schema),
+                      TEXT("OverrideProtocol"), DURATION("OverrideConnectTimeout"));
         struct error error = {0};
         json_t *args = http_request_method(request) == HTTP_POST
-                           ? api_mesh_body(request, overrides, SHAPE_FROM_ANY, &error)
+                           ? api_mesh_body(request, overrides, SCHEMA_FROM_ANY, &error)
                            : json_object();
         const json_t *gateway = json_object_get(args, "OverrideMeshGateway");
 
@@ -141,7 +142,8 @@ void api_discovery_chain(struct http_request *request, void *app)
 
 static json_t *show_linked(struct http_request *request, const json_t *reply)
 {
-        json_t *shown = shape_show(mesh_gateway_services.reply.shape, reply), *list = json_array();
+        json_t *shown = schema_show(mesh_gateway_services.reply.schema, reply),
+               *list = json_array();
 
         http_reply_header(request, "X-Consul-Effective-Consistency",
                           query_consistency_name(api_options(request)));
@@ -164,14 +166,14 @@ void api_gateway_services(struct http_request *request, void *app)
 static json_t *show_assigned(struct http_request *request, const json_t *reply)
 {
         (void)request;
-        return shape_show(mesh_virtual_ip_assign.reply.shape, reply);
+        return schema_show(mesh_virtual_ip_assign.reply.schema, reply);
 }
 
 void api_virtual_ip_assign(struct http_request *request, void *app)
 {
-        static SHAPE(shape, TEXT("Datacenter"), TEXT("Service"), TEXTS("ManualVIPs"));
+        static SCHEMA(schema, TEXT("Datacenter"), TEXT("Service"), TEXTS("ManualVIPs"));
         struct error error = {0};
-        json_t *args = api_mesh_body(request, shape, SHAPE_FROM_BODY, &error);
+        json_t *args = api_mesh_body(request, schema, SCHEMA_FROM_BODY, &error);
 
         if (args != NULL)
                 api_mesh_ask(app, request, &mesh_virtual_ip_assign, args, show_assigned);

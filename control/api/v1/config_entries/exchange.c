@@ -72,7 +72,7 @@ static void on_done(void *arg, const char *error, json_t *reply)
         if (body == NULL)
                 return;
         json_writer_init(&w, http_request_pretty(request));
-        shape_write(&w, body);
+        mesh_write(&w, body);
         json_decref(body);
         http_reply_json(request, 200, &w);
 }
@@ -121,25 +121,26 @@ void api_mesh_ask(struct api *api, struct http_request *request, const struct me
         http_request_on_cancel(request, on_cancelled, exchange);
 }
 
-json_t *api_mesh_body(const struct http_request *request, const struct shape_field *shape,
-                      enum shape_source source, struct error *error)
+json_t *api_mesh_body(const struct http_request *request, const struct schema_field *schema,
+                      enum schema_source source, struct error *error)
 {
-        static const struct json_schema any_object = {.open = true};
+        static const struct schema_field no_fields[] = {{0}};
         size_t len;
         const char *text = http_request_body(request, &len);
         json_t *body = json_read(text, len, JSON_DISABLE_EOF_CHECK, NULL), *decoded = NULL;
 
         if (!json_is_object(body)) {
                 // The schema's parser has Go's words for what is wrong.
-                if (json_schema_parse(&any_object, 0, text, len, false, &decoded, error->text) == 0)
+                if (schema_parse(no_fields, SCHEMA_IGNORE_UNKNOWN, text, len, false, &decoded,
+                                 error->text) == 0)
                         mesh_fail(error, "the body is no JSON object");
                 json_decref(decoded);
                 json_decref(body);
                 return NULL;
         }
-        if (shape == NULL)
+        if (schema == NULL)
                 return body;
-        decoded = shape_decode(shape, body, source, error);
+        decoded = schema_decode(schema, body, source, error);
         json_decref(body);
         return decoded;
 }

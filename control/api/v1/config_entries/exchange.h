@@ -15,9 +15,9 @@ typedef json_t *(*api_mesh_show_fn)(struct http_request *request, const json_t *
 void api_mesh_ask(struct api *api, struct http_request *request, const struct mesh_method *method,
                   json_t *take_args, api_mesh_show_fn show);
 
-/** The body, which is an object; with a @shape, decoded. returns  a new reference, or NULL with
+/** The body, which is an object; with a @schema, decoded. returns  a new reference, or NULL with
  * @error. */
-json_t *api_mesh_body(const struct http_request *request, const struct shape_field *shape,
-                      enum shape_source source, struct error *error);
+json_t *api_mesh_body(const struct http_request *request, const struct schema_field *schema,
+                      enum schema_source source, struct error *error);
 
 #endif

@@ -9,14 +9,14 @@ static json_t *show_list(struct http_request *request, const json_t *reply)
 
         (void)request;
         for (size_t i = 0; (item = mesh_at(reply, "Intentions", i)) != NULL; i++)
-                json_array_append_new(list, shape_show(intention_shape, item));
+                json_array_append_new(list, schema_show(intention_schema, item));
         return list;
 }
 
 static json_t *show_one(struct http_request *request, const json_t *reply)
 {
         (void)request;
-        return shape_show(intention_shape, mesh_at(reply, "Intentions", 0));
+        return schema_show(intention_schema, mesh_at(reply, "Intentions", 0));
 }
 
 static json_t *show_change(struct http_request *request, const json_t *reply)
@@ -44,7 +44,7 @@ static json_t *show_matches(struct http_request *request, const json_t *reply)
 static json_t *show_decision(struct http_request *request, const json_t *reply)
 {
         (void)request;
-        return shape_show(mesh_intention_check.reply.shape, reply);
+        return schema_show(mesh_intention_check.reply.schema, reply);
 }
 
 // The functions that read a request return false or NULL when they have refused it.
@@ -89,7 +89,7 @@ static json_t *read_body(struct http_request *request)
             {"source", "SourcePartition", "SourceNS"}};
         bool creates = http_request_method(request) == HTTP_POST;
         struct error error = {0};
-        json_t *body = api_mesh_body(request, intention_shape, SHAPE_FROM_BODY, &error);
+        json_t *body = api_mesh_body(request, intention_schema, SCHEMA_FROM_BODY, &error);
 
         if (body == NULL) {
                 http_reply_text(request, creates ? 500 : 400, "%s: %s",

@@ -3,6 +3,7 @@
 
 #include "control/agent/connect/cache.h"
 #include "control/api/v1/connect/connect_internal.h"
+#include "control/base/json/schema_fields.h"
 #include "control/wire/pki/spiffe.h"
 
 static const struct connect_cache_kind intentions = {.name = "Intention.Match"};
@@ -96,15 +97,12 @@ static void authorize(struct api *api, struct http_request *request, const char 
 
 void api_agent_authorize(struct http_request *request, void *app)
 {
-        static const struct json_field fields[] = {{"Target", JSON_KIND_STRING, NULL},
-                                                   {"ClientCertURI", JSON_KIND_STRING, NULL},
-                                                   {"ClientCertSerial", JSON_KIND_STRING, NULL}};
-        static const struct json_schema schema = JSON_SCHEMA(fields);
+        static SCHEMA(schema, TEXT("Target"), TEXT("ClientCertURI"), TEXT("ClientCertSerial"));
         struct spiffe_id client;
         const char *target;
         json_t *body;
 
-        if (!api_parse_body(request, &schema, 0, false, &body))
+        if (!api_parse_body(request, schema, 0, false, &body))
                 return;
         target = json_schema_string(body, "Target");
         if (*target == '\0')

@@ -1,5 +1,6 @@
 #include "control/api/v1/connect/connect_internal.h"
 #include "control/api/v1/connect/render.h"
+#include "control/base/json/schema_fields.h"
 
 static void on_read(struct task *task)
 {
@@ -28,19 +29,13 @@ static void call_set(struct task *task)
 
 void api_ca_configure(struct http_request *request, void *app)
 {
-        static const struct json_field fields[] = {
-            {"Provider", JSON_KIND_STRING, NULL},
-            {"Config", JSON_KIND_ANY, NULL},
-            {"State", JSON_KIND_STRING_MAP, NULL},
-            {"ForceWithoutCrossSigning", JSON_KIND_BOOL, NULL},
-            {"CreateIndex", JSON_KIND_IGNORED, NULL},
-            {"ModifyIndex", JSON_KIND_IGNORED, NULL},
-        };
-        static const struct json_schema schema = JSON_SCHEMA(fields);
+        static SCHEMA(schema, TEXT("Provider"), ANY("Config"), TEXT_MAP("State"),
+                      FLAG("ForceWithoutCrossSigning"), IGNORED("CreateIndex"),
+                      IGNORED("ModifyIndex"));
         const json_t *config;
         json_t *body;
 
-        if (!api_parse_body(request, &schema, JSON_SCHEMA_SNAKE_CASE, false, &body))
+        if (!api_parse_body(request, schema, SCHEMA_SNAKE_CASE, false, &body))
                 return;
         config = json_object_get(body, "Config");
         if (config != NULL && !json_is_object(config))

@@ -7,16 +7,13 @@
 #include "control/api/v1/handlers.h"
 #include "control/api/v1/operator/keyring.h"
 #include "control/base/json/json_schema.h"
+#include "control/base/json/schema_fields.h"
 #include "control/base/text/strconv.h"
 
-static const struct json_field key_fields[] = {{"Key", JSON_KIND_STRING, NULL}};
-static const struct json_schema key_schema = JSON_SCHEMA(key_fields);
+static SCHEMA(key_schema, TEXT("Key"));
 
 // The body that servers send to those of another datacenter.
-static const struct json_field remote_fields[] = {{"Action", JSON_KIND_INT, NULL},
-                                                  {"Key", JSON_KIND_STRING, NULL},
-                                                  {"RelayFactor", JSON_KIND_INT, NULL}};
-static const struct json_schema remote_schema = JSON_SCHEMA(remote_fields);
+static SCHEMA(remote_schema, NUMBER("Action"), TEXT("Key"), NUMBER("RelayFactor"));
 
 static bool read_relay_factor(struct http_request *request, int64_t *out)
 {
@@ -96,13 +93,14 @@ void api_operator_keyring(struct http_request *request, void *app)
         answer_keyring(app, request, &(struct keyring_wish){.action = KEY_LIST, .key = ""});
 }
 
-static bool parse_body(struct http_request *request, const struct json_schema *schema, json_t **out)
+static bool parse_body(struct http_request *request, const struct schema_field *schema,
+                       json_t **out)
 {
-        char error[JSON_SCHEMA_ERROR_MAX];
+        char error[SCHEMA_ERROR_MAX];
         size_t len;
         const char *body = http_request_body(request, &len);
 
-        if (json_schema_parse(schema, 0, body, len, false, out, error) == 0)
+        if (schema_parse(schema, 0, body, len, false, out, error) == 0)
                 return true;
         http_reply_text(request, 400, "Request decode failed: %s", error);
         return false;
@@ -116,7 +114,7 @@ void api_operator_keyring_change(struct http_request *request, void *app)
                                                                    : KEY_REMOVE};
         json_t *parsed;
 
-        if (!parse_body(request, &key_schema, &parsed))
+        if (!parse_body(request, key_schema, &parsed))
                 return;
         wish.key = json_schema_string(parsed, "Key");
         answer_keyring(app, request, &wish);
@@ -147,7 +145,7 @@ void api_keyring_remote(struct http_request *request, void *app)
                 http_reply_empty(request, 404);
                 return;
         }
-        if (!parse_body(request, &remote_schema, &parsed))
+        if (!parse_body(request, remote_schema, &parsed))
                 return;
         action = json_schema_int(parsed, "Action");
         wish.action = (enum key_action)action;

@@ -169,7 +169,7 @@ static bool parse_cas(struct http_request *request, struct command_setting *out)
 void api_operator_autopilot_set(struct http_request *request, void *app)
 {
         struct command command = {.type = COMMAND_SETTING};
-        char error[JSON_SCHEMA_ERROR_MAX], *text;
+        char error[SCHEMA_ERROR_MAX], *text;
         struct autopilot_config config;
         struct api *api = app;
         const char *body;

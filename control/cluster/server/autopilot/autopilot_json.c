@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <stdio.h>
 
+#include "control/base/json/schema_fields.h"
 #include "control/base/text/duration.h"
 #include "control/wire/consul_codec/struct_codec.h"
 
@@ -10,19 +11,19 @@
 #define DEFAULT_STABILIZATION_NS INT64_C(10000000000)
 #define DEFAULT_TRAILING_LOGS    250
 
-static const struct json_field fields[] = {
-    {"CleanupDeadServers", JSON_KIND_BOOL, NULL},
-    {"LastContactThreshold", JSON_KIND_DURATION, NULL},
-    {"MaxTrailingLogs", JSON_KIND_INT, NULL},
-    {"MinQuorum", JSON_KIND_INT, NULL},
-    {"ServerStabilizationTime", JSON_KIND_DURATION, NULL},
-    {"RedundancyZoneTag", JSON_KIND_STRING, NULL},
-    {"DisableUpgradeMigration", JSON_KIND_BOOL, NULL},
-    {"UpgradeVersionTag", JSON_KIND_STRING, NULL},
-    {"CreateIndex", JSON_KIND_INT, NULL},
-    {"ModifyIndex", JSON_KIND_INT, NULL},
+static const struct schema_field schema[] = {
+    FLAG("CleanupDeadServers"),
+    DURATION("LastContactThreshold"),
+    NUMBER("MaxTrailingLogs"),
+    NUMBER("MinQuorum"),
+    DURATION("ServerStabilizationTime"),
+    TEXT("RedundancyZoneTag"),
+    FLAG("DisableUpgradeMigration"),
+    TEXT("UpgradeVersionTag"),
+    NUMBER("CreateIndex"),
+    NUMBER("ModifyIndex"),
+    END,
 };
-static const struct json_schema schema = JSON_SCHEMA(fields);
 
 static int take_tag(const json_t *body, const char *name, char out[AUTOPILOT_TAG_MAX])
 {
@@ -37,10 +38,10 @@ static json_int_t number_or(const json_t *body, const char *name, json_int_t oth
 }
 
 int autopilot_config_parse(const char *text, size_t len, struct autopilot_config *out,
-                           char error[JSON_SCHEMA_ERROR_MAX])
+                           char error[SCHEMA_ERROR_MAX])
 {
         json_t *body = NULL;
-        int ret = json_schema_parse(&schema, 0, text, len, 0, &body, error);
+        int ret = schema_parse(schema, 0, text, len, 0, &body, error);
 
         if (ret < 0)
                 return -EINVAL;
@@ -62,7 +63,7 @@ int autopilot_config_parse(const char *text, size_t len, struct autopilot_config
         if (ret == 0)
                 ret = take_tag(body, "UpgradeVersionTag", out->upgrade_version_tag);
         if (ret < 0)
-                snprintf(error, JSON_SCHEMA_ERROR_MAX, "a number is negative or a tag too long");
+                snprintf(error, SCHEMA_ERROR_MAX, "a number is negative or a tag too long");
         json_decref(body);
         return ret;
 }

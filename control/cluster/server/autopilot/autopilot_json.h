@@ -13,7 +13,7 @@
  * returns  0 or -EINVAL.
  */
 int autopilot_config_parse(const char *text, size_t len, struct autopilot_config *out,
-                           char error[JSON_SCHEMA_ERROR_MAX]);
+                           char error[SCHEMA_ERROR_MAX]);
 
 /** Write settings as an object's members; the caller begins and ends the object. */
 void autopilot_config_write(const struct autopilot_config *config, struct json_writer *w);

@@ -10,7 +10,7 @@ void server_autopilot_config(const struct server *server, struct autopilot_confi
         const struct setting_record *row =
             store_setting_get(server->options.store, SETTING_AUTOPILOT);
         const struct config_autopilot *initial = &server->options.config->cluster.autopilot;
-        char error[JSON_SCHEMA_ERROR_MAX];
+        char error[SCHEMA_ERROR_MAX];
 
         if (row != NULL &&
             autopilot_config_parse(row->setting.value, strlen(row->setting.value), out, error) == 0)

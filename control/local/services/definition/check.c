@@ -226,12 +226,11 @@ int definition_check_service(const json_t *definition, const struct definition_r
 static int check_in_file(const json_t *service, const json_t *check, char *error, size_t error_size)
 {
         const char *name = json_schema_string(check, "name"), *fault;
-        char problem[JSON_SCHEMA_ERROR_MAX];
+        char problem[SCHEMA_ERROR_MAX];
         json_t *definition;
 
-        if (json_object_size(check) == 0 ||
-            json_schema_apply(&local_check_schema, JSON_SCHEMA_SNAKE_CASE, check, &definition,
-                              problem) < 0)
+        if (json_object_size(check) == 0 || schema_apply(check_definition_schema, SCHEMA_SNAKE_CASE,
+                                                         check, &definition, problem) < 0)
                 return 0;
         fault = find_contradiction(definition);
         json_decref(definition);

@@ -8,23 +8,10 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "control/base/json/json_schema.h"
+#include "control/base/catalog/catalog_schema.h"
 #include "control/local/checks/checks.h"
 #include "control/local/services/local.h"
 #include "control/state/records/records.h"
-
-// An element of "services" in a file.
-extern const struct json_schema local_service_schema;
-// An element of "checks" in a file.
-extern const struct json_schema local_check_schema;
-// A mark in definitions of checks that came with their service.
-#define DEFINITION_OF_SERVICE "OfService"
-// A check as it is kept in data_dir.
-extern const struct json_schema definition_kept_check;
-// The body of PUT /v1/agent/service/register.
-extern const struct json_schema definition_service_body;
-// The body of PUT /v1/agent/check/register.
-extern const struct json_schema definition_check_body;
 
 // The origin of a definition, on which some errors and permissions depend.
 enum definition_source { DEFINITION_REMOTE, DEFINITION_FILE };
@@ -37,7 +24,7 @@ struct definition_rules {
 
 /**
  * Check a service's definition, its checks included.
- * @definition  canonical (json_schema_apply()).
+ * @definition  canonical (schema_apply()).
  * @refusal     on failure Consul's status and text; unchanged otherwise.
  * returns      0 or -EINVAL.
  */

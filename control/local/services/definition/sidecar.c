@@ -14,6 +14,34 @@
         "by local bind address and port or unix path; \"" address "\" is specified twice"
 #define REFUSE(refusal, ...) error_set((refusal)->text, sizeof((refusal)->text), __VA_ARGS__)
 
+static bool respell(json_t *definition, const char *member, const struct schema_field *schema,
+                    unsigned flags, char error[SCHEMA_ERROR_MAX])
+{
+        const json_t *given = json_object_get(definition, member);
+        json_t *canonical;
+
+        return given == NULL ||
+               (schema_apply(schema, flags | SCHEMA_SNAKE_CASE, given, &canonical, error) == 0 &&
+                json_object_set_new(definition, member, canonical) == 0);
+}
+
+bool mesh_respell(json_t *definition, char error[SCHEMA_ERROR_MAX])
+{
+        json_t *item;
+        size_t i;
+
+        if (!respell(definition, "Connect", connect_schema, SCHEMA_IGNORE_UNKNOWN, error) ||
+            !respell(definition, "Proxy", proxy_schema, 0, error))
+                return false;
+        json_array_foreach(json_object_get(json_object_get(definition, "Proxy"), "Upstreams"), i,
+                           item)
+        {
+                if (*json_schema_string(item, "DestinationType") == '\0')
+                        json_object_set_new(item, "DestinationType", json_string("service"));
+        }
+        return true;
+}
+
 // Sets a member that is absent, empty or zero.
 static void fill(json_t *object, const char *name, json_t *take_value)
 {
@@ -226,7 +254,7 @@ static int complete(json_t *sidecar, const json_t *parent, const struct sidecar_
 int sidecar_split(json_t *parent, const struct sidecar_context *context, json_t **out,
                   struct local_result *refusal)
 {
-        char error[JSON_SCHEMA_ERROR_MAX];
+        char error[SCHEMA_ERROR_MAX];
         json_t *connect, *asked, *sidecar;
 
         *out = NULL;
@@ -237,9 +265,9 @@ int sidecar_split(json_t *parent, const struct sidecar_context *context, json_t 
         asked = json_object_get(connect, "SidecarService");
         if (asked == NULL || *json_schema_string(parent, "Name") == '\0')
                 return 0;
-        if (json_schema_apply(context->source == DEFINITION_FILE ? &local_service_schema
-                                                                 : &definition_service_body,
-                              JSON_SCHEMA_SNAKE_CASE, asked, &sidecar, error) < 0)
+        if (schema_apply(context->source == DEFINITION_FILE ? service_definition_schema
+                                                            : service_body_schema,
+                         SCHEMA_SNAKE_CASE, asked, &sidecar, error) < 0)
                 return REFUSE(refusal, "Request decode failed: %s", error);
         if (complete(sidecar, parent, context, refusal) < 0) {
                 json_decref(sidecar);

@@ -7,14 +7,12 @@
 #include "control/local/services/definition/definition.h"
 
 #define SIDECAR_SUFFIX "-sidecar-proxy"
-/* The member of a sidecar's definition by which it is removed with its parent. */
-#define SIDECAR_MARK "LocallyRegisteredAsSidecar"
 
 #define GATEWAY_WARNING "the gateway is registered, but Lictor does not configure Envoy (xDS)"
 
 /** Bring Proxy and Connect to the API's spelling. returns  false if they stay as they were given.
  */
-bool mesh_respell(json_t *definition, char error[JSON_SCHEMA_ERROR_MAX]);
+bool mesh_respell(json_t *definition, char error[SCHEMA_ERROR_MAX]);
 
 struct sidecar_context {
         const struct local_state *local; /* whose services' ports are taken; may be NULL */

@@ -103,26 +103,24 @@ static json_t *merge_objects(json_t *list)
 
 // Consul also takes a text for a list of one, a boolean or a number, and a list of maps, as HCL
 // gives it, for a map. returns  a new reference.
-static json_t *convert_loose(const struct json_schema *schema, const char *name, json_t *value)
+static json_t *convert_loose(const struct schema_field *schema, const char *name, json_t *value)
 {
         const char *text = json_string_value(value);
         int64_t number;
         bool flag;
 
-        for (size_t i = 0; i < schema->field_count; i++) {
-                enum json_kind kind = schema->fields[i].kind;
-
-                if (!text_equal_fold(schema->fields[i].name, name))
+        for (const struct schema_field *field = schema; field->name != NULL; field++) {
+                if (!text_equal_fold(field->name, name))
                         continue;
-                if (kind == JSON_KIND_STRING_MAP && json_is_array(value))
+                if ((field->flags & SCHEMA_MAP) && json_is_array(value))
                         return merge_objects(value);
                 if (text == NULL)
                         break;
-                if (kind == JSON_KIND_STRINGS)
+                if (field->flags & SCHEMA_LIST)
                         return json_pack("[O]", value);
-                if (kind == JSON_KIND_BOOL && go_parse_bool(text, &flag))
+                if (field->type == SCHEMA_BOOL && go_parse_bool(text, &flag))
                         return json_boolean(flag);
-                if (kind == JSON_KIND_INT && go_parse_int(text, &number) == NULL)
+                if (field->type == SCHEMA_INT && go_parse_int(text, &number) == NULL)
                         return json_integer(number);
         }
         // Its agents pass JSON's numbers on as floats.
@@ -134,7 +132,7 @@ static json_t *convert_loose(const struct json_schema *schema, const char *name,
 json_t *auth_config_of(const json_t *method, struct error *error)
 {
         const struct auth_type *type = auth_type_of(method);
-        char text[JSON_SCHEMA_ERROR_MAX];
+        char text[SCHEMA_ERROR_MAX];
         json_t *given, *config, *value;
         const char *name;
 
@@ -146,9 +144,9 @@ json_t *auth_config_of(const json_t *method, struct error *error)
         given = json_object();
         json_object_foreach(json_object_get(method, "Config"), name, value)
         {
-                json_object_set_new(given, name, convert_loose(&type->schema, name, value));
+                json_object_set_new(given, name, convert_loose(type->schema, name, value));
         }
-        if (json_schema_apply(&type->schema, 0, given, &config, text) < 0) {
+        if (schema_apply(type->schema, 0, given, &config, text) < 0) {
                 char key[128];
 
                 if (sscanf(text, "json: unknown field \"%127[^\"]", key) == 1)

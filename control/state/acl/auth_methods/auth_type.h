@@ -35,7 +35,7 @@ struct pattern_budget;
 
 struct auth_type {
         const char *name;
-        struct json_schema schema;
+        const struct schema_field *schema;
         const char *const *selectors; /* as filter_compile() takes them */
         bool (*check)(const json_t *config, struct error *error);
         json_t *(*variables)(const json_t *config,

@@ -2,18 +2,20 @@
 
 #include <stdio.h>
 
+#include "control/base/json/schema_fields.h"
 #include "control/state/acl/auth_methods/auth_internal.h"
 #include "control/state/acl/auth_methods/aws.h"
 
-static const struct json_field settings[] = {
-    {"BoundIAMPrincipalARNs", JSON_KIND_STRINGS, NULL},
-    {"EnableIAMEntityDetails", JSON_KIND_BOOL, NULL},
-    {"IAMEntityTags", JSON_KIND_STRINGS, NULL},
-    {"ServerIDHeaderValue", JSON_KIND_STRING, NULL},
-    {"MaxRetries", JSON_KIND_INT, NULL},
-    {"IAMEndpoint", JSON_KIND_STRING, NULL},
-    {"STSEndpoint", JSON_KIND_STRING, NULL},
-    {"AllowedSTSHeaderValues", JSON_KIND_STRINGS, NULL},
+static const struct schema_field settings[] = {
+    TEXTS("BoundIAMPrincipalARNs"),
+    FLAG("EnableIAMEntityDetails"),
+    TEXTS("IAMEntityTags"),
+    TEXT("ServerIDHeaderValue"),
+    NUMBER("MaxRetries"),
+    TEXT("IAMEndpoint"),
+    TEXT("STSEndpoint"),
+    TEXTS("AllowedSTSHeaderValues"),
+    END,
 };
 
 // Reads "arn:PARTITION:iam|sts::ACCOUNT:". returns  the resource after it, or NULL.
@@ -193,5 +195,4 @@ static enum auth_step run(struct auth_attempt *attempt)
 static const char *const selectors[] = {"entity_name", "entity_id",     "account_id",
                                         "entity_path", "entity_tags.*", NULL};
 
-const struct auth_type auth_aws_iam = {
-    "aws-iam", JSON_SCHEMA(settings), selectors, check, variables, run};
+const struct auth_type auth_aws_iam = {"aws-iam", settings, selectors, check, variables, run};

@@ -1,23 +1,25 @@
 // The auth method `jwt`: keys in the configuration, at a JWKS URL, or found by OIDC discovery.
 
+#include "control/base/json/schema_fields.h"
 #include "control/state/acl/auth_methods/auth_internal.h"
 #include "control/state/acl/auth_methods/jwt.h"
 #include "control/state/acl/auth_methods/jwt_claims.h"
 
-static const struct json_field settings[] = {
-    {"JWTValidationPubKeys", JSON_KIND_STRINGS, NULL},
-    {"JWKSURL", JSON_KIND_STRING, NULL},
-    {"JWKSCACert", JSON_KIND_STRING, NULL},
-    {"OIDCDiscoveryURL", JSON_KIND_STRING, NULL},
-    {"OIDCDiscoveryCACert", JSON_KIND_STRING, NULL},
-    {"JWTSupportedAlgs", JSON_KIND_STRINGS, NULL},
-    {"BoundIssuer", JSON_KIND_STRING, NULL},
-    {"BoundAudiences", JSON_KIND_STRINGS, NULL},
-    {"ClaimMappings", JSON_KIND_STRING_MAP, NULL},
-    {"ListClaimMappings", JSON_KIND_STRING_MAP, NULL},
-    {"ExpirationLeeway", JSON_KIND_DURATION, NULL},
-    {"NotBeforeLeeway", JSON_KIND_DURATION, NULL},
-    {"ClockSkewLeeway", JSON_KIND_DURATION, NULL},
+static const struct schema_field settings[] = {
+    TEXTS("JWTValidationPubKeys"),
+    TEXT("JWKSURL"),
+    TEXT("JWKSCACert"),
+    TEXT("OIDCDiscoveryURL"),
+    TEXT("OIDCDiscoveryCACert"),
+    TEXTS("JWTSupportedAlgs"),
+    TEXT("BoundIssuer"),
+    TEXTS("BoundAudiences"),
+    TEXT_MAP("ClaimMappings"),
+    TEXT_MAP("ListClaimMappings"),
+    DURATION("ExpirationLeeway"),
+    DURATION("NotBeforeLeeway"),
+    DURATION("ClockSkewLeeway"),
+    END,
 };
 
 static bool has(const json_t *config, const char *name)
@@ -230,4 +232,4 @@ static enum auth_step run(struct auth_attempt *attempt)
 
 static const char *const selectors[] = {"value.*", "list.*[]", NULL};
 
-const struct auth_type auth_jwt = {"jwt", JSON_SCHEMA(settings), selectors, check, variables, run};
+const struct auth_type auth_jwt = {"jwt", settings, selectors, check, variables, run};

@@ -2,15 +2,17 @@
 
 #include <stdio.h>
 
+#include "control/base/json/schema_fields.h"
 #include "control/state/acl/auth_methods/auth_internal.h"
 #include "control/state/acl/auth_methods/jwt.h"
 
 #define NAME_ANNOTATION "consul.hashicorp.com/service-name"
 
-static const struct json_field settings[] = {
-    {"Host", JSON_KIND_STRING, NULL},
-    {"CACert", JSON_KIND_STRING, NULL},
-    {"ServiceAccountJWT", JSON_KIND_STRING, NULL},
+static const struct schema_field settings[] = {
+    TEXT("Host"),
+    TEXT("CACert"),
+    TEXT("ServiceAccountJWT"),
+    END,
 };
 
 static const char *jwt_fault(const char *text)
@@ -128,5 +130,4 @@ static enum auth_step run(struct auth_attempt *attempt)
 static const char *const selectors[] = {"serviceaccount.namespace", "serviceaccount.name",
                                         "serviceaccount.uid", NULL};
 
-const struct auth_type auth_kubernetes = {
-    "kubernetes", JSON_SCHEMA(settings), selectors, check, variables, run};
+const struct auth_type auth_kubernetes = {"kubernetes", settings, selectors, check, variables, run};

@@ -87,11 +87,11 @@ enum acl_outcome acl_answer(struct acl_request *r, json_t *take_answer)
 json_t *acl_take_object(struct acl_request *r, const char *argument)
 {
         const json_t *given = json_object_get(r->args, argument);
-        char error[JSON_SCHEMA_ERROR_MAX];
+        char error[SCHEMA_ERROR_MAX];
         json_t *object;
 
-        if (json_schema_apply(&acl_schemas[r->method->kind], JSON_SCHEMA_IGNORE_UNKNOWN,
-                              given != NULL ? given : json_null(), &object, error) < 0)
+        if (schema_apply(acl_schemas[r->method->kind], SCHEMA_IGNORE_UNKNOWN,
+                         given != NULL ? given : json_null(), &object, error) < 0)
                 acl_fail(r, "%s", error);
         else
                 acl_answer(r, object);

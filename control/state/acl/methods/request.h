@@ -96,7 +96,8 @@ uint64_t acl_request_index(const struct acl_request *request);
 void acl_request_fini(struct acl_request *request);
 
 /* What callers may send for an object of each kind, and to log in. */
-extern const struct json_schema acl_schemas[ACL_KIND_COUNT], acl_login_schema, acl_variables_schema;
+extern const struct schema_field *const acl_schemas[ACL_KIND_COUNT];
+extern const struct schema_field acl_login_schema[], acl_variables_schema[];
 
 /** Answer a list of {Resource, Segment, Access}. returns  a new array, or NULL with @error. */
 json_t *acl_authorize(const struct acl_identity *identity, const json_t *questions,

@@ -1,85 +1,37 @@
+#include "control/base/json/schema_fields.h"
 #include "control/state/acl/methods/request.h"
 
-// clang-format off
-#define FIELD(name, kind)  {name, JSON_KIND_##kind, NULL}
-#define TEXT(name)         FIELD(name, STRING)
-#define LIST(name, schema) {name, JSON_KIND_OBJECTS, &(schema)}
-// clang-format on
-#define INDEXES FIELD("CreateIndex", IGNORED), FIELD("ModifyIndex", IGNORED)
+#define INDEXES IGNORED("CreateIndex"), IGNORED("ModifyIndex")
 
-static const struct json_field link_fields[] = {TEXT("ID"), TEXT("Name")};
-static const struct json_field service_fields[] = {TEXT("ServiceName"),
-                                                   FIELD("Datacenters", STRINGS)};
-static const struct json_field node_fields[] = {TEXT("NodeName"), TEXT("Datacenter")};
-static const struct json_field variable_fields[] = {TEXT("name")};
-const struct json_schema acl_variables_schema = JSON_SCHEMA(variable_fields);
-static const struct json_field templated_fields[] = {
-    TEXT("TemplateID"),
-    TEXT("TemplateName"),
-    {"TemplateVariables", JSON_KIND_OBJECT, &acl_variables_schema},
-    FIELD("Datacenters", STRINGS),
-};
-
-static const struct json_schema link = JSON_SCHEMA(link_fields);
-static const struct json_schema service = JSON_SCHEMA(service_fields);
-static const struct json_schema node = JSON_SCHEMA(node_fields);
-static const struct json_schema templated = JSON_SCHEMA(templated_fields);
+static SCHEMA(link_schema, TEXT("ID"), TEXT("Name"));
+static SCHEMA(service_schema, TEXT("ServiceName"), TEXTS("Datacenters"));
+static SCHEMA(node_schema, TEXT("NodeName"), TEXT("Datacenter"));
+SCHEMA(acl_variables_schema, TEXT("name"));
+static SCHEMA(templated_schema, TEXT("TemplateID"), TEXT("TemplateName"),
+              OBJECT("TemplateVariables", acl_variables_schema), TEXTS("Datacenters"));
 
 // Of tokens and roles.
-static const struct json_field holder_fields[] = {
-    TEXT("Description"),
-    LIST("Policies", link),
-    LIST("ServiceIdentities", service),
-    LIST("NodeIdentities", node),
-    LIST("TemplatedPolicies", templated),
-    TEXT("Hash"),
-    INDEXES,
-};
-static const struct json_schema holder = JSON_SCHEMA(holder_fields);
+#define HOLDER_FIELDS                                                                              \
+        TEXT("Description"), OBJECTS("Policies", link_schema),                                     \
+            OBJECTS("ServiceIdentities", service_schema), OBJECTS("NodeIdentities", node_schema),  \
+            OBJECTS("TemplatedPolicies", templated_schema), TEXT("Hash"), INDEXES
 
-static const struct json_field token_fields[] = {
-    TEXT("AccessorID"),
-    TEXT("SecretID"),
-    LIST("Roles", link),
-    FIELD("Local", BOOL),
-    TEXT("AuthMethod"),
-    TEXT("ExpirationTime"),
-    FIELD("ExpirationTTL", DURATION),
-    TEXT("CreateTime"),
-};
-static const struct json_field policy_fields[] = {
-    TEXT("ID"),   TEXT("Name"), TEXT("Description"), TEXT("Rules"), FIELD("Datacenters", STRINGS),
-    TEXT("Hash"), INDEXES,
-};
-static const struct json_field rule_fields[] = {
-    TEXT("ID"),
-    TEXT("Description"),
-    TEXT("AuthMethod"),
-    TEXT("Selector"),
-    TEXT("BindType"),
-    TEXT("BindName"),
-    {"BindVars", JSON_KIND_OBJECT, &acl_variables_schema},
-    INDEXES,
-};
-static const struct json_field method_fields[] = {
-    TEXT("Name"),
-    TEXT("Type"),
-    TEXT("DisplayName"),
-    TEXT("Description"),
-    FIELD("MaxTokenTTL", DURATION),
-    TEXT("TokenLocality"),
-    FIELD("Config", ANY),
-    INDEXES,
+static SCHEMA(token_schema, TEXT("AccessorID"), TEXT("SecretID"), OBJECTS("Roles", link_schema),
+              FLAG("Local"), TEXT("AuthMethod"), TEXT("ExpirationTime"), DURATION("ExpirationTTL"),
+              TEXT("CreateTime"), HOLDER_FIELDS);
+static SCHEMA(policy_schema, TEXT("ID"), TEXT("Name"), TEXT("Description"), TEXT("Rules"),
+              TEXTS("Datacenters"), TEXT("Hash"), INDEXES);
+static SCHEMA(role_schema, TEXT("ID"), TEXT("Name"), HOLDER_FIELDS);
+static SCHEMA(rule_schema, TEXT("ID"), TEXT("Description"), TEXT("AuthMethod"), TEXT("Selector"),
+              TEXT("BindType"), TEXT("BindName"), OBJECT("BindVars", acl_variables_schema),
+              INDEXES);
+static SCHEMA(method_schema, TEXT("Name"), TEXT("Type"), TEXT("DisplayName"), TEXT("Description"),
+              DURATION("MaxTokenTTL"), TEXT("TokenLocality"), ANY("Config"), INDEXES);
+
+const struct schema_field *const acl_schemas[ACL_KIND_COUNT] = {
+    [ACL_TOKENS] = token_schema,        [ACL_POLICIES] = policy_schema,
+    [ACL_ROLES] = role_schema,          [ACL_BINDING_RULES] = rule_schema,
+    [ACL_AUTH_METHODS] = method_schema,
 };
 
-const struct json_schema acl_schemas[ACL_KIND_COUNT] = {
-    [ACL_TOKENS] = JSON_SCHEMA_WITH(token_fields, .more = &holder),
-    [ACL_POLICIES] = JSON_SCHEMA(policy_fields),
-    [ACL_ROLES] = JSON_SCHEMA_WITH(link_fields, .more = &holder),
-    [ACL_BINDING_RULES] = JSON_SCHEMA(rule_fields),
-    [ACL_AUTH_METHODS] = JSON_SCHEMA(method_fields),
-};
-
-static const struct json_field login_fields[] = {TEXT("AuthMethod"), TEXT("BearerToken"),
-                                                 FIELD("Meta", STRING_MAP)};
-const struct json_schema acl_login_schema = JSON_SCHEMA(login_fields);
+SCHEMA(acl_login_schema, TEXT("AuthMethod"), TEXT("BearerToken"), TEXT_MAP("Meta"));

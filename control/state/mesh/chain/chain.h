@@ -6,7 +6,7 @@
  * and defaults; and whether the entries agree with each other. Pure.
  */
 
-#include "control/state/mesh/schema/schema.h"
+#include "control/state/mesh/value.h"
 #include "control/state/mesh/view.h"
 
 /* Splitters or redirects behind each other, and splits of a chain once they are multiplied out. */
@@ -19,7 +19,7 @@ struct chain_request {
             *overrides; /* OverrideMeshGateway, OverrideProtocol, OverrideConnectTimeout; or NULL */
 };
 
-extern const struct shape_field chain_shape[];
+extern const struct schema_field chain_schema[];
 
 /** Compile a chain. returns  a new reference, or NULL with @error. */
 json_t *chain_compile(struct mesh_view *view, const struct chain_request *request,

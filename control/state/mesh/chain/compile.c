@@ -3,34 +3,34 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "control/base/json/schema_fields.h"
 #include "control/state/mesh/chain/chain.h"
 #include "control/state/mesh/chain/chain_internal.h"
 #include "control/state/mesh/entries/entry.h"
-#include "control/state/mesh/schema/fields.h"
 
 // Names of nodes end with the namespace and the partition.
 #define SCOPE ".default.default"
 
-static SHAPE(route_shape, OPTION("Definition", entry_route_shape), TEXT("NextNode"));
-static SHAPE(split_shape, OPTION("Definition", entry_split_shape), FIELD("Weight", FLOAT, 0),
-             TEXT("NextNode"));
-static SHAPE(failover_shape, TEXTS("Targets"), OPTION("Policy", entry_failover_policy_shape));
-static SHAPE(resolver_shape, TIMEOUT("ConnectTimeout"), FLAG("Default"), DURATION("RequestTimeout"),
-             TEXT("Target"), OPTION("Failover", failover_shape));
-static SHAPE(node_shape, TEXT("Type"), TEXT("Name"), OBJECTS("Routes", route_shape),
-             OBJECTS("Splits", split_shape), OPTION("Resolver", resolver_shape),
-             OPTION("LoadBalancer", entry_balancer_shape));
-static SHAPE(target_shape, TIMEOUT("ConnectTimeout"), TEXT("ID"), TEXT("Service"),
-             TEXT("ServiceSubset"), TEXT("Namespace"), TEXT("Partition"), TEXT("Datacenter"),
-             TEXT("Peer"), OBJECT("MeshGateway", entry_mode_shape),
-             OBJECT("Subset", entry_subset_shape),
-             OBJECT("TransparentProxy", entry_transparent_shape), FLAG("External"), TEXT("SNI"),
-             TEXT("Name"));
-SHAPE(chain_shape, TEXT("ServiceName"), TEXT("Namespace"), TEXT("Partition"), TEXT("Datacenter"),
-      TEXT("CustomizationHash"), FLAG("Default"), TEXT("Protocol"), TEXT_MAP("ServiceMeta"),
-      OBJECTS("EnvoyExtensions", entry_extension_shape), TEXT("StartNode"),
-      OBJECT_MAP("Nodes", node_shape), OBJECT_MAP("Targets", target_shape),
-      SHOWN_TEXTS("AutoVirtualIPs"), SHOWN_TEXTS("ManualVirtualIPs"));
+static SCHEMA(route_schema, OPTION("Definition", entry_route_schema), TEXT("NextNode"));
+static SCHEMA(split_schema, OPTION("Definition", entry_split_schema), FIELD("Weight", FLOAT, 0),
+              TEXT("NextNode"));
+static SCHEMA(failover_schema, TEXTS("Targets"), OPTION("Policy", entry_failover_policy_schema));
+static SCHEMA(resolver_schema, TIMEOUT("ConnectTimeout"), FLAG("Default"),
+              DURATION("RequestTimeout"), TEXT("Target"), OPTION("Failover", failover_schema));
+static SCHEMA(node_schema, TEXT("Type"), TEXT("Name"), OBJECTS("Routes", route_schema),
+              OBJECTS("Splits", split_schema), OPTION("Resolver", resolver_schema),
+              OPTION("LoadBalancer", entry_balancer_schema));
+static SCHEMA(target_schema, TIMEOUT("ConnectTimeout"), TEXT("ID"), TEXT("Service"),
+              TEXT("ServiceSubset"), TEXT("Namespace"), TEXT("Partition"), TEXT("Datacenter"),
+              TEXT("Peer"), OBJECT("MeshGateway", mesh_gateway_schema),
+              OBJECT("Subset", entry_subset_schema),
+              OBJECT("TransparentProxy", transparent_proxy_schema), FLAG("External"), TEXT("SNI"),
+              TEXT("Name"));
+SCHEMA(chain_schema, TEXT("ServiceName"), TEXT("Namespace"), TEXT("Partition"), TEXT("Datacenter"),
+       TEXT("CustomizationHash"), FLAG("Default"), TEXT("Protocol"), TEXT_MAP("ServiceMeta"),
+       OBJECTS("EnvoyExtensions", envoy_extension_schema), TEXT("StartNode"),
+       OBJECT_MAP("Nodes", node_schema), OBJECT_MAP("Targets", target_schema),
+       SHOWN_TEXTS("AutoVirtualIPs"), SHOWN_TEXTS("ManualVirtualIPs"));
 
 // A splitter on the way from a node to its resolvers.
 struct level {

@@ -1,9 +1,9 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "control/base/json/schema_fields.h"
 #include "control/state/mesh/chain/chain_internal.h"
 #include "control/state/mesh/entries/entry.h"
-#include "control/state/mesh/schema/fields.h"
 
 #define CONNECT_TIMEOUT_NS INT64_C(5000000000)
 #define RESOLVER_SETTINGS                                                                          \
@@ -17,11 +17,11 @@ static const json_t *global_of(struct compiler *c)
 
 bool chain_admit(struct compiler *c, const char *service)
 {
-        static SHAPE(shape, FIELD("Protocol", TEXT, SHAPE_LOWER, .fallback = "tcp"));
+        static SCHEMA(schema, FIELD("Protocol", TEXT, SCHEMA_LOWER, .fallback = "tcp"));
         const json_t *defaults = mesh_view_get(c->view, ENTRY_SERVICE_DEFAULTS, service);
-        json_t *settings = shape_decode(
-            shape, defaults != NULL ? defaults : json_object_get(global_of(c), "Config"),
-            SHAPE_FROM_ANY, c->error);
+        json_t *settings = schema_decode(
+            schema, defaults != NULL ? defaults : json_object_get(global_of(c), "Config"),
+            SCHEMA_FROM_ANY, c->error);
         json_t *protocol = json_object_get(settings, "Protocol");
         bool agrees;
 

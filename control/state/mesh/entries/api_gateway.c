@@ -9,41 +9,43 @@
 #define REFERENCE_FIELDS(kind)                                                                     \
         FIELD("Kind", TEXT, 0, .fallback = (kind)), SHOWN_TEXT("Name"), SHOWN_TEXT("SectionName")
 
-static SHAPE(status_shape, FIELD("Conditions", ANY, SHAPE_LIST | SHAPE_SHOWN | SHAPE_IGNORED));
-static SHAPE(certificate_shape, REFERENCE_FIELDS("inline-certificate"));
-static SHAPE(tls_shape, SHOWN_OBJECTS("Certificates", certificate_shape),
-             FIELD("MaxVersion", TEXT, SHAPE_SHOWN, .alias = "TLSMaxVersion"),
-             FIELD("MinVersion", TEXT, SHAPE_SHOWN, .alias = "TLSMinVersion"),
-             SHOWN_TEXTS("CipherSuites"));
-static SHAPE(listener_shape, SHOWN_TEXT("Name"), SHOWN_TEXT("Hostname"), SHOWN_NUMBER("Port"),
-             FIELD("Protocol", TEXT, SHAPE_SHOWN | SHAPE_LOWER), OBJECT("TLS", tls_shape));
-static SHAPE(gateway_shape, HEAD_FIELDS, SHOWN_OBJECTS("Listeners", listener_shape),
-             OBJECT("Status", status_shape), TAIL_FIELDS);
-static SHAPE(bound_shape, HEAD_FIELDS, FIELD("Listeners", ANY, SHAPE_LIST | SHAPE_SHOWN),
-             FIELD("Services", ANY, SHAPE_IGNORED), TAIL_FIELDS);
+static SCHEMA(status_schema, FIELD("Conditions", ANY, SCHEMA_LIST | SCHEMA_SHOWN | SCHEMA_IGNORED));
+static SCHEMA(certificate_schema, REFERENCE_FIELDS("inline-certificate"));
+static SCHEMA(tls_schema, SHOWN_OBJECTS("Certificates", certificate_schema),
+              FIELD("MaxVersion", TEXT, SCHEMA_SHOWN, .alias = "TLSMaxVersion"),
+              FIELD("MinVersion", TEXT, SCHEMA_SHOWN, .alias = "TLSMinVersion"),
+              SHOWN_TEXTS("CipherSuites"));
+static SCHEMA(listener_schema, SHOWN_TEXT("Name"), SHOWN_TEXT("Hostname"), SHOWN_NUMBER("Port"),
+              FIELD("Protocol", TEXT, SCHEMA_SHOWN | SCHEMA_LOWER), OBJECT("TLS", tls_schema));
+static SCHEMA(gateway_schema, HEAD_FIELDS, SHOWN_OBJECTS("Listeners", listener_schema),
+              OBJECT("Status", status_schema), TAIL_FIELDS);
+static SCHEMA(bound_schema, HEAD_FIELDS, FIELD("Listeners", ANY, SCHEMA_LIST | SCHEMA_SHOWN),
+              FIELD("Services", ANY, SCHEMA_IGNORED), TAIL_FIELDS);
 
-static SHAPE(parent_shape, REFERENCE_FIELDS("api-gateway"));
-static SHAPE(headers_shape, FIELD("Add", TEXT, SHAPE_MAP | SHAPE_SHOWN), SHOWN_TEXTS("Remove"),
-             FIELD("Set", TEXT, SHAPE_MAP | SHAPE_SHOWN));
-static SHAPE(rewrite_shape, SHOWN_TEXT("Path"));
-static SHAPE(filters_shape, SHOWN_OBJECTS("Headers", headers_shape),
-             FIELD("URLRewrite", OBJECT, SHAPE_OPTIONAL | SHAPE_SHOWN, .shape = rewrite_shape));
-static SHAPE(condition_shape, SHOWN_TEXT("Match"), SHOWN_TEXT("Name"), SHOWN_TEXT("Value"));
-static SHAPE(path_shape, SHOWN_TEXT("Match"), SHOWN_TEXT("Value"));
-static SHAPE(match_shape, SHOWN_OBJECTS("Headers", condition_shape),
-             FIELD("Method", TEXT, SHAPE_SHOWN | SHAPE_UPPER), OBJECT("Path", path_shape),
-             SHOWN_OBJECTS("Query", condition_shape));
-static SHAPE(http_service_shape, SHOWN_TEXT("Name"), SHOWN_NUMBER("Weight"),
-             OBJECT("Filters", filters_shape));
-static SHAPE(rule_shape, OBJECT("Filters", filters_shape), SHOWN_OBJECTS("Matches", match_shape),
-             SHOWN_OBJECTS("Services", http_service_shape));
-static SHAPE(http_shape, HEAD_FIELDS, SHOWN_OBJECTS("Parents", parent_shape),
-             SHOWN_OBJECTS("Rules", rule_shape), SHOWN_TEXTS("Hostnames"),
-             OBJECT("Status", status_shape), TAIL_FIELDS);
-static SHAPE(tcp_service_shape, SHOWN_TEXT("Name"));
-static SHAPE(tcp_shape, HEAD_FIELDS, SHOWN_OBJECTS("Parents", parent_shape),
-             SHOWN_OBJECTS("Services", tcp_service_shape), OBJECT("Status", status_shape),
-             TAIL_FIELDS);
+static SCHEMA(parent_schema, REFERENCE_FIELDS("api-gateway"));
+static SCHEMA(headers_schema, FIELD("Add", TEXT, SCHEMA_MAP | SCHEMA_SHOWN), SHOWN_TEXTS("Remove"),
+              FIELD("Set", TEXT, SCHEMA_MAP | SCHEMA_SHOWN));
+static SCHEMA(rewrite_schema, SHOWN_TEXT("Path"));
+static SCHEMA(filters_schema, SHOWN_OBJECTS("Headers", headers_schema),
+              FIELD("URLRewrite", OBJECT, SCHEMA_OPTIONAL | SCHEMA_SHOWN,
+                    .fields = rewrite_schema));
+static SCHEMA(condition_schema, SHOWN_TEXT("Match"), SHOWN_TEXT("Name"), SHOWN_TEXT("Value"));
+static SCHEMA(path_schema, SHOWN_TEXT("Match"), SHOWN_TEXT("Value"));
+static SCHEMA(match_schema, SHOWN_OBJECTS("Headers", condition_schema),
+              FIELD("Method", TEXT, SCHEMA_SHOWN | SCHEMA_UPPER), OBJECT("Path", path_schema),
+              SHOWN_OBJECTS("Query", condition_schema));
+static SCHEMA(http_service_schema, SHOWN_TEXT("Name"), SHOWN_NUMBER("Weight"),
+              OBJECT("Filters", filters_schema));
+static SCHEMA(rule_schema, OBJECT("Filters", filters_schema),
+              SHOWN_OBJECTS("Matches", match_schema),
+              SHOWN_OBJECTS("Services", http_service_schema));
+static SCHEMA(http_schema, HEAD_FIELDS, SHOWN_OBJECTS("Parents", parent_schema),
+              SHOWN_OBJECTS("Rules", rule_schema), SHOWN_TEXTS("Hostnames"),
+              OBJECT("Status", status_schema), TAIL_FIELDS);
+static SCHEMA(tcp_service_schema, SHOWN_TEXT("Name"));
+static SCHEMA(tcp_schema, HEAD_FIELDS, SHOWN_OBJECTS("Parents", parent_schema),
+              SHOWN_OBJECTS("Services", tcp_service_schema), OBJECT("Status", status_schema),
+              TAIL_FIELDS);
 
 static bool is_listener_name(const char *name)
 {
@@ -219,11 +221,11 @@ static bool check_tcp(json_t *entry, struct error *error)
         return check_route(entry, error);
 }
 
-const struct entry_kind entry_api_gateway = {"api-gateway", gateway_shape, check_gateway,
+const struct entry_kind entry_api_gateway = {"api-gateway", gateway_schema, check_gateway,
                                              ENTRY_BY_SERVICE, ENTRY_BY_MESH};
-const struct entry_kind entry_bound_gateway = {"bound-api-gateway", bound_shape, check_bound,
+const struct entry_kind entry_bound_gateway = {"bound-api-gateway", bound_schema, check_bound,
                                                ENTRY_BY_SERVICE, ENTRY_BY_NOBODY};
-const struct entry_kind entry_http_route = {"http-route", http_shape, check_http, ENTRY_BY_MESH,
+const struct entry_kind entry_http_route = {"http-route", http_schema, check_http, ENTRY_BY_MESH,
                                             ENTRY_BY_MESH};
-const struct entry_kind entry_tcp_route = {"tcp-route", tcp_shape, check_tcp, ENTRY_BY_MESH,
+const struct entry_kind entry_tcp_route = {"tcp-route", tcp_schema, check_tcp, ENTRY_BY_MESH,
                                            ENTRY_BY_MESH};

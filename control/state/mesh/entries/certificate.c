@@ -9,8 +9,8 @@
 #define RSA_BITS_MIN 2048
 #define KEY_ID_MAX   64
 
-static SHAPE(certificate_shape, HEAD_FIELDS, SHOWN_TEXT("Certificate"), SHOWN_TEXT("PrivateKey"),
-             TAIL_FIELDS);
+static SCHEMA(certificate_schema, HEAD_FIELDS, SHOWN_TEXT("Certificate"), SHOWN_TEXT("PrivateKey"),
+              TAIL_FIELDS);
 
 static gnutls_datum_t datum_of(const char *text)
 {
@@ -55,5 +55,5 @@ static bool check_certificate(json_t *entry, struct error *error)
         return ok;
 }
 
-const struct entry_kind entry_certificate = {"inline-certificate", certificate_shape,
+const struct entry_kind entry_certificate = {"inline-certificate", certificate_schema,
                                              check_certificate, ENTRY_BY_MESH, ENTRY_BY_MESH};

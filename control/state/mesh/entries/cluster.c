@@ -3,21 +3,22 @@
 
 // Entries about the whole cluster: mesh, exported-services and sameness-group.
 
-static SHAPE(transparent_shape, SHOWN_FLAG("MeshDestinationsOnly"));
-static SHAPE(direction_shape, TLS_FIELDS);
-static SHAPE(tls_shape, OPTION("Incoming", direction_shape), OPTION("Outgoing", direction_shape));
-static SHAPE(http_shape, SHOWN_FLAG("SanitizeXForwardedClientCert"));
-static SHAPE(peering_shape, SHOWN_FLAG("PeerThroughMeshGateways"));
-static SHAPE(mesh_shape, SHOWN_TEXT("Kind"), OBJECT("TransparentProxy", transparent_shape),
-             FLAG("AllowEnablingPermissiveMutualTLS"), OPTION("TLS", tls_shape),
-             OPTION("HTTP", http_shape), OPTION("Peering", peering_shape), TAIL_FIELDS);
-static SHAPE(consumer_shape, TEXT("Partition"), FIELD("Peer", TEXT, 0, .alias = "PeerName"),
-             TEXT("SamenessGroup"));
-static SHAPE(export_shape, SHOWN_TEXT("Name"), FIELD("Namespace", TEXT, SHAPE_IGNORED),
-             OBJECTS("Consumers", consumer_shape));
-static SHAPE(exports_shape, HEAD_FIELDS, OBJECTS("Services", export_shape), TAIL_FIELDS);
-static SHAPE(group_shape, HEAD_FIELDS, FLAG("DefaultForFailover"), FLAG("IncludeLocal"),
-             SHOWN_OBJECTS("Members", consumer_shape), TAIL_FIELDS);
+static SCHEMA(transparent_schema, SHOWN_FLAG("MeshDestinationsOnly"));
+static SCHEMA(direction_schema, TLS_FIELDS);
+static SCHEMA(tls_schema, OPTION("Incoming", direction_schema),
+              OPTION("Outgoing", direction_schema));
+static SCHEMA(http_schema, SHOWN_FLAG("SanitizeXForwardedClientCert"));
+static SCHEMA(peering_schema, SHOWN_FLAG("PeerThroughMeshGateways"));
+static SCHEMA(mesh_schema, SHOWN_TEXT("Kind"), OBJECT("TransparentProxy", transparent_schema),
+              FLAG("AllowEnablingPermissiveMutualTLS"), OPTION("TLS", tls_schema),
+              OPTION("HTTP", http_schema), OPTION("Peering", peering_schema), TAIL_FIELDS);
+static SCHEMA(consumer_schema, TEXT("Partition"), FIELD("Peer", TEXT, 0, .alias = "PeerName"),
+              TEXT("SamenessGroup"));
+static SCHEMA(export_schema, SHOWN_TEXT("Name"), FIELD("Namespace", TEXT, SCHEMA_IGNORED),
+              OBJECTS("Consumers", consumer_schema));
+static SCHEMA(exports_schema, HEAD_FIELDS, OBJECTS("Services", export_schema), TAIL_FIELDS);
+static SCHEMA(group_schema, HEAD_FIELDS, FLAG("DefaultForFailover"), FLAG("IncludeLocal"),
+              SHOWN_OBJECTS("Members", consumer_schema), TAIL_FIELDS);
 
 static bool check_mesh(json_t *entry, struct error *error)
 {
@@ -73,9 +74,9 @@ static bool check_group(json_t *entry, struct error *error)
         return mesh_fail(error, "sameness-groups are an enterprise-only feature");
 }
 
-const struct entry_kind entry_mesh = {ENTRY_MESH, mesh_shape, check_mesh, ENTRY_UNGUARDED,
+const struct entry_kind entry_mesh = {ENTRY_MESH, mesh_schema, check_mesh, ENTRY_UNGUARDED,
                                       ENTRY_BY_MESH};
-const struct entry_kind entry_exports = {ENTRY_EXPORTS, exports_shape, check_exports, ENTRY_BY_MESH,
-                                         ENTRY_BY_MESH};
-const struct entry_kind entry_sameness_group = {"sameness-group", group_shape, check_group,
+const struct entry_kind entry_exports = {ENTRY_EXPORTS, exports_schema, check_exports,
+                                         ENTRY_BY_MESH, ENTRY_BY_MESH};
+const struct entry_kind entry_sameness_group = {"sameness-group", group_schema, check_group,
                                                 ENTRY_UNGUARDED, ENTRY_BY_MESH};

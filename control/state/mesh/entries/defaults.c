@@ -9,45 +9,39 @@
 #define SOCKET_DIR_KEY "envoy_hcp_metrics_bind_socket_dir"
 #define SOCKET_DIR_MAX 70
 
-SHAPE(entry_mode_shape, TEXT("Mode"));
-SHAPE(entry_transparent_shape, NUMBER("OutboundListenerPort"), FLAG("DialedDirectly"));
-static SHAPE(path_shape, NUMBER("ListenerPort"), TEXT("Path"), NUMBER("LocalPathPort"),
-             TEXT("Protocol"), FLAG("ParsedFromCheck"));
-SHAPE(entry_expose_shape, FLAG("Checks"), OBJECTS("Paths", path_shape));
-SHAPE(entry_logs_shape, FLAG("Enabled"), FLAG("DisableListenerLogs"), TEXT("Type"), TEXT("Path"),
-      TEXT("JSONFormat"), TEXT("TextFormat"));
-SHAPE(entry_outlier_shape, DURATION("Interval"), COUNT("MaxFailures"),
-      FIELD("EnforcingConsecutive5xx", UINT32, SHAPE_OPTIONAL),
-      FIELD("MaxEjectionPercent", UINT32, SHAPE_OPTIONAL),
-      FIELD("BaseEjectionTime", DURATION, SHAPE_OPTIONAL));
-static SHAPE(limits_shape, FIELD("MaxConnections", INT, SHAPE_OPTIONAL),
-             FIELD("MaxPendingRequests", INT, SHAPE_OPTIONAL),
-             FIELD("MaxConcurrentRequests", INT, SHAPE_OPTIONAL));
-static SHAPE(upstream_shape, TEXT("Name"), SHOWN_TEXT("Peer"), TEXT("EnvoyListenerJSON"),
-             TEXT("EnvoyClusterJSON"), FIELD("Protocol", TEXT, SHAPE_LOWER),
-             NUMBER("ConnectTimeoutMs"), OPTION("Limits", limits_shape),
-             OPTION("PassiveHealthCheck", entry_outlier_shape),
-             OBJECT("MeshGateway", entry_mode_shape), TEXT("BalanceOutboundConnections"));
-static SHAPE(upstreams_shape, OBJECTS("Overrides", upstream_shape),
-             OPTION("Defaults", upstream_shape));
-static SHAPE(destination_shape, TEXTS("Addresses"), NUMBER("Port"));
+SCHEMA(entry_outlier_schema, DURATION("Interval"), COUNT("MaxFailures"),
+       FIELD("EnforcingConsecutive5xx", UINT32, SCHEMA_OPTIONAL),
+       FIELD("MaxEjectionPercent", UINT32, SCHEMA_OPTIONAL),
+       FIELD("BaseEjectionTime", DURATION, SCHEMA_OPTIONAL));
+static SCHEMA(limits_schema, FIELD("MaxConnections", INT, SCHEMA_OPTIONAL),
+              FIELD("MaxPendingRequests", INT, SCHEMA_OPTIONAL),
+              FIELD("MaxConcurrentRequests", INT, SCHEMA_OPTIONAL));
+static SCHEMA(upstream_schema, TEXT("Name"), SHOWN_TEXT("Peer"), TEXT("EnvoyListenerJSON"),
+              TEXT("EnvoyClusterJSON"), FIELD("Protocol", TEXT, SCHEMA_LOWER),
+              NUMBER("ConnectTimeoutMs"), OPTION("Limits", limits_schema),
+              OPTION("PassiveHealthCheck", entry_outlier_schema),
+              OBJECT("MeshGateway", mesh_gateway_schema), TEXT("BalanceOutboundConnections"));
+static SCHEMA(upstreams_schema, OBJECTS("Overrides", upstream_schema),
+              OPTION("Defaults", upstream_schema));
+static SCHEMA(destination_schema, TEXTS("Addresses"), NUMBER("Port"));
 
 #define PROXY_FIELDS                                                                               \
-        TEXT("Mode"), OBJECT("TransparentProxy", entry_transparent_shape), TEXT("MutualTLSMode"),  \
-            OBJECT("MeshGateway", entry_mode_shape), OBJECT("Expose", entry_expose_shape)
+        TEXT("Mode"), OBJECT("TransparentProxy", transparent_proxy_schema), TEXT("MutualTLSMode"), \
+            OBJECT("MeshGateway", mesh_gateway_schema), OBJECT("Expose", expose_schema)
 
-static SHAPE(service_shape, HEAD_FIELDS, FIELD("Protocol", TEXT, SHAPE_SHOWN | SHAPE_LOWER),
-             PROXY_FIELDS, TEXT("ExternalSNI"), OPTION("UpstreamConfig", upstreams_shape),
-             OPTION("Destination", destination_shape), NUMBER("MaxInboundConnections"),
-             NUMBER("LocalConnectTimeoutMs"), NUMBER("LocalRequestTimeoutMs"),
-             TEXT("BalanceInboundConnections"), OBJECTS("EnvoyExtensions", entry_extension_shape),
-             TAIL_FIELDS);
-static SHAPE(proxy_shape, SHOWN_TEXT("Kind"), FIELD("Name", TEXT, 0, .fallback = ENTRY_GLOBAL),
-             FIELD("Config", ANY, SHAPE_MAP | SHAPE_SHOWN), PROXY_FIELDS,
-             OBJECT("AccessLogs", entry_logs_shape),
-             OBJECTS("EnvoyExtensions", entry_extension_shape),
-             OPTION("FailoverPolicy", entry_failover_policy_shape),
-             OPTION("PrioritizeByLocality", entry_mode_shape), TAIL_FIELDS);
+static SCHEMA(service_schema, HEAD_FIELDS, FIELD("Protocol", TEXT, SCHEMA_SHOWN | SCHEMA_LOWER),
+              PROXY_FIELDS, TEXT("ExternalSNI"), OPTION("UpstreamConfig", upstreams_schema),
+              OPTION("Destination", destination_schema), NUMBER("MaxInboundConnections"),
+              NUMBER("LocalConnectTimeoutMs"), NUMBER("LocalRequestTimeoutMs"),
+              TEXT("BalanceInboundConnections"), OBJECTS("EnvoyExtensions", envoy_extension_schema),
+              TAIL_FIELDS);
+static SCHEMA(proxy_defaults_schema, SHOWN_TEXT("Kind"),
+              FIELD("Name", TEXT, 0, .fallback = ENTRY_GLOBAL),
+              FIELD("Config", ANY, SCHEMA_MAP | SCHEMA_SHOWN), PROXY_FIELDS,
+              OBJECT("AccessLogs", access_logs_schema),
+              OBJECTS("EnvoyExtensions", envoy_extension_schema),
+              OPTION("FailoverPolicy", entry_failover_policy_schema),
+              OPTION("PrioritizeByLocality", mesh_gateway_schema), TAIL_FIELDS);
 
 // Numbers of an upstream, which are not negative.
 static const struct {
@@ -211,6 +205,6 @@ static bool check_proxy(json_t *entry, struct error *error)
 }
 
 const struct entry_kind entry_service_defaults = {
-    ENTRY_SERVICE_DEFAULTS, service_shape, check_service, ENTRY_BY_SERVICE, ENTRY_BY_SERVICE};
-const struct entry_kind entry_proxy_defaults = {ENTRY_PROXY_DEFAULTS, proxy_shape, check_proxy,
-                                                ENTRY_UNGUARDED, ENTRY_BY_MESH};
+    ENTRY_SERVICE_DEFAULTS, service_schema, check_service, ENTRY_BY_SERVICE, ENTRY_BY_SERVICE};
+const struct entry_kind entry_proxy_defaults = {ENTRY_PROXY_DEFAULTS, proxy_defaults_schema,
+                                                check_proxy, ENTRY_UNGUARDED, ENTRY_BY_MESH};

@@ -3,25 +3,25 @@
 
 // The kinds, and what several of them share.
 
+#include "control/base/json/schema_fields.h"
 #include "control/state/mesh/entries/entry.h"
-#include "control/state/mesh/schema/fields.h"
 
 #define HEAD_FIELDS SHOWN_TEXT("Kind"), SHOWN_TEXT("Name")
 #define TAIL_FIELDS TEXT_MAP("Meta"), FIELD("Hash", UINT64, 0), INDEX_FIELDS
 #define TLS_FIELDS  TEXT("TLSMinVersion"), TEXT("TLSMaxVersion"), TEXTS("CipherSuites")
 #define HEADER_FIELDS                                                                              \
-        OPTION("RequestHeaders", entry_headers_shape),                                             \
-            OPTION("ResponseHeaders", entry_headers_shape)
+        OPTION("RequestHeaders", entry_headers_schema),                                            \
+            OPTION("ResponseHeaders", entry_headers_schema)
 #define MATCH_FIELDS                                                                               \
         TEXT("PathExact"), TEXT("PathPrefix"), TEXT("PathRegex"),                                  \
-            OBJECTS("Header", entry_header_match_shape),                                           \
-            FIELD("Methods", TEXT, SHAPE_LIST | SHAPE_UPPER)
+            OBJECTS("Header", entry_header_match_schema),                                          \
+            FIELD("Methods", TEXT, SCHEMA_LIST | SCHEMA_UPPER)
 
 #define HTTP_METHODS   "GET HEAD POST PUT PATCH DELETE CONNECT OPTIONS TRACE"
 #define META_VALUE_MAX 512
 
-extern const struct shape_field entry_headers_shape[], entry_header_match_shape[],
-    entry_outlier_shape[];
+extern const struct schema_field entry_headers_schema[], entry_header_match_schema[],
+    entry_outlier_schema[];
 
 extern const struct entry_kind entry_api_gateway, entry_bound_gateway, entry_exports,
     entry_http_route, entry_ingress, entry_certificate, entry_jwt_provider, entry_mesh,

@@ -48,7 +48,7 @@ json_t *entry_decode(const json_t *in, struct error *error)
                 kind = entry_kind_find(json_string_value(name), error);
         if (kind == NULL)
                 return NULL;
-        entry = shape_decode(kind->shape, in, SHAPE_FROM_USER, error);
+        entry = schema_decode(kind->schema, in, SCHEMA_FROM_USER, error);
         // A second spelling of the key may have named another kind.
         mesh_put_text(entry, "Kind", kind->name);
         return entry;
@@ -74,7 +74,7 @@ char *entry_dump(const json_t *entry)
 
 json_t *entry_show(const json_t *entry)
 {
-        return shape_show(entry_kind_of(entry)->shape, entry);
+        return schema_show(entry_kind_of(entry)->schema, entry);
 }
 
 static void add_link(json_t *links, const json_t *object, const char *member)

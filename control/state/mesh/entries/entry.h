@@ -2,11 +2,12 @@
 #define CONTROL_STATE_MESH_ENTRIES_ENTRY_H
 
 /**
- * Config entries, each on its own: their kinds, shapes and rules. An entry is a sparse object with
+ * Config entries, each on its own: their kinds, schemas and rules. An entry is a sparse object with
  * its Kind, and is stored as a document of that kind. Pure.
  */
 
-#include "control/state/mesh/schema/schema.h"
+#include "control/base/catalog/catalog_schema.h"
+#include "control/state/mesh/value.h"
 
 #define ENTRY_SERVICE_DEFAULTS "service-defaults"
 #define ENTRY_PROXY_DEFAULTS   "proxy-defaults"
@@ -37,7 +38,7 @@ enum entry_guard {
 
 struct entry_kind {
         const char *name;
-        const struct shape_field *shape;
+        const struct schema_field *schema;
         bool (*check)(json_t *entry, struct error *error); /* also normalises */
         enum entry_guard read, write;
 };
@@ -70,9 +71,8 @@ json_t *entry_show(const json_t *entry);
 json_t *entry_links(const json_t *entry);
 
 /** Parts of entries that chains, intentions and proxies have as well. */
-extern const struct shape_field entry_mode_shape[], entry_transparent_shape[], entry_expose_shape[],
-    entry_logs_shape[], entry_extension_shape[], entry_route_shape[], entry_split_shape[],
-    entry_subset_shape[], entry_balancer_shape[], entry_failover_policy_shape[],
-    entry_permission_shape[], entry_jwt_shape[];
+extern const struct schema_field entry_route_schema[], entry_split_schema[], entry_subset_schema[],
+    entry_balancer_schema[], entry_failover_policy_schema[], entry_permission_schema[],
+    entry_jwt_schema[];
 
 #endif

@@ -5,11 +5,8 @@
 
 // Envoy's extensions. Nothing here runs them, so the arguments of the larger ones are only kept.
 
-SHAPE(entry_extension_shape, SHOWN_TEXT("Name"), SHOWN_FLAG("Required"),
-      FIELD("Arguments", ANY, SHAPE_MAP | SHAPE_SHOWN), SHOWN_TEXT("ConsulVersion"),
-      SHOWN_TEXT("EnvoyVersion"));
-static SHAPE(arguments_shape, TEXT("ARN"), TEXT("Script"), TEXT("Listener"),
-             FIELD("ProxyType", TEXT, 0, .fallback = "connect-proxy"));
+static SCHEMA(arguments_schema, TEXT("ARN"), TEXT("Script"), TEXT("Listener"),
+              FIELD("ProxyType", TEXT, 0, .fallback = "connect-proxy"));
 
 // Such as ">= 1.16, < 2".
 static bool check_constraint(const json_t *extension, const char *member, struct error *error)
@@ -36,8 +33,8 @@ static bool check_arguments(const json_t *extension, struct error *error)
         if (!mesh_is(extension, "Name", "builtin/lua builtin/aws/lambda"))
                 return mesh_fail(error, "name \"%s\" is not a built-in extension",
                                  json_text(extension, "Name"));
-        arguments = shape_decode(arguments_shape, json_object_get(extension, "Arguments"),
-                                 SHAPE_FROM_ANY, error);
+        arguments = schema_decode(arguments_schema, json_object_get(extension, "Arguments"),
+                                  SCHEMA_FROM_ANY, error);
         if (arguments == NULL)
                 return mesh_fail_within(error, "error decoding extension arguments: ");
         if (mesh_is(extension, "Name", "builtin/lua")) {

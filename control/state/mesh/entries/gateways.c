@@ -8,23 +8,24 @@
 #define LIMIT_FIELDS(flags)                                                                        \
         FIELD("MaxConnections", UINT32, flags), FIELD("MaxPendingRequests", UINT32, flags),        \
             FIELD("MaxConcurrentRequests", UINT32, flags),                                         \
-            OPTION("PassiveHealthCheck", entry_outlier_shape)
+            OPTION("PassiveHealthCheck", entry_outlier_schema)
 
-static SHAPE(sds_shape, TEXT("ClusterName"), TEXT("CertResource"));
-static SHAPE(tls_shape, SHOWN_FLAG("Enabled"), OPTION("SDS", sds_shape), TLS_FIELDS);
-static SHAPE(service_tls_shape, OPTION("SDS", sds_shape));
-static SHAPE(service_shape, SHOWN_TEXT("Name"), SHOWN_TEXTS("Hosts"),
-             OPTION("TLS", service_tls_shape), HEADER_FIELDS, LIMIT_FIELDS(0), TEXT_MAP("Meta"));
-static SHAPE(listener_shape, SHOWN_NUMBER("Port"),
-             FIELD("Protocol", TEXT, SHAPE_LOWER, .fallback = "tcp"), OPTION("TLS", tls_shape),
-             SHOWN_OBJECTS("Services", service_shape));
-static SHAPE(defaults_shape, LIMIT_FIELDS(SHAPE_SHOWN));
-static SHAPE(ingress_shape, HEAD_FIELDS, OBJECT("TLS", tls_shape),
-             SHOWN_OBJECTS("Listeners", listener_shape), OPTION("Defaults", defaults_shape),
-             TAIL_FIELDS);
-static SHAPE(linked_shape, TEXT("Name"), TEXT("CAFile"), TEXT("CertFile"), TEXT("KeyFile"),
-             TEXT("SNI"));
-static SHAPE(terminating_shape, HEAD_FIELDS, SHOWN_OBJECTS("Services", linked_shape), TAIL_FIELDS);
+static SCHEMA(sds_schema, TEXT("ClusterName"), TEXT("CertResource"));
+static SCHEMA(tls_schema, SHOWN_FLAG("Enabled"), OPTION("SDS", sds_schema), TLS_FIELDS);
+static SCHEMA(service_tls_schema, OPTION("SDS", sds_schema));
+static SCHEMA(service_schema, SHOWN_TEXT("Name"), SHOWN_TEXTS("Hosts"),
+              OPTION("TLS", service_tls_schema), HEADER_FIELDS, LIMIT_FIELDS(0), TEXT_MAP("Meta"));
+static SCHEMA(listener_schema, SHOWN_NUMBER("Port"),
+              FIELD("Protocol", TEXT, SCHEMA_LOWER, .fallback = "tcp"), OPTION("TLS", tls_schema),
+              SHOWN_OBJECTS("Services", service_schema));
+static SCHEMA(defaults_schema, LIMIT_FIELDS(SCHEMA_SHOWN));
+static SCHEMA(ingress_schema, HEAD_FIELDS, OBJECT("TLS", tls_schema),
+              SHOWN_OBJECTS("Listeners", listener_schema), OPTION("Defaults", defaults_schema),
+              TAIL_FIELDS);
+static SCHEMA(linked_schema, TEXT("Name"), TEXT("CAFile"), TEXT("CertFile"), TEXT("KeyFile"),
+              TEXT("SNI"));
+static SCHEMA(terminating_schema, HEAD_FIELDS, SHOWN_OBJECTS("Services", linked_schema),
+              TAIL_FIELDS);
 
 #define NO_CLUSTER_TEXT "TLS.SDS.ClusterName is required if CertResource is set"
 
@@ -188,7 +189,7 @@ static bool check_terminating(json_t *entry, struct error *error)
         return entry_check_meta(entry, error);
 }
 
-const struct entry_kind entry_ingress = {ENTRY_INGRESS, ingress_shape, check_ingress,
+const struct entry_kind entry_ingress = {ENTRY_INGRESS, ingress_schema, check_ingress,
                                          ENTRY_BY_SERVICE, ENTRY_BY_MESH};
-const struct entry_kind entry_terminating = {ENTRY_TERMINATING, terminating_shape,
+const struct entry_kind entry_terminating = {ENTRY_TERMINATING, terminating_schema,
                                              check_terminating, ENTRY_BY_SERVICE, ENTRY_BY_MESH};

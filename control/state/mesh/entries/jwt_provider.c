@@ -11,30 +11,30 @@
 
 #define CLOCK_SKEW_S 30
 
-static SHAPE(local_shape, TEXT("JWKS"), TEXT("Filename"));
-static SHAPE(backoff_shape, DURATION("BaseInterval"), DURATION("MaxInterval"));
-static SHAPE(retry_shape, NUMBER("NumRetries"), OPTION("RetryPolicyBackOff", backoff_shape));
-static SHAPE(instance_shape, TEXT("InstanceName"), TEXT("CertificateName"));
-static SHAPE(trusted_shape, TEXT("Filename"), TEXT("EnvironmentVariable"), TEXT("InlineString"),
-             FIELD("InlineBytes", BYTES, 0));
-static SHAPE(tls_shape, OPTION("CaCertificateProviderInstance", instance_shape),
-             OPTION("TrustedCA", trusted_shape));
-static SHAPE(cluster_shape, TEXT("DiscoveryType"), OPTION("TLSCertificates", tls_shape),
-             DURATION("ConnectTimeout"));
-static SHAPE(remote_shape, TEXT("URI"), NUMBER("RequestTimeoutMs"), DURATION("CacheDuration"),
-             FLAG("FetchAsynchronously"), OPTION("RetryPolicy", retry_shape),
-             OPTION("JWKSCluster", cluster_shape));
-static SHAPE(keys_shape, OPTION("Local", local_shape), OPTION("Remote", remote_shape));
-static SHAPE(header_shape, TEXT("Name"), TEXT("ValuePrefix"), FLAG("Forward"));
-static SHAPE(name_shape, TEXT("Name"));
-static SHAPE(location_shape, OPTION("Header", header_shape), OPTION("QueryParam", name_shape),
-             OPTION("Cookie", name_shape));
-static SHAPE(forwarding_shape, TEXT("HeaderName"), SHOWN_FLAG("PadForwardPayloadHeader"));
-static SHAPE(cache_shape, NUMBER("Size"));
-static SHAPE(provider_shape, HEAD_FIELDS, OPTION("JSONWebKeySet", keys_shape), TEXT("Issuer"),
-             TEXTS("Audiences"), OBJECTS("Locations", location_shape),
-             OPTION("Forwarding", forwarding_shape), NUMBER("ClockSkewSeconds"),
-             OPTION("CacheConfig", cache_shape), TAIL_FIELDS);
+static SCHEMA(local_schema, TEXT("JWKS"), TEXT("Filename"));
+static SCHEMA(backoff_schema, DURATION("BaseInterval"), DURATION("MaxInterval"));
+static SCHEMA(retry_schema, NUMBER("NumRetries"), OPTION("RetryPolicyBackOff", backoff_schema));
+static SCHEMA(instance_schema, TEXT("InstanceName"), TEXT("CertificateName"));
+static SCHEMA(trusted_schema, TEXT("Filename"), TEXT("EnvironmentVariable"), TEXT("InlineString"),
+              FIELD("InlineBytes", BYTES, 0));
+static SCHEMA(tls_schema, OPTION("CaCertificateProviderInstance", instance_schema),
+              OPTION("TrustedCA", trusted_schema));
+static SCHEMA(cluster_schema, TEXT("DiscoveryType"), OPTION("TLSCertificates", tls_schema),
+              DURATION("ConnectTimeout"));
+static SCHEMA(remote_schema, TEXT("URI"), NUMBER("RequestTimeoutMs"), DURATION("CacheDuration"),
+              FLAG("FetchAsynchronously"), OPTION("RetryPolicy", retry_schema),
+              OPTION("JWKSCluster", cluster_schema));
+static SCHEMA(keys_schema, OPTION("Local", local_schema), OPTION("Remote", remote_schema));
+static SCHEMA(header_schema, TEXT("Name"), TEXT("ValuePrefix"), FLAG("Forward"));
+static SCHEMA(name_schema, TEXT("Name"));
+static SCHEMA(location_schema, OPTION("Header", header_schema), OPTION("QueryParam", name_schema),
+              OPTION("Cookie", name_schema));
+static SCHEMA(forwarding_schema, TEXT("HeaderName"), SHOWN_FLAG("PadForwardPayloadHeader"));
+static SCHEMA(cache_schema, NUMBER("Size"));
+static SCHEMA(provider_schema, HEAD_FIELDS, OPTION("JSONWebKeySet", keys_schema), TEXT("Issuer"),
+              TEXTS("Audiences"), OBJECTS("Locations", location_schema),
+              OPTION("Forwarding", forwarding_schema), NUMBER("ClockSkewSeconds"),
+              OPTION("CacheConfig", cache_schema), TAIL_FIELDS);
 
 // An object whose members are alternatives, if it is there.
 static bool check_choice(const json_t *object, const char *choices, struct error *error)
@@ -128,5 +128,5 @@ static bool check_provider(json_t *entry, struct error *error)
         return mesh_sum_up(error);
 }
 
-const struct entry_kind entry_jwt_provider = {ENTRY_JWT_PROVIDER, provider_shape, check_provider,
+const struct entry_kind entry_jwt_provider = {ENTRY_JWT_PROVIDER, provider_schema, check_provider,
                                               ENTRY_BY_MESH_OR_PROXY, ENTRY_BY_MESH};

@@ -11,24 +11,26 @@
 #define SERVICE_FIELDS TEXT("Service"), TEXT("ServiceSubset"), TEXT("Namespace")
 #define TARGET_FIELDS  SERVICE_FIELDS, TEXT("Partition"), TEXT("Datacenter"), TEXT("Peer")
 
-SHAPE(entry_subset_shape, TEXT("Filter"), FLAG("OnlyPassing"));
-SHAPE(entry_failover_policy_shape, TEXT("Mode"), TEXTS("Regions"));
-static SHAPE(redirect_shape, TARGET_FIELDS, TEXT("SamenessGroup"));
-static SHAPE(target_shape, TARGET_FIELDS);
-static SHAPE(failover_shape, SERVICE_FIELDS, TEXTS("Datacenters"), OBJECTS("Targets", target_shape),
-             OPTION("Policy", entry_failover_policy_shape), TEXT("SamenessGroup"));
-static SHAPE(ring_shape, FIELD("MinimumRingSize", UINT64, 0), FIELD("MaximumRingSize", UINT64, 0));
-static SHAPE(least_shape, COUNT("ChoiceCount"));
-static SHAPE(cookie_shape, FLAG("Session"), DURATION("TTL"), TEXT("Path"));
-static SHAPE(hash_shape, TEXT("Field"), TEXT("FieldValue"), OPTION("CookieConfig", cookie_shape),
-             FLAG("SourceIP"), FLAG("Terminal"));
-SHAPE(entry_balancer_shape, TEXT("Policy"), OPTION("RingHashConfig", ring_shape),
-      OPTION("LeastRequestConfig", least_shape), OBJECTS("HashPolicies", hash_shape));
-static SHAPE(resolver_shape, TIMEOUT("ConnectTimeout"), TIMEOUT("RequestTimeout"), HEAD_FIELDS,
-             TEXT("DefaultSubset"), OBJECT_MAP("Subsets", entry_subset_shape),
-             OPTION("Redirect", redirect_shape), OBJECT_MAP("Failover", failover_shape),
-             OPTION("PrioritizeByLocality", entry_mode_shape),
-             OPTION("LoadBalancer", entry_balancer_shape), TAIL_FIELDS);
+SCHEMA(entry_subset_schema, TEXT("Filter"), FLAG("OnlyPassing"));
+SCHEMA(entry_failover_policy_schema, TEXT("Mode"), TEXTS("Regions"));
+static SCHEMA(redirect_schema, TARGET_FIELDS, TEXT("SamenessGroup"));
+static SCHEMA(target_schema, TARGET_FIELDS);
+static SCHEMA(failover_schema, SERVICE_FIELDS, TEXTS("Datacenters"),
+              OBJECTS("Targets", target_schema), OPTION("Policy", entry_failover_policy_schema),
+              TEXT("SamenessGroup"));
+static SCHEMA(ring_schema, FIELD("MinimumRingSize", UINT64, 0),
+              FIELD("MaximumRingSize", UINT64, 0));
+static SCHEMA(least_schema, COUNT("ChoiceCount"));
+static SCHEMA(cookie_schema, FLAG("Session"), DURATION("TTL"), TEXT("Path"));
+static SCHEMA(hash_schema, TEXT("Field"), TEXT("FieldValue"), OPTION("CookieConfig", cookie_schema),
+              FLAG("SourceIP"), FLAG("Terminal"));
+SCHEMA(entry_balancer_schema, TEXT("Policy"), OPTION("RingHashConfig", ring_schema),
+       OPTION("LeastRequestConfig", least_schema), OBJECTS("HashPolicies", hash_schema));
+static SCHEMA(resolver_schema, TIMEOUT("ConnectTimeout"), TIMEOUT("RequestTimeout"), HEAD_FIELDS,
+              TEXT("DefaultSubset"), OBJECT_MAP("Subsets", entry_subset_schema),
+              OPTION("Redirect", redirect_schema), OBJECT_MAP("Failover", failover_schema),
+              OPTION("PrioritizeByLocality", mesh_gateway_schema),
+              OPTION("LoadBalancer", entry_balancer_schema), TAIL_FIELDS);
 
 static bool has_subset(const json_t *entry, const char *name)
 {
@@ -223,5 +225,5 @@ static bool check_resolver(json_t *entry, struct error *error)
                mesh_fail_within(error, "Bad LoadBalancer ");
 }
 
-const struct entry_kind entry_resolver = {ENTRY_RESOLVER, resolver_shape, check_resolver,
+const struct entry_kind entry_resolver = {ENTRY_RESOLVER, resolver_schema, check_resolver,
                                           ENTRY_BY_SERVICE, ENTRY_BY_SERVICE};

@@ -10,16 +10,18 @@
         "cancelled deadline-exceeded internal resource-exhausted unavailable"
 #define TARGET_FIELDS TEXT("Service"), TEXT("ServiceSubset"), TEXT("Namespace"), TEXT("Partition")
 
-static SHAPE(param_shape, SHOWN_TEXT("Name"), FLAG("Present"), TEXT("Exact"), TEXT("Regex"));
-static SHAPE(http_shape, MATCH_FIELDS, OBJECTS("QueryParam", param_shape));
-static SHAPE(match_shape, OPTION("HTTP", http_shape));
-static SHAPE(destination_shape, TIMEOUT("RequestTimeout"), TIMEOUT("IdleTimeout"), TARGET_FIELDS,
-             TEXT("PrefixRewrite"), COUNT("NumRetries"), FLAG("RetryOnConnectFailure"),
-             TEXTS("RetryOn"), FIELD("RetryOnStatusCodes", UINT32, SHAPE_LIST), HEADER_FIELDS);
-SHAPE(entry_route_shape, OPTION("Match", match_shape), OPTION("Destination", destination_shape));
-static SHAPE(router_shape, HEAD_FIELDS, SHOWN_OBJECTS("Routes", entry_route_shape), TAIL_FIELDS);
-SHAPE(entry_split_shape, FIELD("Weight", FLOAT, SHAPE_SHOWN), TARGET_FIELDS, HEADER_FIELDS);
-static SHAPE(splitter_shape, HEAD_FIELDS, SHOWN_OBJECTS("Splits", entry_split_shape), TAIL_FIELDS);
+static SCHEMA(param_schema, SHOWN_TEXT("Name"), FLAG("Present"), TEXT("Exact"), TEXT("Regex"));
+static SCHEMA(http_schema, MATCH_FIELDS, OBJECTS("QueryParam", param_schema));
+static SCHEMA(match_schema, OPTION("HTTP", http_schema));
+static SCHEMA(destination_schema, TIMEOUT("RequestTimeout"), TIMEOUT("IdleTimeout"), TARGET_FIELDS,
+              TEXT("PrefixRewrite"), COUNT("NumRetries"), FLAG("RetryOnConnectFailure"),
+              TEXTS("RetryOn"), FIELD("RetryOnStatusCodes", UINT32, SCHEMA_LIST), HEADER_FIELDS);
+SCHEMA(entry_route_schema, OPTION("Match", match_schema),
+       OPTION("Destination", destination_schema));
+static SCHEMA(router_schema, HEAD_FIELDS, SHOWN_OBJECTS("Routes", entry_route_schema), TAIL_FIELDS);
+SCHEMA(entry_split_schema, FIELD("Weight", FLOAT, SCHEMA_SHOWN), TARGET_FIELDS, HEADER_FIELDS);
+static SCHEMA(splitter_schema, HEAD_FIELDS, SHOWN_OBJECTS("Splits", entry_split_schema),
+              TAIL_FIELDS);
 
 static bool check_route(const json_t *route, struct error *error)
 {
@@ -96,7 +98,7 @@ static bool check_splitter(json_t *entry, struct error *error)
                          (double)((float)sum / 100));
 }
 
-const struct entry_kind entry_router = {ENTRY_ROUTER, router_shape, check_router, ENTRY_BY_SERVICE,
+const struct entry_kind entry_router = {ENTRY_ROUTER, router_schema, check_router, ENTRY_BY_SERVICE,
                                         ENTRY_BY_SERVICE};
-const struct entry_kind entry_splitter = {ENTRY_SPLITTER, splitter_shape, check_splitter,
+const struct entry_kind entry_splitter = {ENTRY_SPLITTER, splitter_schema, check_splitter,
                                           ENTRY_BY_SERVICE, ENTRY_BY_SERVICE};

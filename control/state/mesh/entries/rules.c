@@ -10,9 +10,9 @@
 // In the order of strcmp().
 #define TLS_VERSIONS "TLSv1_0 TLSv1_1 TLSv1_2 TLSv1_3"
 
-SHAPE(entry_headers_shape, TEXT_MAP("Add"), TEXT_MAP("Set"), TEXTS("Remove"));
-SHAPE(entry_header_match_shape, SHOWN_TEXT("Name"), FLAG("Present"), TEXT("Exact"), TEXT("Prefix"),
-      TEXT("Suffix"), TEXT("Regex"), FLAG("Invert"));
+SCHEMA(entry_headers_schema, TEXT_MAP("Add"), TEXT_MAP("Set"), TEXTS("Remove"));
+SCHEMA(entry_header_match_schema, SHOWN_TEXT("Name"), FLAG("Present"), TEXT("Exact"),
+       TEXT("Prefix"), TEXT("Suffix"), TEXT("Regex"), FLAG("Invert"));
 
 bool entry_check_name(const json_t *entry, struct error *error)
 {

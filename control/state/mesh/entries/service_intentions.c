@@ -9,19 +9,19 @@
 #define PRECEDENCE_EXACT    9
 #define PRECEDENCE_WILDCARD 6
 
-static SHAPE(claim_shape, TEXTS("Path"), TEXT("Value"));
-static SHAPE(provider_shape, TEXT("Name"), OBJECTS("VerifyClaims", claim_shape));
-SHAPE(entry_jwt_shape, OBJECTS("Providers", provider_shape));
-static SHAPE(http_shape, MATCH_FIELDS);
-SHAPE(entry_permission_shape, SHOWN_TEXT("Action"), OPTION("HTTP", http_shape),
-      OPTION("JWT", entry_jwt_shape));
-static SHAPE(source_shape, SHOWN_TEXT("Name"), TEXT("Action"),
-             OBJECTS("Permissions", entry_permission_shape), SHOWN_NUMBER("Precedence"),
-             TEXT("LegacyID"), FIELD("Type", TEXT, 0, .fallback = "consul"), TEXT("Description"),
-             TEXT_MAP("LegacyMeta"), FIELD("LegacyCreateTime", TIME, 0),
-             FIELD("LegacyUpdateTime", TIME, 0), TEXT("Peer"), TEXT("SamenessGroup"));
-static SHAPE(intentions_shape, HEAD_FIELDS, SHOWN_OBJECTS("Sources", source_shape),
-             OPTION("JWT", entry_jwt_shape), TAIL_FIELDS);
+static SCHEMA(claim_schema, TEXTS("Path"), TEXT("Value"));
+static SCHEMA(provider_schema, TEXT("Name"), OBJECTS("VerifyClaims", claim_schema));
+SCHEMA(entry_jwt_schema, OBJECTS("Providers", provider_schema));
+static SCHEMA(http_schema, MATCH_FIELDS);
+SCHEMA(entry_permission_schema, SHOWN_TEXT("Action"), OPTION("HTTP", http_schema),
+       OPTION("JWT", entry_jwt_schema));
+static SCHEMA(source_schema, SHOWN_TEXT("Name"), TEXT("Action"),
+              OBJECTS("Permissions", entry_permission_schema), SHOWN_NUMBER("Precedence"),
+              TEXT("LegacyID"), FIELD("Type", TEXT, 0, .fallback = "consul"), TEXT("Description"),
+              TEXT_MAP("LegacyMeta"), FIELD("LegacyCreateTime", TIME, 0),
+              FIELD("LegacyUpdateTime", TIME, 0), TEXT("Peer"), TEXT("SamenessGroup"));
+static SCHEMA(intentions_schema, HEAD_FIELDS, SHOWN_OBJECTS("Sources", source_schema),
+              OPTION("JWT", entry_jwt_schema), TAIL_FIELDS);
 
 static void rank_sources(json_t *entry)
 {
@@ -146,5 +146,5 @@ static bool check_intentions(json_t *entry, struct error *error)
         return entry_check_legacy(entry, error);
 }
 
-const struct entry_kind entry_intentions = {ENTRY_INTENTIONS, intentions_shape, check_intentions,
+const struct entry_kind entry_intentions = {ENTRY_INTENTIONS, intentions_schema, check_intentions,
                                             ENTRY_BY_INTENTION, ENTRY_BY_INTENTION};

@@ -2,18 +2,18 @@
 
 #include <string.h>
 
+#include "control/base/json/schema_fields.h"
 #include "control/base/text/base64.h"
 #include "control/state/mesh/entries/entry.h"
-#include "control/state/mesh/schema/fields.h"
 
-SHAPE(intention_shape, FIELD("CreatedAt", TIME, 0), FIELD("UpdatedAt", TIME, 0), TEXT("ID"),
-      TEXT("Description"), SHOWN_TEXT("SourceNS"), SHOWN_TEXT("SourceName"),
-      SHOWN_TEXT("DestinationNS"), SHOWN_TEXT("DestinationName"), TEXT("SourcePartition"),
-      TEXT("DestinationPartition"), TEXT("SourcePeer"), TEXT("SourceSamenessGroup"),
-      FIELD("SourceType", TEXT, 0, .fallback = "consul"), TEXT("Action"),
-      OBJECTS("Permissions", entry_permission_shape), OPTION("JWT", entry_jwt_shape),
-      TEXT("DefaultAddr"), NUMBER("DefaultPort"), TEXT_MAP("Meta"), SHOWN_NUMBER("Precedence"),
-      FIELD("Hash", BYTES, 0), INDEX_FIELDS);
+SCHEMA(intention_schema, FIELD("CreatedAt", TIME, 0), FIELD("UpdatedAt", TIME, 0), TEXT("ID"),
+       TEXT("Description"), SHOWN_TEXT("SourceNS"), SHOWN_TEXT("SourceName"),
+       SHOWN_TEXT("DestinationNS"), SHOWN_TEXT("DestinationName"), TEXT("SourcePartition"),
+       TEXT("DestinationPartition"), TEXT("SourcePeer"), TEXT("SourceSamenessGroup"),
+       FIELD("SourceType", TEXT, 0, .fallback = "consul"), TEXT("Action"),
+       OBJECTS("Permissions", entry_permission_schema), OPTION("JWT", entry_jwt_schema),
+       TEXT("DefaultAddr"), NUMBER("DefaultPort"), TEXT_MAP("Meta"), SHOWN_NUMBER("Precedence"),
+       FIELD("Hash", BYTES, 0), INDEX_FIELDS);
 
 static json_t *make_intention(const json_t *entry, const json_t *source)
 {

@@ -6,10 +6,10 @@
  * All are returned as new references, lists with the highest precedence first. Pure.
  */
 
-#include "control/state/mesh/schema/schema.h"
+#include "control/state/mesh/value.h"
 #include "control/state/mesh/view.h"
 
-extern const struct shape_field intention_shape[];
+extern const struct schema_field intention_schema[];
 
 /** All intentions; those that apply to a service as their source or their destination. */
 json_t *intention_list(struct mesh_view *view);

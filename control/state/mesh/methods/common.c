@@ -6,7 +6,7 @@
 #include "control/state/mesh/entries/entry.h"
 #include "control/state/mesh/methods/methods_internal.h"
 
-SHAPE(mesh_text_reply, SHOWN_TEXT("Value"));
+SCHEMA(mesh_text_reply, SHOWN_TEXT("Value"));
 
 bool mesh_require(struct mesh_run *run, enum acl_resource resource, enum acl_access access,
                   const char *name)
@@ -43,9 +43,10 @@ bool mesh_differs(const struct mesh_run *run, const json_t *entry)
         return differs;
 }
 
-static bool keeps(const struct filter *filter, const struct shape_field *shape, const json_t *item)
+static bool keeps(const struct filter *filter, const struct schema_field *schema,
+                  const json_t *item)
 {
-        json_t *shown = shape_show(shape, item);
+        json_t *shown = schema_show(schema, item);
         bool matches = filter_matches(filter, shown);
 
         json_decref(shown);
@@ -83,7 +84,7 @@ bool mesh_reply_list(struct mesh_run *run, const struct mesh_listing *listing, j
         for (size_t i = 0; (item = json_array_get(take_items, i)) != NULL; i++) {
                 if (!listing->may_read(run->identity, item))
                         mesh_set_add(run->reply, "ResultsFilteredByACLs");
-                else if (filter == NULL || keeps(filter, listing->shape, item))
+                else if (filter == NULL || keeps(filter, listing->schema, item))
                         json_array_append(kept, item);
         }
         if (strcmp(acl_identity_accessor(run->identity), ACL_ANONYMOUS_ACCESSOR) == 0)

@@ -154,7 +154,7 @@ static bool list(struct mesh_run *run)
 {
         const char *name = json_text(run->args, "Kind");
         const struct entry_kind *kind = *name != '\0' ? entry_kind_find(name, &run->error) : NULL;
-        const struct mesh_listing listing = {"Entries", kind != NULL ? kind->shape : NULL,
+        const struct mesh_listing listing = {"Entries", kind != NULL ? kind->schema : NULL,
                                              defaults_selectors, may_read};
         json_t *entries;
 
@@ -220,11 +220,11 @@ static bool replicate(struct mesh_run *run)
         return true;
 }
 
-static SHAPE(change_args, WRITE_FIELDS, TEXT("Op"));
-static SHAPE(read_args, QUERY_FIELDS, TEXT("Kind"), TEXT("Name"), TEXTS("Kinds"));
-static SHAPE(apply_reply, SHOWN_FLAG("Value"));
-static SHAPE(delete_reply, FLAG("Deleted"));
-static SHAPE(read_reply, META_FIELDS, TEXT("Kind"));
+static SCHEMA(change_args, WRITE_FIELDS, TEXT("Op"));
+static SCHEMA(read_args, QUERY_FIELDS, TEXT("Kind"), TEXT("Name"), TEXTS("Kinds"));
+static SCHEMA(apply_reply, SHOWN_FLAG("Value"));
+static SCHEMA(delete_reply, FLAG("Deleted"));
+static SCHEMA(read_reply, META_FIELDS, TEXT("Kind"));
 
 const struct mesh_method mesh_entry_apply = {"ConfigEntry.Apply",
                                              apply,

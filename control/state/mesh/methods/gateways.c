@@ -169,13 +169,13 @@ static bool list(struct mesh_run *run)
                          CANDIDATES_MAX);
 }
 
-static SHAPE(name_shape, SHOWN_TEXT("Name"));
-static SHAPE(row_shape, OBJECT("Gateway", name_shape), OBJECT("Service", name_shape),
-             SHOWN_TEXT("GatewayKind"), NUMBER("Port"), TEXT("Protocol"), TEXTS("Hosts"),
-             TEXT("CAFile"), TEXT("CertFile"), TEXT("KeyFile"), TEXT("SNI"), FLAG("FromWildcard"),
-             TEXT("ServiceKind"), INDEX_FIELDS);
-static SHAPE(list_args, QUERY_FIELDS, TEXT("ServiceName"));
-static SHAPE(list_reply, META_FIELDS, OBJECTS("Services", row_shape));
+static SCHEMA(name_schema, SHOWN_TEXT("Name"));
+static SCHEMA(row_schema, OBJECT("Gateway", name_schema), OBJECT("Service", name_schema),
+              SHOWN_TEXT("GatewayKind"), NUMBER("Port"), TEXT("Protocol"), TEXTS("Hosts"),
+              TEXT("CAFile"), TEXT("CertFile"), TEXT("KeyFile"), TEXT("SNI"), FLAG("FromWildcard"),
+              TEXT("ServiceKind"), INDEX_FIELDS);
+static SCHEMA(list_args, QUERY_FIELDS, TEXT("ServiceName"));
+static SCHEMA(list_reply, META_FIELDS, OBJECTS("Services", row_schema));
 
 const struct mesh_method mesh_gateway_services = {
     "Catalog.GatewayServices", list, MESH_BLOCKS, {list_args, MESH_MAP}, {list_reply, MESH_MAP}};

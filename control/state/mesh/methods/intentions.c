@@ -102,7 +102,7 @@ static bool get(struct mesh_run *run)
 
 static bool list(struct mesh_run *run)
 {
-        static const struct mesh_listing listing = {"Intentions", intention_shape, selectors,
+        static const struct mesh_listing listing = {"Intentions", intention_schema, selectors,
                                                     may_read};
 
         // Consul's secondary datacenters stop their older kind of replication by this word.
@@ -340,15 +340,15 @@ static bool apply(struct mesh_run *run)
                                                   : change_by_names(run, intention, deletes);
 }
 
-static SHAPE(name_shape, TEXT("Partition"), TEXT("Namespace"), TEXT("Name"));
-static SHAPE(match_shape, TEXT("Type"), OBJECTS("Entries", name_shape));
-static SHAPE(read_args, QUERY_FIELDS, TEXT("IntentionID"), OPTION("Match", match_shape),
-             OPTION("Check", intention_shape), OPTION("Exact", intention_shape), FLAG("Legacy"));
-static SHAPE(apply_args, WRITE_FIELDS, TEXT("Op"), OPTION("Intention", intention_shape));
-static SHAPE(list_reply, META_FIELDS, SHOWN_OBJECTS("Intentions", intention_shape),
-             TEXT("DataOrigin"));
-static SHAPE(match_reply, META_FIELDS, OBJECTS("Matches", list_reply));
-static SHAPE(check_reply, SHOWN_FLAG("Allowed"));
+static SCHEMA(name_schema, TEXT("Partition"), TEXT("Namespace"), TEXT("Name"));
+static SCHEMA(match_schema, TEXT("Type"), OBJECTS("Entries", name_schema));
+static SCHEMA(read_args, QUERY_FIELDS, TEXT("IntentionID"), OPTION("Match", match_schema),
+              OPTION("Check", intention_schema), OPTION("Exact", intention_schema), FLAG("Legacy"));
+static SCHEMA(apply_args, WRITE_FIELDS, TEXT("Op"), OPTION("Intention", intention_schema));
+static SCHEMA(list_reply, META_FIELDS, SHOWN_OBJECTS("Intentions", intention_schema),
+              TEXT("DataOrigin"));
+static SCHEMA(match_reply, META_FIELDS, OBJECTS("Matches", list_reply));
+static SCHEMA(check_reply, SHOWN_FLAG("Allowed"));
 
 #define READS (MESH_BLOCKS | MESH_NEEDS_CONNECT)
 

@@ -9,7 +9,7 @@
  */
 
 #include "control/state/acl/identity.h"
-#include "control/state/mesh/schema/schema.h"
+#include "control/state/mesh/value.h"
 #include "control/state/mesh/view.h"
 
 #define MESH_DISABLED_TEXT     "Connect must be enabled in order to use this endpoint"
@@ -43,7 +43,7 @@ enum mesh_framing {
 };
 
 struct mesh_message {
-        const struct shape_field *shape; /* without Entry and Entries */
+        const struct schema_field *schema; /* without Entry and Entries */
         enum mesh_framing framing;
 };
 

@@ -3,8 +3,8 @@
 
 // What all methods have in their arguments and replies. Forwarded is not Consul's.
 
+#include "control/base/json/schema_fields.h"
 #include "control/state/mesh/methods/methods.h"
-#include "control/state/mesh/schema/fields.h"
 
 #define WRITE_FIELDS TEXT("Datacenter"), TEXT("Token"), FLAG("Forwarded")
 #define QUERY_FIELDS                                                                               \
@@ -15,7 +15,7 @@
         FIELD("Index", UINT64, 0), DURATION("LastContact"), FLAG("KnownLeader"),                   \
             FLAG("ResultsFilteredByACLs")
 
-extern const struct shape_field mesh_text_reply[];
+extern const struct schema_field mesh_text_reply[];
 
 // These return false with run->error.
 bool mesh_require(struct mesh_run *run, enum acl_resource resource, enum acl_access access,
@@ -30,8 +30,8 @@ bool mesh_stage(struct mesh_run *run, const char *kind, const char *name, json_t
 bool mesh_differs(const struct mesh_run *run, const json_t *entry);
 
 struct mesh_listing {
-        const char *member;              // of the reply
-        const struct shape_field *shape; // of items, for the filter
+        const char *member;                // of the reply
+        const struct schema_field *schema; // of items, for the filter
         const char *const *selectors;
         bool (*may_read)(const struct acl_identity *identity, const json_t *item);
 };

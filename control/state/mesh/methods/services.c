@@ -133,24 +133,24 @@ static bool assign_addresses(struct mesh_run *run)
         return true;
 }
 
-static SHAPE(name_shape, SHOWN_TEXT("Name"));
-static SHAPE(peered_shape, OBJECT("ServiceName", name_shape), SHOWN_TEXT("Peer"));
-static SHAPE(chain_args, QUERY_FIELDS, TEXT("Name"), TEXT("EvaluateInDatacenter"),
-             OBJECT("OverrideMeshGateway", entry_mode_shape), TEXT("OverrideProtocol"),
-             DURATION("OverrideConnectTimeout"));
-static SHAPE(chain_reply, META_FIELDS, OPTION("Chain", chain_shape));
-static SHAPE(defaults_args, QUERY_FIELDS, TEXT("Name"), OBJECT("MeshGateway", entry_mode_shape),
-             TEXT("Mode"), OBJECTS("UpstreamServiceNames", peered_shape));
-static SHAPE(upstream_shape, OBJECT("Upstream", peered_shape), FIELD("Config", ANY, SHAPE_MAP));
-static SHAPE(defaults_reply, META_FIELDS, FIELD("ProxyConfig", ANY, SHAPE_MAP),
-             OBJECTS("UpstreamConfigs", upstream_shape), OBJECT("MeshGateway", entry_mode_shape),
-             OBJECT("Expose", entry_expose_shape),
-             OBJECT("TransparentProxy", entry_transparent_shape), TEXT("MutualTLSMode"),
-             TEXT("Mode"), FIELD("Destination", ANY, 0), OBJECT("AccessLogs", entry_logs_shape),
-             TEXT_MAP("Meta"), OBJECTS("EnvoyExtensions", entry_extension_shape));
-static SHAPE(address_args, QUERY_FIELDS, TEXT("ServiceName"), TEXT("PeerName"));
-static SHAPE(assign_args, WRITE_FIELDS, TEXT("Service"), TEXTS("ManualVIPs"));
-static SHAPE(assign_reply, SHOWN_FLAG("Found"), SHOWN_OBJECTS("UnassignedFrom", peered_shape));
+static SCHEMA(name_schema, SHOWN_TEXT("Name"));
+static SCHEMA(peered_schema, OBJECT("ServiceName", name_schema), SHOWN_TEXT("Peer"));
+static SCHEMA(chain_args, QUERY_FIELDS, TEXT("Name"), TEXT("EvaluateInDatacenter"),
+              OBJECT("OverrideMeshGateway", mesh_gateway_schema), TEXT("OverrideProtocol"),
+              DURATION("OverrideConnectTimeout"));
+static SCHEMA(chain_reply, META_FIELDS, OPTION("Chain", chain_schema));
+static SCHEMA(defaults_args, QUERY_FIELDS, TEXT("Name"), OBJECT("MeshGateway", mesh_gateway_schema),
+              TEXT("Mode"), OBJECTS("UpstreamServiceNames", peered_schema));
+static SCHEMA(upstream_schema, OBJECT("Upstream", peered_schema), FIELD("Config", ANY, SCHEMA_MAP));
+static SCHEMA(defaults_reply, META_FIELDS, FIELD("ProxyConfig", ANY, SCHEMA_MAP),
+              OBJECTS("UpstreamConfigs", upstream_schema),
+              OBJECT("MeshGateway", mesh_gateway_schema), OBJECT("Expose", expose_schema),
+              OBJECT("TransparentProxy", transparent_proxy_schema), TEXT("MutualTLSMode"),
+              TEXT("Mode"), FIELD("Destination", ANY, 0), OBJECT("AccessLogs", access_logs_schema),
+              TEXT_MAP("Meta"), OBJECTS("EnvoyExtensions", envoy_extension_schema));
+static SCHEMA(address_args, QUERY_FIELDS, TEXT("ServiceName"), TEXT("PeerName"));
+static SCHEMA(assign_args, WRITE_FIELDS, TEXT("Service"), TEXTS("ManualVIPs"));
+static SCHEMA(assign_reply, SHOWN_FLAG("Found"), SHOWN_OBJECTS("UnassignedFrom", peered_schema));
 
 const struct mesh_method mesh_chain_get = {"DiscoveryChain.Get",
                                            get_chain,

@@ -5,9 +5,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "control/base/bytes/error.h"
 #include "control/base/json/json_key.h"
 #include "control/base/json/json_schema.h"
 #include "control/base/json/json_writer.h"
+#include "control/base/json/schema_fields.h"
 #include "control/base/text/utf8.h"
 
 #define ARRAY_LEN(a) (sizeof(a) / sizeof((a)[0]))
@@ -109,23 +111,12 @@ Test(json_writer, strings_are_escaped)
         }
 }
 
-static const struct json_field inner_fields[] = {{"Passing", JSON_KIND_INT, NULL}};
-static const struct json_schema inner = JSON_SCHEMA(inner_fields);
-static const struct json_schema open_inner = JSON_SCHEMA_WITH(inner_fields, .open = true);
-static const char *const outer_aliases[] = {"old_name", NULL};
-static const struct json_field more_fields[] = {{"Ratio", JSON_KIND_NUMBER, NULL},
-                                                {"OldName", JSON_KIND_STRING, NULL}};
-static const struct json_schema more = JSON_SCHEMA(more_fields);
-static const struct json_field outer_fields[] = {
-    {"Name", JSON_KIND_STRING, NULL},        {"EnableTagOverride", JSON_KIND_BOOL, NULL},
-    {"TTL", JSON_KIND_DURATION, NULL},       {"Tags", JSON_KIND_STRINGS, NULL},
-    {"Meta", JSON_KIND_STRING_MAP, NULL},    {"Header", JSON_KIND_LISTS, NULL},
-    {"Weights", JSON_KIND_OBJECT, &inner},   {"Checks", JSON_KIND_OBJECTS, &inner},
-    {"Named", JSON_KIND_OBJECT_MAP, &inner}, {"Proxy", JSON_KIND_ANY, NULL},
-    {"Gone", JSON_KIND_IGNORED, NULL},       {"Open", JSON_KIND_OBJECT, &open_inner},
-};
-static const struct json_schema outer =
-    JSON_SCHEMA_WITH(outer_fields, .more = &more, .aliases = outer_aliases);
+static SCHEMA(inner, NUMBER("Passing"));
+static SCHEMA(outer, TEXT("Name"), FLAG("EnableTagOverride"), DURATION("TTL"), TEXTS("Tags"),
+              TEXT_MAP("Meta"), FIELD("Header", TEXT, SCHEMA_MAP | SCHEMA_LIST),
+              OBJECT("Weights", inner), OBJECTS("Checks", inner), OBJECT_MAP("Named", inner),
+              ANY("Proxy"), IGNORED("Gone"), FIELD("Open", OBJECT, SCHEMA_OPEN, .fields = inner),
+              FLOAT("Ratio"), FIELD("OldName", TEXT, SCHEMA_ALSO_SNAKE));
 
 static const struct {
         const char *body;
@@ -161,9 +152,9 @@ static const struct {
      "{\"Header\":{\"h\":[\"1\"]},\"Meta\":{\"k\":\"v\"},\"Tags\":[\"a\"]}"},
     {"{\"weights\":{\"PASSING\":1},\"checks\":[{\"passing\":2},null,{}],\"named\":{\"a\":{}}}", 0,
      0, "{\"Checks\":[{\"Passing\":2},{}],\"Named\":{\"a\":{}},\"Weights\":{\"Passing\":1}}"},
-    {"{\"enable_tag_override\":true}", JSON_SCHEMA_SNAKE_CASE, 0, "{\"EnableTagOverride\":true}"},
+    {"{\"enable_tag_override\":true}", SCHEMA_SNAKE_CASE, 0, "{\"EnableTagOverride\":true}"},
     {"{\"enable_tag_override\":true}", 0, -EINVAL, "unknown field \"enable_tag_override\""},
-    {"{\"Colour\":1}", JSON_SCHEMA_IGNORE_UNKNOWN, 0, "{}"},
+    {"{\"Colour\":1}", SCHEMA_IGNORE_UNKNOWN, 0, "{}"},
     {"{\"Colour\":1}", 0, -EINVAL, "unknown field \"Colour\""},
     {"{\"Weights\":{\"Colour\":1}}", 0, -EINVAL, "unknown field \"Colour\""},
     {"{\"Name\":5}", 0, -EINVAL, "number into field Name of type string"},
@@ -193,10 +184,10 @@ Test(json_schema, bodies_become_canonical_or_are_refused)
 {
         for (size_t i = 0; i < ARRAY_LEN(schema_cases); i++) {
                 const char *body = schema_cases[i].body;
-                char error[JSON_SCHEMA_ERROR_MAX];
+                char error[SCHEMA_ERROR_MAX];
                 json_t *out = NULL;
-                int ret = json_schema_parse(&outer, schema_cases[i].flags, body, strlen(body), 0,
-                                            &out, error);
+                int ret =
+                    schema_parse(outer, schema_cases[i].flags, body, strlen(body), 0, &out, error);
                 char *text;
 
                 cr_expect_eq(ret, schema_cases[i].ret, "%s: %d %s", body, ret, error);
@@ -215,26 +206,26 @@ Test(json_schema, bodies_become_canonical_or_are_refused)
 Test(json_schema, nesting_without_end_is_refused)
 {
         size_t depth = 100000;
-        char error[JSON_SCHEMA_ERROR_MAX];
+        char error[SCHEMA_ERROR_MAX];
         char *body = malloc(depth);
         json_t *out = NULL;
 
         memset(body, '[', depth);
-        cr_expect_eq(json_schema_parse(&outer, 0, body, depth, 0, &out, error), -EINVAL);
+        cr_expect_eq(schema_parse(outer, 0, body, depth, 0, &out, error), -EINVAL);
         free(body);
 }
 
 Test(json_schema, a_list_of_objects_is_taken_when_asked_for)
 {
-        char error[JSON_SCHEMA_ERROR_MAX];
+        char error[SCHEMA_ERROR_MAX];
         json_t *out = NULL;
 
-        cr_assert_eq(json_schema_parse(&inner, 0, "[{\"passing\":3},{}]", 18, 1, &out, error), 0);
+        cr_assert_eq(schema_parse(inner, 0, "[{\"passing\":3},{}]", 18, 1, &out, error), 0);
         cr_expect_eq(json_array_size(out), 2);
         cr_expect_eq(json_schema_int(json_array_get(out, 0), "Passing"), 3);
         cr_expect_eq(json_schema_int(json_array_get(out, 1), "Passing"), 0);
         json_decref(out);
-        cr_expect_eq(json_schema_parse(&inner, 0, "{}", 2, 1, &out, error), -EINVAL);
+        cr_expect_eq(schema_parse(inner, 0, "{}", 2, 1, &out, error), -EINVAL);
 }
 
 Test(utf8, what_is_no_utf8_is_replaced_byte_by_byte)
@@ -310,5 +301,56 @@ Test(json_writer, literal_keys_are_written_as_others_wherever_the_buffer_ends)
                 cr_expect_str_eq(w[0].data, w[1].data);
                 json_writer_fini(&w[0]);
                 json_writer_fini(&w[1]);
+        }
+}
+
+static SCHEMA(part, NUMBER("Count"), FIELD("Strict", INT, SCHEMA_NOT_WEAK));
+static SCHEMA(whole, OBJECTS("Parts", part), OBJECT_MAP("Named", part), FLAG("On"),
+              FIELD("Raw", OBJECT, SCHEMA_RAW, .fields = part));
+
+// Each row has the result or error of the strict dialect, then that of the weak one.
+Test(schema, one_table_serves_two_dialects)
+{
+        static const char *const rows[][3] = {
+            {"{'on':true,'Parts':[{'Count':1}]}", "{'On':true,'Parts':[{'Count':1}]}",
+             "{'On':true,'Parts':[{'Count':1}]}"},
+            {"{'Parts':{'Count':'2'}}",
+             "json: cannot unmarshal object into field Parts of type list",
+             "{'Parts':[{'Count':2}]}"},
+            {"{'Parts':[null],'On':false}", "{'Parts':[],'On':false}", "{'Parts':[{}]}"},
+            {"{'Raw':{'count':'3'}}", "{'Raw':{'count':'3'}}", "{'Raw':{'Count':3}}"},
+            {"{'Named':{'a':{'Strict':1}}}", "{'Named':{'a':{'Strict':1}}}",
+             "1 error occurred:\n\t* invalid config key 'Named[a].Strict'\n\n"},
+            {"{'Parts':[{'x':1}],'y':1}", "json: unknown field 'y'",
+             "2 errors occurred:\n\t* invalid config key 'y'\n\t* invalid config key "
+             "'Parts[0].x'\n\n"},
+            {"{'Parts':[{'Count':[]}],'On':{},'z':1}",
+             "json: cannot unmarshal object into field On of type bool",
+             "1 error(s) decoding:\n\n* 'On' expected type 'bool', got unconvertible type "
+             "'map[string]interface {}', value: 'map[]'"},
+        };
+
+        for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+                struct error errors[2] = {0};
+                json_t *in, *out[2] = {NULL, NULL};
+                char body[100];
+
+                snprintf(body, sizeof(body), "%s", rows[i][0]);
+                for (char *c = body; (c = strchr(c, '\'')) != NULL;)
+                        *c = '"';
+                in = json_loads(body, 0, NULL);
+                schema_apply(whole, 0, in, &out[0], errors[0].text);
+                out[1] = schema_decode(whole, in, SCHEMA_FROM_USER, &errors[1]);
+                for (size_t k = 0; k < 2; k++) {
+                        char *got = out[k] != NULL ? json_dumps(out[k], JSON_COMPACT)
+                                                   : strdup(errors[k].text);
+
+                        for (char *c = got; (c = strchr(c, '"')) != NULL;)
+                                *c = '\'';
+                        cr_expect_str_eq(got, rows[i][k + 1], "%s: %s", body, got);
+                        free(got);
+                        json_decref(out[k]);
+                }
+                json_decref(in);
         }
 }

@@ -122,20 +122,19 @@ void local_fixture_save(struct local_fixture *f)
                 uv_run(&f->loop, UV_RUN_ONCE);
 }
 
-static json_t *canonical(const struct json_schema *schema, const char *text)
+static json_t *canonical(const struct schema_field *schema, const char *text)
 {
-        char error[JSON_SCHEMA_ERROR_MAX];
+        char error[SCHEMA_ERROR_MAX];
         json_t *out = NULL;
 
-        cr_assert_eq(
-            json_schema_parse(schema, JSON_SCHEMA_SNAKE_CASE, text, strlen(text), 0, &out, error),
-            0, "%s: %s", text, error);
+        cr_assert_eq(schema_parse(schema, SCHEMA_SNAKE_CASE, text, strlen(text), 0, &out, error), 0,
+                     "%s: %s", text, error);
         return out;
 }
 
 static void register_service(struct local_fixture *f, const char *definition, bool replace_checks)
 {
-        json_t *body = canonical(&local_service_schema, definition);
+        json_t *body = canonical(service_definition_schema, definition);
 
         f->last = (struct local_result){0};
         local_register_service(f->local, body, replace_checks, local_fixture_done, f);
@@ -155,7 +154,7 @@ void local_fixture_replace(struct local_fixture *f, const char *definition)
 
 void local_fixture_check(struct local_fixture *f, const char *definition)
 {
-        json_t *body = canonical(&local_check_schema, definition);
+        json_t *body = canonical(check_definition_schema, definition);
 
         f->last = (struct local_result){0};
         local_register_check(f->local, body, local_fixture_done, f);

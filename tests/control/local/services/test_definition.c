@@ -6,11 +6,11 @@
 
 static json_t *canonical(const char *text)
 {
-        char error[JSON_SCHEMA_ERROR_MAX];
+        char error[SCHEMA_ERROR_MAX];
         json_t *out = NULL;
 
-        cr_assert_eq(json_schema_parse(&local_check_schema, JSON_SCHEMA_SNAKE_CASE, text,
-                                       strlen(text), 0, &out, error),
+        cr_assert_eq(schema_parse(check_definition_schema, SCHEMA_SNAKE_CASE, text, strlen(text), 0,
+                                  &out, error),
                      0, "%s: %s", text, error);
         return out;
 }

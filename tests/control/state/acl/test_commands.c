@@ -31,7 +31,7 @@ static struct acl_identity *limited;
 // returns  what the check says; an allowed transaction is applied.
 static int run(const struct acl_identity *identity, const char *ops)
 {
-        char text[2048], error[JSON_SCHEMA_ERROR_MAX];
+        char text[2048], error[SCHEMA_ERROR_MAX];
         struct arena arena = ARENA_INIT;
         struct fsm_result result = {0};
         struct command command;

@@ -158,11 +158,11 @@ Test(entries, the_depth_of_free_form_values_is_limited)
 {
         json_t *value = json_string("[[\\");
 
-        for (int depth = 0; depth <= SHAPE_ANY_DEPTH_MAX + 1; depth++) {
+        for (int depth = 0; depth <= SCHEMA_ANY_DEPTH_MAX + 1; depth++) {
                 cr_assert_eq(
                     change(&mesh_entry_apply, json_pack("{sss{sO}}", "Kind", ENTRY_PROXY_DEFAULTS,
                                                         "Config", "a", value)),
-                    depth <= SHAPE_ANY_DEPTH_MAX);
+                    depth <= SCHEMA_ANY_DEPTH_MAX);
                 value = json_pack("[o]", value);
         }
         json_decref(value);
