@@ -3,8 +3,11 @@
 #include <errno.h>
 #include <string.h>
 
+#include "control/base/catalog/catalog_fields.h"
 #include "control/base/protobuf/protobuf.h"
 #include "control/cluster/subscribe/settings_codec.h"
+#include "control/state/records/record_fields.h"
+#include "lictor/bytes.h"
 
 // Field numbers are those of Consul's proto/pbsubscribe and proto/pbservice, up to 1.16.
 
@@ -150,72 +153,108 @@ static void put_locality(struct byte_buffer *b, uint32_t number, const struct lo
         pb_end(b, begun);
 }
 
-static void put_node(struct byte_buffer *b, const struct node_record *record)
+static void put_weights(struct byte_buffer *b, uint32_t number, const int32_t weights[2])
 {
-        const struct catalog_node *node = &record->node;
+        bool is_weighted = weights[0] != 0 || weights[1] != 0;
+        size_t begun = pb_begin(b, number);
 
-        pb_put_text(b, 1, node->id);
-        pb_put_text(b, 2, node->name);
-        pb_put_text(b, 3, node->address);
-        pb_put_text(b, 4, node->datacenter);
-        put_map(b, 5, &node->tagged_addresses);
-        put_map(b, 6, &node->meta);
-        put_indexes(b, 7, &record->head);
-        put_locality(b, 10, &node->locality);
+        pb_put_int(b, 1, is_weighted ? weights[0] : 1);
+        pb_put_int(b, 2, is_weighted ? weights[1] : 1);
+        pb_end(b, begun);
 }
 
-static void put_service(struct byte_buffer *b, const struct service_record *record)
+static void put_settings(struct byte_buffer *b, uint32_t number, enum record_field_kind kind,
+                         const char *json)
 {
-        const struct catalog_service *service = &record->service;
-        bool is_weighted = service->weight_passing != 0 || service->weight_warning != 0;
-        size_t begun;
+        size_t begun = pb_begin(b, number);
 
-        pb_put_text(b, 1, service->kind);
-        pb_put_text(b, 2, service->id);
-        pb_put_text(b, 3, service->name);
-        put_texts(b, 4, &service->tags);
-        pb_put_text(b, 5, service->address);
-        put_map(b, 6, &service->meta);
-        pb_put_int(b, 7, service->port);
-        begun = pb_begin(b, 8);
-        pb_put_int(b, 1, is_weighted ? service->weight_passing : 1);
-        pb_put_int(b, 2, is_weighted ? service->weight_warning : 1);
+        if (kind == FIELD_PROXY)
+                settings_put_proxy(b, json);
+        else if (kind == FIELD_CONNECT)
+                settings_put_connect(b, json);
+        else
+                settings_put_definition(b, json);
         pb_end(b, begun);
-        pb_put_uint(b, 9, service->enable_tag_override);
-        begun = pb_begin(b, 11);
-        settings_put_proxy(b, service->proxy_json);
-        pb_end(b, begun);
-        begun = pb_begin(b, 12);
-        settings_put_connect(b, service->connect_json);
-        pb_end(b, begun);
-        put_indexes(b, 14, &record->head);
-        put_addresses(b, 15, &service->tagged_addresses);
-        pb_put_text(b, 17, service->socket_path);
-        put_locality(b, 19, &service->locality);
 }
 
-static void put_check(struct byte_buffer *b, const struct check_record *record)
+static void put_member(struct byte_buffer *b, uint32_t number, enum record_field_kind kind,
+                       const void *member)
 {
-        const struct catalog_check *check = &record->check;
-        size_t begun;
+        switch (kind) {
+        case FIELD_TEXT:
+                pb_put_text(b, number, *(const char *const *)member);
+                break;
+        case FIELD_TEXTS:
+                put_texts(b, number, member);
+                break;
+        case FIELD_TEXT_MAP:
+                put_map(b, number, member);
+                break;
+        case FIELD_ADDRESSES:
+                put_addresses(b, number, member);
+                break;
+        case FIELD_BOOL:
+                pb_put_uint(b, number, *(const bool *)member);
+                break;
+        case FIELD_I32:
+                pb_put_int(b, number, *(const int32_t *)member);
+                break;
+        case FIELD_I64:
+                pb_put_int(b, number, *(const int64_t *)member);
+                break;
+        case FIELD_WEIGHTS:
+                put_weights(b, number, member);
+                break;
+        case FIELD_LOCALITY:
+                put_locality(b, number, member);
+                break;
+        case FIELD_PROXY:
+        case FIELD_CONNECT:
+        case FIELD_DEFINITION:
+                put_settings(b, number, kind, *(const char *const *)member);
+                break;
+        }
+}
 
-        pb_put_text(b, 1, check->node);
-        pb_put_text(b, 2, check->id);
-        pb_put_text(b, 3, check->name);
-        pb_put_text(b, 4, check->status);
-        pb_put_text(b, 5, check->notes);
-        pb_put_text(b, 6, check->output);
-        pb_put_text(b, 7, check->service_id);
-        pb_put_text(b, 8, check->service_name);
-        put_texts(b, 9, &check->service_tags);
-        begun = pb_begin(b, 10);
-        settings_put_definition(b, check->definition_json);
-        pb_end(b, begun);
-        put_indexes(b, 11, &record->head);
-        pb_put_text(b, 12, check->type);
-        pb_put_int(b, 14, check->exposed_port);
-        pb_put_text(b, 15, check->interval);
-        pb_put_text(b, 16, check->timeout);
+// A record's fields at their numbers, with gaps. Offsets count from the record's head.
+struct message {
+        const struct record_field *fields;
+        uint32_t count;
+        uint32_t indexes_number;
+};
+
+#define NUMBERED(type, member, name, of_kind, number)                                              \
+        [number] = {.key = (name),                                                                 \
+                    .kind = FIELD_##of_kind,                                                       \
+                    .offset = offsetof(struct type##_record, type) +                               \
+                              offsetof(struct catalog_##type, member)},
+#define NODE(member, key, kind, stored, number, flags) NUMBERED(node, member, key, kind, number)
+#define SERVICE(member, key, kind, stored, number, flags)                                          \
+        NUMBERED(service, member, key, kind, number)
+#define CHECK(member, key, kind, stored, number, flags) NUMBERED(check, member, key, kind, number)
+
+static const struct record_field node_fields[] = {NODE_FIELDS(NODE)};
+static const struct record_field service_fields[] = {SERVICE_FIELDS(SERVICE, "Service")};
+static const struct record_field check_fields[] = {CHECK_FIELDS(CHECK)};
+
+static const struct message messages[] = {
+    [RECORD_NODE] = {node_fields, ARRAY_LEN(node_fields), 7},
+    [RECORD_SERVICE] = {service_fields, ARRAY_LEN(service_fields), 14},
+    [RECORD_CHECK] = {check_fields, ARRAY_LEN(check_fields), 11},
+};
+
+static void put_record(struct byte_buffer *b, const struct record *head)
+{
+        const struct message *message = &messages[head->kind];
+
+        for (uint32_t number = 1; number < message->count; number++) {
+                const struct record_field *field = &message->fields[number];
+
+                if (number == message->indexes_number)
+                        put_indexes(b, number, head);
+                else if (field->key != NULL)
+                        put_member(b, number, field->kind, record_member(head, field));
+        }
 }
 
 // --- Events.
@@ -241,7 +280,7 @@ static void put_checks(struct byte_buffer *b, const struct store *store,
                 while ((check = store_next_check(&it)) != NULL) {
                         size_t begun = pb_begin(b, 3);
 
-                        put_check(b, check);
+                        put_record(b, &check->head);
                         pb_end(b, begun);
                 }
         }
@@ -257,12 +296,12 @@ static void put_instance(struct byte_buffer *b, const struct store *store,
         size_t begun = pb_begin(b, 1);
 
         if (node != NULL)
-                put_node(b, node);
+                put_record(b, &node->head);
         else
                 pb_put_text(b, 2, service->node);
         pb_end(b, begun);
         begun = pb_begin(b, 2);
-        put_service(b, change->record);
+        put_record(b, &change->record->head);
         pb_end(b, begun);
         if (change->op == SUBSCRIBE_REGISTER)
                 put_checks(b, store, service);

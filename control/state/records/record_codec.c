@@ -1,133 +1,33 @@
 #include "control/state/records/record_codec.h"
 #include "control/base/bytes/memory.h"
-#include "lictor/bytes.h"
+#include "control/state/records/record_fields.h"
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
-enum field_kind {
-        FIELD_TEXT,
-        FIELD_LIST,
-        FIELD_MAP,
-        FIELD_ADDRESSES,
-        FIELD_INT,
-        FIELD_INT64,
-        FIELD_BOOL
-};
-
-struct field {
-        const char *key;
-        uint8_t key_len;
-        uint8_t kind;   // enum field_kind
-        int32_t absent; // the integer that is not encoded
-        size_t offset;
-};
-
-#define FIELD(type, member, key, kind)                                                             \
-        {                                                                                          \
-                key, sizeof(key) - 1, kind, 0, offsetof(struct type, member)                       \
-        }
-
-// The order of the fields is part of the format.
-static const struct field node_fields[] = {
-    FIELD(catalog_node, id, "ID", FIELD_TEXT),
-    FIELD(catalog_node, name, "Node", FIELD_TEXT),
-    FIELD(catalog_node, address, "Address", FIELD_TEXT),
-    FIELD(catalog_node, datacenter, "Datacenter", FIELD_TEXT),
-    FIELD(catalog_node, tagged_addresses, "TaggedAddresses", FIELD_MAP),
-    FIELD(catalog_node, meta, "Meta", FIELD_MAP),
-};
-
-static const struct field service_fields[] = {
-    FIELD(catalog_service, node, "Node", FIELD_TEXT),
-    FIELD(catalog_service, kind, "Kind", FIELD_TEXT),
-    FIELD(catalog_service, id, "ID", FIELD_TEXT),
-    FIELD(catalog_service, name, "Service", FIELD_TEXT),
-    FIELD(catalog_service, address, "Address", FIELD_TEXT),
-    FIELD(catalog_service, socket_path, "SocketPath", FIELD_TEXT),
-    FIELD(catalog_service, proxy_json, "Proxy", FIELD_TEXT),
-    FIELD(catalog_service, connect_json, "Connect", FIELD_TEXT),
-    FIELD(catalog_service, tags, "Tags", FIELD_LIST),
-    FIELD(catalog_service, tagged_addresses, "TaggedAddresses", FIELD_ADDRESSES),
-    FIELD(catalog_service, meta, "Meta", FIELD_MAP),
-    FIELD(catalog_service, port, "Port", FIELD_INT),
-    FIELD(catalog_service, weight_passing, "Passing", FIELD_INT),
-    FIELD(catalog_service, weight_warning, "Warning", FIELD_INT),
-    FIELD(catalog_service, enable_tag_override, "EnableTagOverride", FIELD_BOOL),
-};
-
-static const struct field check_fields[] = {
-    FIELD(catalog_check, node, "Node", FIELD_TEXT),
-    FIELD(catalog_check, id, "CheckID", FIELD_TEXT),
-    FIELD(catalog_check, name, "Name", FIELD_TEXT),
-    FIELD(catalog_check, status, "Status", FIELD_TEXT),
-    FIELD(catalog_check, notes, "Notes", FIELD_TEXT),
-    FIELD(catalog_check, output, "Output", FIELD_TEXT),
-    FIELD(catalog_check, service_id, "ServiceID", FIELD_TEXT),
-    FIELD(catalog_check, service_name, "ServiceName", FIELD_TEXT),
-    FIELD(catalog_check, service_tags, "ServiceTags", FIELD_LIST),
-    FIELD(catalog_check, type, "Type", FIELD_TEXT),
-    FIELD(catalog_check, interval, "Interval", FIELD_TEXT),
-    FIELD(catalog_check, timeout, "Timeout", FIELD_TEXT),
-    FIELD(catalog_check, definition_json, "Definition", FIELD_TEXT),
-    FIELD(catalog_check, exposed_port, "ExposedPort", FIELD_INT),
-};
-
-static const struct field query_fields[] = {
-    FIELD(catalog_query, id, "ID", FIELD_TEXT),
-    FIELD(catalog_query, name, "Name", FIELD_TEXT),
-    FIELD(catalog_query, session, "Session", FIELD_TEXT),
-    FIELD(catalog_query, token, "Token", FIELD_TEXT),
-    FIELD(catalog_query, template_type, "TemplateType", FIELD_TEXT),
-    FIELD(catalog_query, template_regexp, "TemplateRegexp", FIELD_TEXT),
-    FIELD(catalog_query, service, "Service", FIELD_TEXT),
-    FIELD(catalog_query, tags, "Tags", FIELD_LIST),
-    FIELD(catalog_query, ignore_check_ids, "IgnoreCheckIDs", FIELD_LIST),
-    FIELD(catalog_query, node_meta, "NodeMeta", FIELD_MAP),
-    FIELD(catalog_query, service_meta, "ServiceMeta", FIELD_MAP),
-    FIELD(catalog_query, near, "Near", FIELD_TEXT),
-    FIELD(catalog_query, raw_json, "Raw", FIELD_TEXT),
-    {"TTL", 3, FIELD_INT, -1, offsetof(struct catalog_query, dns_ttl_s)},
-    FIELD(catalog_query, only_passing, "OnlyPassing", FIELD_BOOL),
-};
-
-static const struct field session_fields[] = {
-    FIELD(catalog_session, id, "ID", FIELD_TEXT),
-    FIELD(catalog_session, name, "Name", FIELD_TEXT),
-    FIELD(catalog_session, node, "Node", FIELD_TEXT),
-    FIELD(catalog_session, behavior, "Behavior", FIELD_TEXT),
-    FIELD(catalog_session, ttl, "TTL", FIELD_TEXT),
-    FIELD(catalog_session, lock_delay_ns, "LockDelay", FIELD_INT64),
-    FIELD(catalog_session, checks, "Checks", FIELD_LIST),
-    FIELD(catalog_session, node_checks, "NodeChecks", FIELD_LIST),
-    FIELD(catalog_session, service_checks, "ServiceChecks", FIELD_LIST),
-    FIELD(catalog_session, service_check_namespaces, "Namespaces", FIELD_LIST),
-    FIELD(catalog_session, node_checks_null, "NoNodeChecks", FIELD_BOOL),
-    FIELD(catalog_session, service_checks_given, "HasServiceChecks", FIELD_BOOL),
-};
-
-static const void *at(const void *value, const struct field *f)
+static bool is_absent(const void *value, const struct record_field *f)
 {
-        return (const char *)value + f->offset;
-}
-
-static bool is_absent(const void *value, const struct field *f)
-{
-        switch ((enum field_kind)f->kind) {
+        switch ((enum record_field_kind)f->kind) {
         case FIELD_TEXT:
-                return **(const char *const *)at(value, f) == 0;
-        case FIELD_LIST:
-                return ((const struct text_list *)at(value, f))->count == 0;
-        case FIELD_MAP:
-                return ((const struct text_map *)at(value, f))->count == 0;
+        case FIELD_PROXY:
+        case FIELD_CONNECT:
+        case FIELD_DEFINITION:
+                return **(const char *const *)record_member(value, f) == 0;
+        case FIELD_TEXTS:
+                return ((const struct text_list *)record_member(value, f))->count == 0;
+        case FIELD_TEXT_MAP:
+                return ((const struct text_map *)record_member(value, f))->count == 0;
         case FIELD_ADDRESSES:
-                return ((const struct service_address_map *)at(value, f))->count == 0;
-        case FIELD_INT:
-                return *(const int32_t *)at(value, f) == f->absent;
-        case FIELD_INT64:
-                return *(const int64_t *)at(value, f) == 0;
+                return ((const struct service_address_map *)record_member(value, f))->count == 0;
+        case FIELD_I32:
+                return *(const int32_t *)record_member(value, f) == f->absent;
+        case FIELD_I64:
+                return *(const int64_t *)record_member(value, f) == 0;
         case FIELD_BOOL:
-                return !*(const bool *)at(value, f);
+                return !*(const bool *)record_member(value, f);
+        case FIELD_WEIGHTS:
+        case FIELD_LOCALITY:
+                break;
         }
         return true;
 }
@@ -200,41 +100,47 @@ static void put_list(const struct text_list *list, struct byte_buffer *out)
                 msgpack_put_text(out, list->items[i]);
 }
 
-static void encode(const void *in, const struct field fields[], size_t field_count,
-                   struct byte_buffer *out)
+static void encode(const void *in, const struct record_table *table, struct byte_buffer *out)
 {
+        const struct record_field *fields = table->fields;
         uint32_t present = 0;
 
-        for (size_t i = 0; i < field_count; i++)
+        for (size_t i = 0; i < table->count; i++)
                 present += !is_absent(in, &fields[i]);
         msgpack_put_map(out, present);
-        for (size_t i = 0; i < field_count; i++) {
-                const struct field *f = &fields[i];
+        for (size_t i = 0; i < table->count; i++) {
+                const struct record_field *f = &fields[i];
 
                 if (is_absent(in, f))
                         continue;
                 msgpack_put_text(out, f->key);
-                switch ((enum field_kind)f->kind) {
+                switch ((enum record_field_kind)f->kind) {
                 case FIELD_TEXT:
-                        msgpack_put_text(out, *(const char *const *)at(in, f));
+                case FIELD_PROXY:
+                case FIELD_CONNECT:
+                case FIELD_DEFINITION:
+                        msgpack_put_text(out, *(const char *const *)record_member(in, f));
                         break;
-                case FIELD_LIST:
-                        put_list(at(in, f), out);
+                case FIELD_TEXTS:
+                        put_list(record_member(in, f), out);
                         break;
-                case FIELD_MAP:
-                        put_pairs(at(in, f), out);
+                case FIELD_TEXT_MAP:
+                        put_pairs(record_member(in, f), out);
                         break;
                 case FIELD_ADDRESSES:
-                        put_addresses(at(in, f), out);
+                        put_addresses(record_member(in, f), out);
                         break;
-                case FIELD_INT:
-                        msgpack_put_int(out, *(const int32_t *)at(in, f));
+                case FIELD_I32:
+                        msgpack_put_int(out, *(const int32_t *)record_member(in, f));
                         break;
-                case FIELD_INT64:
-                        msgpack_put_int(out, *(const int64_t *)at(in, f));
+                case FIELD_I64:
+                        msgpack_put_int(out, *(const int64_t *)record_member(in, f));
                         break;
                 case FIELD_BOOL:
                         msgpack_put_bool(out, true);
+                        break;
+                case FIELD_WEIGHTS:
+                case FIELD_LOCALITY:
                         break;
                 }
         }
@@ -317,30 +223,38 @@ static int get_addresses(struct msgpack_reader *r, struct arena *arena,
         return 0;
 }
 
-static int get_value(struct msgpack_reader *r, struct arena *arena, const struct field *f, void *to)
+static int get_value(struct msgpack_reader *r, struct arena *arena, const struct record_field *f,
+                     void *to)
 {
-        switch ((enum field_kind)f->kind) {
+        switch ((enum record_field_kind)f->kind) {
         case FIELD_TEXT:
+        case FIELD_PROXY:
+        case FIELD_CONNECT:
+        case FIELD_DEFINITION:
                 return arena_decode_text(r, arena, to);
-        case FIELD_LIST:
+        case FIELD_TEXTS:
                 return get_list(r, arena, to);
-        case FIELD_MAP:
+        case FIELD_TEXT_MAP:
                 return get_pairs(r, arena, to);
         case FIELD_ADDRESSES:
                 return get_addresses(r, arena, to);
-        case FIELD_INT:
+        case FIELD_I32:
                 return get_int32(r, to);
-        case FIELD_INT64:
+        case FIELD_I64:
                 return msgpack_get_int(r, to);
         case FIELD_BOOL:
                 return msgpack_get_bool(r, to);
+        case FIELD_WEIGHTS:
+        case FIELD_LOCALITY:
+                break;
         }
         return -EBADMSG;
 }
 
-static int decode(struct msgpack_reader *r, struct arena *arena, const struct field fields[],
-                  size_t field_count, void *out)
+static int decode(struct msgpack_reader *r, struct arena *arena, const struct record_table *table,
+                  void *out)
 {
+        const struct record_field *fields = table->fields;
         size_t next = 0;
         uint32_t count;
 
@@ -352,12 +266,13 @@ static int decode(struct msgpack_reader *r, struct arena *arena, const struct fi
 
                 if (msgpack_get_text(r, &key, &len) < 0)
                         return -EBADMSG;
-                while (next < field_count &&
+                while (next < table->count &&
                        (fields[next].key_len != len || memcmp(fields[next].key, key, len) != 0))
                         next++;
-                if (next == field_count)
+                if (next == table->count)
                         return -EBADMSG;
-                if (get_value(r, arena, &fields[next], (char *)out + fields[next].offset) < 0)
+                if (get_value(r, arena, &fields[next], record_member_to_set(out, &fields[next])) <
+                    0)
                         return -EBADMSG;
                 // An explicit default would be a second encoding of the same value.
                 if (is_absent(out, &fields[next]))
@@ -414,7 +329,7 @@ void catalog_node_encode(const struct catalog_node *in, struct byte_buffer *out)
         struct catalog_node node = *in;
         struct text_pair *pairs = add_locality(&node.meta, &in->locality);
 
-        encode(&node, node_fields, ARRAY_LEN(node_fields), out);
+        encode(&node, &node_table, out);
         free(pairs);
 }
 
@@ -423,23 +338,23 @@ void catalog_service_encode(const struct catalog_service *in, struct byte_buffer
         struct catalog_service service = *in;
         struct text_pair *pairs = add_locality(&service.meta, &in->locality);
 
-        encode(&service, service_fields, ARRAY_LEN(service_fields), out);
+        encode(&service, &service_table, out);
         free(pairs);
 }
 
 void catalog_check_encode(const struct catalog_check *in, struct byte_buffer *out)
 {
-        encode(in, check_fields, ARRAY_LEN(check_fields), out);
+        encode(in, &check_table, out);
 }
 
 void catalog_query_encode(const struct catalog_query *in, struct byte_buffer *out)
 {
-        encode(in, query_fields, ARRAY_LEN(query_fields), out);
+        encode(in, &query_table, out);
 }
 
 void catalog_session_encode(const struct catalog_session *in, struct byte_buffer *out)
 {
-        encode(in, session_fields, ARRAY_LEN(session_fields), out);
+        encode(in, &session_table, out);
 }
 
 int catalog_node_decode(struct msgpack_reader *r, struct arena *arena, struct catalog_node *out)
@@ -447,7 +362,7 @@ int catalog_node_decode(struct msgpack_reader *r, struct arena *arena, struct ca
         int ret;
 
         *out = (struct catalog_node)CATALOG_NODE_INIT;
-        ret = decode(r, arena, node_fields, ARRAY_LEN(node_fields), out);
+        ret = decode(r, arena, &node_table, out);
         if (ret == 0)
                 take_locality(&out->meta, &out->locality);
         return ret;
@@ -459,7 +374,7 @@ int catalog_service_decode(struct msgpack_reader *r, struct arena *arena,
         int ret;
 
         *out = (struct catalog_service)CATALOG_SERVICE_INIT;
-        ret = decode(r, arena, service_fields, ARRAY_LEN(service_fields), out);
+        ret = decode(r, arena, &service_table, out);
         if (ret == 0)
                 take_locality(&out->meta, &out->locality);
         return ret;
@@ -468,18 +383,18 @@ int catalog_service_decode(struct msgpack_reader *r, struct arena *arena,
 int catalog_check_decode(struct msgpack_reader *r, struct arena *arena, struct catalog_check *out)
 {
         *out = (struct catalog_check)CATALOG_CHECK_INIT;
-        return decode(r, arena, check_fields, ARRAY_LEN(check_fields), out);
+        return decode(r, arena, &check_table, out);
 }
 
 int catalog_query_decode(struct msgpack_reader *r, struct arena *arena, struct catalog_query *out)
 {
         *out = (struct catalog_query)CATALOG_QUERY_INIT;
-        return decode(r, arena, query_fields, ARRAY_LEN(query_fields), out);
+        return decode(r, arena, &query_table, out);
 }
 
 int catalog_session_decode(struct msgpack_reader *r, struct arena *arena,
                            struct catalog_session *out)
 {
         *out = (struct catalog_session)CATALOG_SESSION_INIT;
-        return decode(r, arena, session_fields, ARRAY_LEN(session_fields), out);
+        return decode(r, arena, &session_table, out);
 }

@@ -1,5 +1,5 @@
 #include "control/base/bytes/ascii.h"
-#include "control/state/records/records.h"
+#include "control/state/records/record_fields.h"
 #include <string.h>
 
 static bool same(const char *a, const char *b)
@@ -45,60 +45,65 @@ static bool same_locality(const struct locality *a, const struct locality *b)
         return same(a->region, b->region) && same(a->zone, b->zone);
 }
 
+static bool same_member(enum record_field_kind kind, const void *a, const void *b)
+{
+        switch (kind) {
+        case FIELD_TEXT:
+        case FIELD_PROXY:
+        case FIELD_CONNECT:
+        case FIELD_DEFINITION:
+                return same(*(const char *const *)a, *(const char *const *)b);
+        case FIELD_TEXTS:
+                return same_list(a, b);
+        case FIELD_TEXT_MAP:
+                return same_map(a, b);
+        case FIELD_ADDRESSES:
+                return same_addresses(a, b);
+        case FIELD_BOOL:
+                return *(const bool *)a == *(const bool *)b;
+        case FIELD_I32:
+                return *(const int32_t *)a == *(const int32_t *)b;
+        case FIELD_I64:
+                return *(const int64_t *)a == *(const int64_t *)b;
+        case FIELD_LOCALITY:
+                return same_locality(a, b);
+        case FIELD_WEIGHTS:
+                break;
+        }
+        return true;
+}
+
+static bool same_value(const struct record_table *table, const void *a, const void *b)
+{
+        for (const struct record_field *f = table->fields; f < table->fields + table->count; f++)
+                if (!same_member(f->kind, record_member(a, f), record_member(b, f)))
+                        return false;
+        return true;
+}
+
 bool catalog_node_equal(const struct catalog_node *a, const struct catalog_node *b)
 {
-        return same(a->id, b->id) && same(a->name, b->name) && same(a->address, b->address) &&
-               same(a->datacenter, b->datacenter) && same_locality(&a->locality, &b->locality) &&
-               same_map(&a->tagged_addresses, &b->tagged_addresses) && same_map(&a->meta, &b->meta);
+        return same_value(&node_table, a, b);
 }
 
 bool catalog_service_equal(const struct catalog_service *a, const struct catalog_service *b)
 {
-        return same(a->node, b->node) && same(a->kind, b->kind) && same(a->id, b->id) &&
-               same(a->name, b->name) && same(a->address, b->address) &&
-               same(a->socket_path, b->socket_path) && same(a->proxy_json, b->proxy_json) &&
-               same(a->connect_json, b->connect_json) &&
-               same_locality(&a->locality, &b->locality) && same_list(&a->tags, &b->tags) &&
-               same_addresses(&a->tagged_addresses, &b->tagged_addresses) &&
-               same_map(&a->meta, &b->meta) && a->port == b->port &&
-               a->weight_passing == b->weight_passing && a->weight_warning == b->weight_warning &&
-               a->enable_tag_override == b->enable_tag_override;
+        return same_value(&service_table, a, b);
 }
 
 bool catalog_check_equal(const struct catalog_check *a, const struct catalog_check *b)
 {
-        return same(a->node, b->node) && same(a->id, b->id) && same(a->name, b->name) &&
-               same(a->status, b->status) && same(a->notes, b->notes) &&
-               same(a->output, b->output) && same(a->service_id, b->service_id) &&
-               same(a->service_name, b->service_name) &&
-               same_list(&a->service_tags, &b->service_tags) && same(a->type, b->type) &&
-               same(a->interval, b->interval) && same(a->timeout, b->timeout) &&
-               same(a->definition_json, b->definition_json) && a->exposed_port == b->exposed_port;
+        return same_value(&check_table, a, b);
 }
 
 bool catalog_query_equal(const struct catalog_query *a, const struct catalog_query *b)
 {
-        return same(a->id, b->id) && same(a->name, b->name) && same(a->session, b->session) &&
-               same(a->token, b->token) && same(a->template_type, b->template_type) &&
-               same(a->template_regexp, b->template_regexp) && same(a->service, b->service) &&
-               same_list(&a->tags, &b->tags) &&
-               same_list(&a->ignore_check_ids, &b->ignore_check_ids) &&
-               same_map(&a->node_meta, &b->node_meta) &&
-               same_map(&a->service_meta, &b->service_meta) && same(a->near, b->near) &&
-               same(a->raw_json, b->raw_json) && a->dns_ttl_s == b->dns_ttl_s &&
-               a->only_passing == b->only_passing;
+        return same_value(&query_table, a, b);
 }
 
 bool catalog_session_equal(const struct catalog_session *a, const struct catalog_session *b)
 {
-        return same(a->id, b->id) && same(a->name, b->name) && same(a->node, b->node) &&
-               same(a->behavior, b->behavior) && same(a->ttl, b->ttl) &&
-               a->lock_delay_ns == b->lock_delay_ns && same_list(&a->checks, &b->checks) &&
-               same_list(&a->node_checks, &b->node_checks) &&
-               same_list(&a->service_checks, &b->service_checks) &&
-               same_list(&a->service_check_namespaces, &b->service_check_namespaces) &&
-               a->node_checks_null == b->node_checks_null &&
-               a->service_checks_given == b->service_checks_given;
+        return same_value(&session_table, a, b);
 }
 
 const char *text_map_get(const struct text_map *map, const char *key)

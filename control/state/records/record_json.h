@@ -9,7 +9,7 @@
 #include <jansson.h>
 
 #include "control/base/bytes/arena.h"
-#include "control/state/records/records.h"
+#include "control/state/records/record_fields.h"
 
 /** Read a list of texts. */
 struct text_list record_list(const json_t *list, struct arena *arena);
@@ -24,7 +24,12 @@ int32_t record_int(const json_t *object, const char *name);
 /** JSON as text, "" for NULL. returns  NULL for invalid UTF-8. */
 const char *record_json(const json_t *value, struct arena *arena);
 
-/** Read an object with Region and Zone, or none. */
-struct locality record_locality(const json_t *value);
+/**
+ * Read an object into the value that a table describes. Members that it lacks keep their values,
+ * and so does a check's Definition, which is stored in another form. returns  0, or -EINVAL for
+ * JSON that is no UTF-8.
+ */
+int record_read(const struct record_table *table, const json_t *object, struct arena *arena,
+                void *value);
 
 #endif

@@ -3,6 +3,7 @@
 #include "control/base/bytes/memory.h"
 #include "control/state/records/address.h"
 #include "control/state/records/mesh_key.h"
+#include "control/state/records/record_fields.h"
 #include "control/state/records/record_key.h"
 #include "lictor/bytes.h"
 #include <assert.h>
@@ -40,11 +41,12 @@ static void *pack_array(struct packer *p, size_t count, size_t item_len)
 
 static const char *pack_text(struct packer *p, const char *text)
 {
-        size_t len = strlen(text) + 1;
+        size_t len;
         uint8_t *at;
 
-        if (len == 1)
+        if (*text == '\0')
                 return "";
+        len = strlen(text) + 1;
         at = pack_bytes(p, len);
         return at != NULL ? memcpy(at, text, len) : text;
 }
@@ -123,6 +125,40 @@ static struct service_address_map pack_addresses(struct packer *p,
         return (struct service_address_map){items, in->count};
 }
 
+// Replaces what a value borrows by copies. Callers first blank the texts that they keep in keys.
+static void pack_members(struct packer *p, const struct record_table *table, void *value)
+{
+        for (const struct record_field *f = table->fields; f < table->fields + table->count; f++) {
+                void *member = record_member_to_set(value, f);
+
+                switch ((enum record_field_kind)f->kind) {
+                case FIELD_TEXT:
+                case FIELD_PROXY:
+                case FIELD_CONNECT:
+                case FIELD_DEFINITION:
+                        *(const char **)member = pack_text(p, *(const char **)member);
+                        break;
+                case FIELD_TEXTS:
+                        *(struct text_list *)member = pack_list(p, member);
+                        break;
+                case FIELD_TEXT_MAP:
+                        *(struct text_map *)member = pack_map(p, member);
+                        break;
+                case FIELD_ADDRESSES:
+                        *(struct service_address_map *)member = pack_addresses(p, member);
+                        break;
+                case FIELD_LOCALITY:
+                        *(struct locality *)member = pack_locality(p, member);
+                        break;
+                case FIELD_BOOL:
+                case FIELD_I32:
+                case FIELD_I64:
+                case FIELD_WEIGHTS:
+                        break;
+                }
+        }
+}
+
 static uint8_t *pack_key(struct packer *p, const char *const parts[], size_t part_count,
                          uint32_t *len)
 {
@@ -156,12 +192,9 @@ static void pack_node(struct packer *p, const struct catalog_node *in, struct no
         const char *const parts[] = {in->name};
         uint32_t prefix_len;
 
-        out->node.tagged_addresses = pack_map(p, &in->tagged_addresses);
-        out->node.meta = pack_map(p, &in->meta);
-        out->node.id = pack_text(p, in->id);
-        out->node.address = pack_text(p, in->address);
-        out->node.datacenter = pack_text(p, in->datacenter);
-        out->node.locality = pack_locality(p, &in->locality);
+        out->node = *in;
+        out->node.name = "";
+        pack_members(p, &node_table, &out->node);
         prefix_len = pack_address(p, in->address, &out->address_key);
         out->name_key = pack_key(p, parts, ARRAY_LEN(parts), &out->name_key_len);
         out->address_key_len = prefix_len > 0 ? prefix_len + out->name_key_len : 0;
@@ -177,15 +210,8 @@ static void pack_service(struct packer *p, const struct catalog_service *in,
         uint32_t prefix_len;
 
         *s = *in;
-        s->tags = pack_list(p, &in->tags);
-        s->tagged_addresses = pack_addresses(p, &in->tagged_addresses);
-        s->meta = pack_map(p, &in->meta);
-        s->kind = pack_text(p, in->kind);
-        s->address = pack_text(p, in->address);
-        s->socket_path = pack_text(p, in->socket_path);
-        s->proxy_json = pack_text(p, in->proxy_json);
-        s->connect_json = pack_text(p, in->connect_json);
-        s->locality = pack_locality(p, &in->locality);
+        s->name = s->node = s->id = "";
+        pack_members(p, &service_table, s);
         prefix_len = pack_address(p, in->address, &out->address_key);
         out->name_key = pack_key(p, parts, ARRAY_LEN(parts), &out->name_key_len);
         out->address_key_len = prefix_len > 0 ? prefix_len + out->name_key_len : 0;
@@ -209,15 +235,9 @@ static void pack_check(struct packer *p, const struct catalog_check *in, struct 
 
         *c = *in;
         out->since_ms = 0;
-        c->service_tags = pack_list(p, &in->service_tags);
-        c->name = pack_text(p, in->name);
+        c->service_name = c->node = c->id = c->service_id = c->status = "";
+        pack_members(p, &check_table, c);
         c->status = pack_status(p, in->status);
-        c->notes = pack_text(p, in->notes);
-        c->output = pack_text(p, in->output);
-        c->type = pack_text(p, in->type);
-        c->interval = pack_text(p, in->interval);
-        c->timeout = pack_text(p, in->timeout);
-        c->definition_json = pack_text(p, in->definition_json);
         out->service_key = pack_key(p, by_service, ARRAY_LEN(by_service), &out->service_key_len);
         out->check_key_len = out->service_key_len - (uint32_t)strlen(in->service_name) - 1;
         if (out->service_key != NULL)
@@ -236,22 +256,9 @@ static void pack_query(struct packer *p, const struct catalog_query *in, struct 
 {
         const char *const by_service[] = {in->service, in->id};
         const char *const by_name[] = {in->name};
-        struct catalog_query *q = &out->query;
 
-        *q = *in;
-        q->tags = pack_list(p, &in->tags);
-        q->ignore_check_ids = pack_list(p, &in->ignore_check_ids);
-        q->node_meta = pack_map(p, &in->node_meta);
-        q->service_meta = pack_map(p, &in->service_meta);
-        q->id = pack_text(p, in->id);
-        q->name = pack_text(p, in->name);
-        q->session = pack_text(p, in->session);
-        q->token = pack_text(p, in->token);
-        q->template_type = pack_text(p, in->template_type);
-        q->template_regexp = pack_text(p, in->template_regexp);
-        q->service = pack_text(p, in->service);
-        q->near = pack_text(p, in->near);
-        q->raw_json = pack_text(p, in->raw_json);
+        out->query = *in;
+        pack_members(p, &query_table, &out->query);
         out->service_key = pack_key(p, by_service, ARRAY_LEN(by_service), &out->service_key_len);
         out->id_key_len = (uint32_t)strlen(in->id);
         if (out->service_key != NULL)
@@ -263,18 +270,9 @@ static void pack_session(struct packer *p, const struct catalog_session *in,
                          struct session_record *out)
 {
         const char *const by_node[] = {in->node, in->id};
-        struct catalog_session *s = &out->session;
 
-        *s = *in;
-        s->checks = pack_list(p, &in->checks);
-        s->node_checks = pack_list(p, &in->node_checks);
-        s->service_checks = pack_list(p, &in->service_checks);
-        s->service_check_namespaces = pack_list(p, &in->service_check_namespaces);
-        s->id = pack_text(p, in->id);
-        s->name = pack_text(p, in->name);
-        s->node = pack_text(p, in->node);
-        s->behavior = pack_text(p, in->behavior);
-        s->ttl = pack_text(p, in->ttl);
+        out->session = *in;
+        pack_members(p, &session_table, &out->session);
         out->node_key = pack_key(p, by_node, ARRAY_LEN(by_node), &out->node_key_len);
         out->id_key_len = (uint32_t)strlen(in->id);
         if (out->node_key != NULL)

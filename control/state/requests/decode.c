@@ -26,36 +26,13 @@ void api_decode_service_checks(const json_t *services, struct arena *arena,
 void api_decode_node(const json_t *body, struct arena *arena, struct catalog_node *out)
 {
         *out = (struct catalog_node)CATALOG_NODE_INIT;
-        out->id = json_schema_string(body, "ID");
-        out->name = json_schema_string(body, "Node");
-        out->address = json_schema_string(body, "Address");
-        out->datacenter = json_schema_string(body, "Datacenter");
-        out->locality = record_locality(json_object_get(body, "Locality"));
-        out->tagged_addresses = record_map(json_object_get(body, "TaggedAddresses"), arena);
-        out->meta = record_map(json_object_get(body, "Meta"), arena);
+        record_read(&node_table, body, arena, out);
 }
 
 int api_decode_service(const json_t *body, struct arena *arena, struct catalog_service *out)
 {
-        const json_t *weights = json_object_get(body, "Weights");
-
         *out = (struct catalog_service)CATALOG_SERVICE_INIT;
-        out->kind = json_schema_string(body, "Kind");
-        out->id = json_schema_string(body, "ID");
-        out->name = json_schema_string(body, "Service");
-        out->address = json_schema_string(body, "Address");
-        out->socket_path = json_schema_string(body, "SocketPath");
-        out->locality = record_locality(json_object_get(body, "Locality"));
-        out->port = record_int(body, "Port");
-        out->weight_passing = record_int(weights, "Passing");
-        out->weight_warning = record_int(weights, "Warning");
-        out->enable_tag_override = json_schema_bool(body, "EnableTagOverride");
-        out->proxy_json = record_json(json_object_get(body, "Proxy"), arena);
-        out->connect_json = record_json(json_object_get(body, "Connect"), arena);
-        out->tags = record_list(json_object_get(body, "Tags"), arena);
-        out->meta = record_map(json_object_get(body, "Meta"), arena);
-        out->tagged_addresses = record_addresses(json_object_get(body, "TaggedAddresses"), arena);
-        return out->proxy_json != NULL && out->connect_json != NULL ? 0 : -EINVAL;
+        return record_read(&service_table, body, arena, out);
 }
 
 static bool is_given(const json_t *definition, const char *name)
@@ -136,19 +113,7 @@ static const char *shown_definition(const json_t *definition, struct arena *aren
 int api_decode_check(const json_t *body, struct arena *arena, struct catalog_check *out)
 {
         *out = (struct catalog_check)CATALOG_CHECK_INIT;
-        out->node = json_schema_string(body, "Node");
-        out->id = json_schema_string(body, "CheckID");
-        out->name = json_schema_string(body, "Name");
-        out->status = json_schema_string(body, "Status");
-        out->notes = json_schema_string(body, "Notes");
-        out->output = json_schema_string(body, "Output");
-        out->service_id = json_schema_string(body, "ServiceID");
-        out->service_name = json_schema_string(body, "ServiceName");
-        out->interval = json_schema_string(body, "Interval");
-        out->timeout = json_schema_string(body, "Timeout");
-        out->exposed_port = record_int(body, "ExposedPort");
-        out->type = json_schema_string(body, "Type");
-        out->service_tags = record_list(json_object_get(body, "ServiceTags"), arena);
+        record_read(&check_table, body, arena, out);
         out->definition_json = shown_definition(json_object_get(body, "Definition"), arena);
         return out->definition_json != NULL ? 0 : -EINVAL;
 }

@@ -1,28 +1,22 @@
 #include "control/wire/consul_codec/rows.h"
+#include "control/base/catalog/catalog_fields.h"
 #include "control/state/acl/visible.h"
 
-#include <assert.h>
 #include <errno.h>
 
 #define COUNT(table) (sizeof(table) / sizeof((table)[0]))
-
-static_assert(offsetof(struct catalog_service, weight_warning) ==
-                  offsetof(struct catalog_service, weight_passing) + sizeof(int32_t),
-              "weights are read as two numbers in a row");
 
 #define NODE(member, name, kind)    WIRE_FIELD(struct catalog_node, member, name, kind)
 #define SERVICE(member, name, kind) WIRE_FIELD(struct catalog_service, member, name, kind)
 #define CHECK(member, name, kind)   WIRE_FIELD(struct catalog_check, member, name, kind)
 
-static const struct wire_field node_fields[] = {
-    NODE(id, "ID", WIRE_TEXT),
-    NODE(name, "Node", WIRE_TEXT),
-    NODE(address, "Address", WIRE_TEXT),
-    NODE(datacenter, "Datacenter", WIRE_TEXT),
-    NODE(tagged_addresses, "TaggedAddresses", WIRE_TEXT_MAP),
-    NODE(meta, "Meta", WIRE_TEXT_MAP),
-    NODE(locality, "Locality", WIRE_LOCALITY),
-};
+#define NODE_ROW(member, key, kind, ...)    NODE(member, key, WIRE_##kind),
+#define SERVICE_ROW(member, key, kind, ...) SERVICE(member, key, WIRE_##kind),
+#define CHECK_ROW(member, key, kind, ...)   CHECK(member, key, WIRE_##kind),
+
+static const struct wire_field service_fields[] = {SERVICE_FIELDS(SERVICE_ROW, "Service")};
+static const struct wire_field check_fields[] = {CHECK_FIELDS(CHECK_ROW)};
+static const struct wire_field node_fields[] = {NODE_FIELDS(NODE_ROW)};
 #define DATACENTER_AT 3 // in node_fields
 
 // A node's members in one flat map with those of a service, which names the node.
@@ -34,44 +28,16 @@ static const struct wire_field flat_node_fields[] = {
     NODE(meta, "NodeMeta", WIRE_TEXT_MAP),
 };
 
-// The members of a service: alone, or with a prefix in one flat map with those of its node. Only
-// the place of the weights differs.
-#define SERVICE_FIELDS(prefix, name_of, weights_in_flat, weights_alone)                            \
-        SERVICE(kind, prefix "Kind", WIRE_TEXT), SERVICE(id, prefix "ID", WIRE_TEXT),              \
-            SERVICE(name, name_of, WIRE_TEXT), SERVICE(tags, prefix "Tags", WIRE_TEXTS),           \
-            SERVICE(address, prefix "Address", WIRE_TEXT),                                         \
-            SERVICE(tagged_addresses, prefix "TaggedAddresses", WIRE_ADDRESSES),                   \
-            weights_in_flat SERVICE(meta, prefix "Meta", WIRE_TEXT_MAP),                           \
-            SERVICE(port, prefix "Port", WIRE_I32),                                                \
-            SERVICE(socket_path, prefix "SocketPath", WIRE_TEXT),                                  \
-            weights_alone SERVICE(enable_tag_override, prefix "EnableTagOverride", WIRE_BOOL),     \
-            SERVICE(proxy_json, prefix "Proxy", WIRE_PROXY),                                       \
-            SERVICE(connect_json, prefix "Connect", WIRE_CONNECT),                                 \
-            SERVICE(locality, prefix "Locality", WIRE_LOCALITY)
-#define WEIGHTS(name) SERVICE(weight_passing, name, WIRE_WEIGHTS),
+// There a service's members have a prefix and follow its Node, and the weights move before Meta.
+#define POSITION(member, ...) AT_##member,
+enum { AT_node, SERVICE_FIELDS(POSITION, "") };
+#define FLAT_AT(i)                                                                                 \
+        ((i) == AT_weight_passing ? AT_meta : (i) + ((i) >= AT_meta && (i) < AT_weight_passing))
+#define FLAT_ROW(member, key, kind, ...)                                                           \
+        [FLAT_AT(AT_##member)] = SERVICE(member, "Service" key, WIRE_##kind),
 
-static const struct wire_field service_fields[] = {
-    SERVICE_FIELDS("", "Service", , WEIGHTS("Weights"))};
 static const struct wire_field flat_service_fields[] = {
-    SERVICE(node, "Node", WIRE_TEXT),
-    SERVICE_FIELDS("Service", "ServiceName", WEIGHTS("ServiceWeights"), )};
-
-static const struct wire_field check_fields[] = {
-    CHECK(node, "Node", WIRE_TEXT),
-    CHECK(id, "CheckID", WIRE_TEXT),
-    CHECK(name, "Name", WIRE_TEXT),
-    CHECK(status, "Status", WIRE_TEXT),
-    CHECK(notes, "Notes", WIRE_TEXT),
-    CHECK(output, "Output", WIRE_TEXT),
-    CHECK(service_id, "ServiceID", WIRE_TEXT),
-    CHECK(service_name, "ServiceName", WIRE_TEXT),
-    CHECK(service_tags, "ServiceTags", WIRE_TEXTS),
-    CHECK(type, "Type", WIRE_TEXT),
-    CHECK(interval, "Interval", WIRE_TEXT),
-    CHECK(timeout, "Timeout", WIRE_TEXT),
-    CHECK(exposed_port, "ExposedPort", WIRE_I32),
-    CHECK(definition_json, "Definition", WIRE_DEFINITION),
-};
+    [AT_node] = SERVICE(node, "Node", WIRE_TEXT), SERVICE_FIELDS(FLAT_ROW, "Name")};
 
 static void put_indexes(struct byte_buffer *b, const struct record *head)
 {

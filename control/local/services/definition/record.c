@@ -29,62 +29,51 @@ int64_t definition_ttl_ns(const json_t *definition)
 }
 
 // Adds the tagged addresses of the service's own address, unless they are given.
-static size_t add_own_address(struct service_address *items, size_t count, const char *address,
-                              int32_t port, const json_t *given)
+static size_t add_own_address(struct service_address *items, size_t count,
+                              const struct catalog_service *service)
 {
         static const char *const keys[2][2] = {{"lan_ipv4", "wan_ipv4"}, {"lan_ipv6", "wan_ipv6"}};
+        const char *address = service->address;
         uint8_t bytes[16];
         int v6 = inet_pton(AF_INET6, address, bytes) == 1;
 
         if (!v6 && inet_pton(AF_INET, address, bytes) != 1)
                 return count;
         for (size_t i = 0; i < 2; i++) {
-                if (json_object_get(given, keys[v6][i]) == NULL)
-                        items[count++] = (struct service_address){keys[v6][i], address, port};
+                if (service_address_get(&service->tagged_addresses, keys[v6][i]) == NULL)
+                        items[count++] =
+                            (struct service_address){keys[v6][i], address, service->port};
         }
         return count;
 }
 
-static struct service_address_map tagged_addresses(const json_t *definition, struct arena *arena)
+static void complete_addresses(struct catalog_service *service, struct arena *arena)
 {
-        const json_t *given = json_object_get(definition, "TaggedAddresses");
-        struct service_address_map map = record_addresses(given, arena);
-        struct service_address *items = arena_get(arena, (map.count + 2) * sizeof(*items));
-        size_t count = map.count;
+        const struct service_address_map *given = &service->tagged_addresses;
+        struct service_address *items = arena_get(arena, (given->count + 2) * sizeof(*items));
+        size_t count = given->count;
 
         if (count > 0)
-                memcpy(items, map.items, count * sizeof(*items));
-        count = add_own_address(items, count, json_schema_string(definition, "Address"),
-                                record_int(definition, "Port"), given);
+                memcpy(items, given->items, count * sizeof(*items));
+        count = add_own_address(items, count, service);
         qsort(items, count, sizeof(*items), text_order);
-        return (struct service_address_map){items, (uint32_t)count};
+        service->tagged_addresses = (struct service_address_map){items, (uint32_t)count};
 }
 
 struct service_record *definition_service_record(const json_t *definition, const char *node)
 {
-        const json_t *weights = json_object_get(definition, "Weights");
         struct catalog_service service = CATALOG_SERVICE_INIT;
         struct service_record *record = NULL;
         struct arena arena = ARENA_INIT;
 
-        service.node = node;
-        service.kind = json_schema_string(definition, "Kind");
-        service.id = definition_service_id(definition);
-        service.name = json_schema_string(definition, "Name");
-        service.address = json_schema_string(definition, "Address");
-        service.socket_path = json_schema_string(definition, "SocketPath");
-        service.locality = record_locality(json_object_get(definition, "Locality"));
-        service.proxy_json = record_json(json_object_get(definition, "Proxy"), &arena);
-        service.connect_json = record_json(json_object_get(definition, "Connect"), &arena);
-        service.tags = record_list(json_object_get(definition, "Tags"), &arena);
-        service.tagged_addresses = tagged_addresses(definition, &arena);
-        service.meta = record_map(json_object_get(definition, "Meta"), &arena);
-        service.port = record_int(definition, "Port");
-        service.weight_passing = weights != NULL ? record_int(weights, "Passing") : 1;
-        service.weight_warning = weights != NULL ? record_int(weights, "Warning") : 1;
-        service.enable_tag_override = json_schema_bool(definition, "EnableTagOverride");
-        if (service.proxy_json != NULL && service.connect_json != NULL)
+        service.weight_passing = service.weight_warning = 1;
+        if (record_read(&service_table, definition, &arena, &service) == 0) {
+                service.node = node;
+                service.id = definition_service_id(definition);
+                service.name = json_schema_string(definition, "Name");
+                complete_addresses(&service, &arena);
                 record = service_record_create(&service, 0, 0);
+        }
         arena_fini(&arena);
         return record;
 }

@@ -1,6 +1,7 @@
 #include "control/base/bytes/arena.h"
 #include "control/base/msgpack/msgpack.h"
 #include "control/state/fsm/command.h"
+#include "control/state/records/record_fields.h"
 #include "lictor/bytes.h"
 #include <criterion/criterion.h>
 #include <errno.h>
@@ -337,4 +338,22 @@ Test(command, what_is_too_large_is_refused_when_encoded)
         cr_expect_eq(command_encode(&c, &bytes), -EINVAL);
         byte_buffer_fini(&bytes);
         free(id);
+}
+
+// The positions in catalog_fields.h are the stored format: these keys may only be added to.
+Test(command, the_fields_of_a_service_are_stored_in_their_order_without_gaps)
+{
+        static const char *const keys[] = {
+            "Node",       "Kind",  "ID",      "Service", "Address",
+            "SocketPath", "Proxy", "Connect", "Tags",    "TaggedAddresses",
+            "Meta",       "Port",  "Passing", "Warning", "EnableTagOverride"};
+        const struct record_table *const tables[] = {&node_table, &service_table, &check_table};
+
+        for (size_t t = 0; t < sizeof(tables) / sizeof(tables[0]); t++) {
+                for (size_t i = 0; i < tables[t]->count; i++)
+                        cr_assert_not_null(tables[t]->fields[i].key, "table %zu, position %zu", t,
+                                           i);
+        }
+        for (size_t i = 0; i < sizeof(keys) / sizeof(keys[0]); i++)
+                cr_expect_str_eq(service_table.fields[i].key, keys[i]);
 }
