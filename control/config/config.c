@@ -149,13 +149,14 @@ static int build_all(struct build *build)
         static const struct {
                 int (*run)(struct build *);
                 bool listed;
-        } steps[] = {{build_templates, true},  {build_general, true},  {build_definitions, true},
-                     {build_process, false},   {build_dns, false},     {build_dns_policy, false},
-                     {build_follow, false},    {build_tls, false},     {build_acl, false},
-                     {build_addresses, false}, {build_check, false},   {build_limits, false},
-                     {build_cluster, false},   {build_gossip, false},  {build_dataplane, false},
-                     {build_features, false},  {build_reflect, false}, {build_probes, false},
-                     {build_connect, false},   {build_guard, false},   {build_automatic, false}};
+        } steps[] = {{build_templates, true},   {build_members, true},    {build_general, true},
+                     {build_definitions, true}, {build_process, false},   {build_dns, false},
+                     {build_dns_policy, false}, {build_follow, false},    {build_tls, false},
+                     {build_acl, false},        {build_addresses, false}, {build_check, false},
+                     {build_limits, false},     {build_cluster, false},   {build_gossip, false},
+                     {build_dataplane, false},  {build_features, false},  {build_reflect, false},
+                     {build_probes, false},     {build_connect, false},   {build_guard, false},
+                     {build_automatic, false}};
         int ret = settings_check_durations(build->merged, &build->errors);
 
         build->listed = true;

@@ -12,6 +12,18 @@
 #include "control/config/config.h"
 #include "control/config/settings.h"
 
+/*
+ * The binding of a key that a reload applies is a list of these, ended by zeroes: the members of
+ * struct config that are made of the key. A key without any is read from `merged` when it is
+ * needed.
+ */
+struct key_member {
+        size_t offset, size;
+        bool is_filled;  /* by build_members(); else by a step of its own */
+        double fallback; /* when the key is not given; milliseconds for a duration */
+        void (*swap)(struct config *running, struct config *fresh); /* instead of a member */
+};
+
 /* Every key the agent knows. */
 extern const struct schema_field config_schema[];
 
@@ -102,6 +114,7 @@ int interfaces_list(struct sockaddr_entry **out, size_t *count);
 
 /** The steps of a build. They add errors and warnings. returns 0 or -ENOMEM. */
 int build_templates(struct build *build); /* expands address templates in `merged` */
+int build_members(struct build *build);   /* those that the table of keys fills */
 int build_general(struct build *build);
 int build_dns(struct build *build);
 int build_dns_policy(struct build *build);
@@ -132,8 +145,9 @@ int prefixes_add(struct build *build, const char *key, const json_t *list, uint1
 /** Checks of several settings together, the most important first. */
 int build_check(struct build *build);
 
-/** Exchange what build_dns has set. */
+/** Exchange what build_dns has set, and what a reload takes of build_tls. */
 void config_swap_dns(struct config *running, struct config *fresh);
+void config_swap_tls(struct config *running, struct config *fresh);
 
 /** Free what build_gossip allocated. */
 void config_gossip_fini(struct config_gossip *gossip);

@@ -1,7 +1,8 @@
-// What a reload changes, and what it does not.
+// What a reload changes, and what it does not: the column RELOADS of schema/keys.c says it.
 
 #include <string.h>
 
+#include "control/base/text/duration.h"
 #include "control/config/blocks/dataplane_ports.h"
 #include "control/config/internal.h"
 #include "lictor/bytes.h"
@@ -13,54 +14,64 @@
                 (b) = swapped;                                                                     \
         } while (0)
 
-// The keys behind config_swap_reloadable(), at most one block deep.
-static const char *const reloadable[] = {
-    "acl.tokens",
-    "acl_agent_master_token",
-    "acl_agent_token",
-    "acl_master_token",
-    "acl_replication_token",
-    "acl_token",
-    "ca_file",
-    "ca_path",
-    "cert_file",
-    "check_output_max_size",
-    "check_update_interval",
-    "checks",
-    "dataplane.allow",
-    "dataplane.datacenter_idle",
-    "dataplane.deny",
-    "dataplane.limits",
-    "dataplane.panic_share",
-    "dataplane.reflect",
-    "discard_check_output",
-    "dns_config",
-    "enable_debug",
-    "follow",
-    "key_file",
-    "limits.http_max_conns_per_client",
-    "limits.https_handshake_timeout",
-    "limits.request_limits",
-    "limits.rpc_client_timeout",
-    "limits.rpc_handshake_timeout",
-    "limits.rpc_max_burst",
-    "limits.rpc_max_conns_per_client",
-    "limits.rpc_rate",
-    "log_level",
-    "node_meta",
-    "recursors",
-    "services",
-    "telemetry",
-    "tls",
-    "tls_cipher_suites",
-    "tls_min_version",
-    "verify_incoming",
-    "verify_incoming_https",
-    "verify_incoming_rpc",
-    "verify_outgoing",
-    "verify_server_hostname",
-    "watches",
-};
+#define PATH_SIZE 128
+
+typedef void (*key_fn)(void *arg, const char *path, const struct schema_field *key);
+
+// Visits the reloadable keys, which are at most one block deep.
+static void each_reloadable(key_fn visit, void *arg)
+{
+        char path[PATH_SIZE];
+
+        for (const struct schema_field *outer = config_schema; outer->name != NULL; outer++) {
+                if (outer->binding != NULL)
+                        visit(arg, outer->name, outer);
+                for (const struct schema_field *key = outer->fields;
+                     key != NULL && key->name != NULL; key++) {
+                        if (key->binding == NULL)
+                                continue;
+                        snprintf(path, sizeof(path), "%s.%s", outer->name, key->name);
+                        visit(arg, path, key);
+                }
+        }
+}
+
+// A member is a bool, a double, or else an unsigned number of 32 or
+// 64 bits, for which less than 0 is 0.
+static void fill(void *to, const struct key_member *member, enum schema_type type,
+                 const json_t *value)
+{
+        int64_t number = value != NULL ? json_integer_value(value) : (int64_t)member->fallback;
+
+        if (type == SCHEMA_DURATION && value != NULL &&
+            duration_parse(json_string_value(value), &number) == 0)
+                number /= 1000000;
+        if (type == SCHEMA_BOOL)
+                *(bool *)to = value != NULL ? json_is_true(value) : number != 0;
+        else if (type == SCHEMA_FLOAT)
+                *(double *)to = value != NULL ? json_number_value(value) : member->fallback;
+        else if (member->size == sizeof(uint32_t))
+                *(uint32_t *)to = number > 0 ? (uint32_t)number : 0;
+        else
+                *(uint64_t *)to = number > 0 ? (uint64_t)number : 0;
+}
+
+static void fill_key(void *arg, const char *path, const struct schema_field *key)
+{
+        struct build *build = arg;
+
+        for (const struct key_member *member = key->binding; member->size > 0; member++) {
+                if (member->is_filled)
+                        fill((char *)build->config + member->offset, member, key->type,
+                             setting_get(build->merged, path));
+        }
+}
+
+int build_members(struct build *build)
+{
+        each_reloadable(fill_key, build);
+        return 0;
+}
 
 // Without memory the value is leaked, since the configuration may borrow texts from it.
 static void put(json_t *merged, const char *path, json_t *take_value)
@@ -81,23 +92,12 @@ static void put(json_t *merged, const char *path, json_t *take_value)
                 json_decref(take_value);
 }
 
-static void swap_merged(struct config *running, struct config *fresh)
-{
-        for (size_t i = 0; i < ARRAY_LEN(reloadable); i++) {
-                json_t *old = json_incref((json_t *)setting_get(running->merged, reloadable[i]));
-                json_t *new = json_incref((json_t *)setting_get(fresh->merged, reloadable[i]));
-
-                put(running->merged, reloadable[i], new);
-                put(fresh->merged, reloadable[i], old);
-        }
-}
-
-static void swap_tls(struct config_tls *running, struct config_tls *fresh)
+void config_swap_tls(struct config *running, struct config *fresh)
 {
         for (unsigned i = 0; i < TLS_LISTENER_COUNT; i++)
-                SWAP(running->listeners[i], fresh->listeners[i]);
-        SWAP(running->verify_server_hostname, fresh->verify_server_hostname);
-        SWAP(running->grpc_uses_auto_cert, fresh->grpc_uses_auto_cert);
+                SWAP(running->tls.listeners[i], fresh->tls.listeners[i]);
+        SWAP(running->tls.verify_server_hostname, fresh->tls.verify_server_hostname);
+        SWAP(running->tls.grpc_uses_auto_cert, fresh->tls.grpc_uses_auto_cert);
 }
 
 void config_swap_dns(struct config *running, struct config *fresh)
@@ -110,35 +110,41 @@ void config_swap_dns(struct config *running, struct config *fresh)
         SWAP(running->recursor_random, fresh->recursor_random);
 }
 
+static void swap_key(void *arg, const char *path, const struct schema_field *key)
+{
+        struct config *running = ((struct config **)arg)[0], *fresh = ((struct config **)arg)[1];
+        json_t *old = json_incref((json_t *)setting_get(running->merged, path));
+        json_t *new = json_incref((json_t *)setting_get(fresh->merged, path));
+
+        put(running->merged, path, new);
+        put(fresh->merged, path, old);
+        for (const struct key_member *m = key->binding; m->size > 0 || m->swap != NULL; m++) {
+                if (m->swap != NULL)
+                        m->swap(running, fresh);
+                for (size_t i = m->offset; i < m->offset + m->size; i++)
+                        SWAP(((char *)running)[i], ((char *)fresh)[i]);
+        }
+}
+
 void config_swap_reloadable(struct config *running, struct config *fresh)
 {
-        swap_merged(running, fresh);
-        config_swap_dns(running, fresh);
-        swap_tls(&running->tls, &fresh->tls);
-        SWAP(running->follow, fresh->follow);
-        SWAP(running->node_meta, fresh->node_meta);
-        SWAP(running->node_meta_count, fresh->node_meta_count);
+        each_reloadable(swap_key, (struct config *[]){running, fresh});
         config_swap_ports(&running->dataplane, &fresh->dataplane);
-        SWAP(running->reflect, fresh->reflect);
-        SWAP(running->dataplane.guard, fresh->dataplane.guard);
-        SWAP(running->panic_share, fresh->panic_share);
-        SWAP(running->acl.tokens, fresh->acl.tokens);
-        SWAP(running->services, fresh->services);
-        SWAP(running->checks, fresh->checks);
-        SWAP(running->check_update_interval_ms, fresh->check_update_interval_ms);
-        SWAP(running->cluster.rpc_rate, fresh->cluster.rpc_rate);
-        SWAP(running->cluster.rpc_max_burst, fresh->cluster.rpc_max_burst);
-        SWAP(running->cluster.rpc_client_timeout_ms, fresh->cluster.rpc_client_timeout_ms);
-        SWAP(running->cluster.rpc_max_conns_per_client, fresh->cluster.rpc_max_conns_per_client);
-        SWAP(running->cluster.rpc_handshake_timeout_ms, fresh->cluster.rpc_handshake_timeout_ms);
-        SWAP(running->http_max_connections_per_client, fresh->http_max_connections_per_client);
-        SWAP(running->https_handshake_timeout_ms, fresh->https_handshake_timeout_ms);
-        SWAP(running->cluster.relay_max_conns_per_client,
-             fresh->cluster.relay_max_conns_per_client);
-        SWAP(running->request_limits, fresh->request_limits);
-        SWAP(running->prometheus_retention_ms, fresh->prometheus_retention_ms);
-        SWAP(running->log_level, fresh->log_level);
-        SWAP(running->log_level_text, fresh->log_level_text);
+}
+
+static void match_key(void *wanted, const char *path, const struct schema_field *key)
+{
+        const char **left = wanted;
+
+        (void)key;
+        if (*left != NULL && strcmp(*left, path) == 0)
+                *left = NULL;
+}
+
+static bool is_reloadable(const char *path)
+{
+        each_reloadable(match_key, &path);
+        return path == NULL;
 }
 
 static bool is_among(const char *path, const char *const paths[], size_t count)
@@ -156,8 +162,7 @@ static bool is_fixed(const struct config *running, const char *path)
 
         if (running->follow.url != NULL && is_among(path, adopted, ARRAY_LEN(adopted)))
                 return false;
-        return strcmp(path, "dataplane.ports") != 0 &&
-               !is_among(path, reloadable, ARRAY_LEN(reloadable));
+        return strcmp(path, "dataplane.ports") != 0 && !is_reloadable(path);
 }
 
 // The values that a reload leaves alone, by their paths.
@@ -165,7 +170,7 @@ static json_t *fixed_settings(const struct config *running, json_t *merged)
 {
         json_t *fixed = json_object(), *value, *member;
         const char *key, *name;
-        char path[128];
+        char path[PATH_SIZE];
 
         json_object_foreach(merged, key, value)
         {

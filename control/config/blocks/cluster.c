@@ -35,16 +35,7 @@ static void set_raft(struct config_cluster *cluster, const json_t *merged, bool 
         cluster->raft_snapshot_interval_ms =
             duration_ms(merged, "raft_snapshot_interval", 30 * NS_PER_S);
         cluster->raft_trailing_logs = count_of(merged, "raft_trailing_logs", 10240);
-        cluster->rpc_rate = real_of(merged, "limits.rpc_rate", 0);
         cluster->rpc_max_burst = real_of(merged, "limits.rpc_max_burst", 1000);
-        cluster->rpc_handshake_timeout_ms =
-            duration_ms(merged, "limits.rpc_handshake_timeout", 5 * NS_PER_S);
-        cluster->rpc_client_timeout_ms =
-            duration_ms(merged, "limits.rpc_client_timeout", 60 * NS_PER_S);
-        cluster->rpc_max_conns_per_client =
-            (unsigned)count_of(merged, "limits.rpc_max_conns_per_client", 100);
-        cluster->relay_max_conns_per_client =
-            (unsigned)count_of(merged, "limits.rpc_max_conns_per_client", 0);
         cluster->rpc_hold_timeout_ms =
             duration_ms(merged, "performance.rpc_hold_timeout", 7 * NS_PER_S);
         cluster->leave_drain_time_ms =
@@ -113,7 +104,5 @@ int build_cluster(struct build *build)
         set_raft(cluster, merged, build->config->dev_mode);
         cluster->consul_rpc = setting_bool(merged, "consul_rpc", false);
         set_autopilot(&cluster->autopilot, merged);
-        build->config->https_handshake_timeout_ms =
-            duration_ms(merged, "limits.https_handshake_timeout", 5 * NS_PER_S);
         return set_request_limits(build);
 }

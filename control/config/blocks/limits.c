@@ -220,11 +220,10 @@ static int check_short_durations(struct build *build)
         return 0;
 }
 
-static int set_panic_share(struct build *build)
+static int check_panic_share(struct build *build)
 {
-        double share = json_number_value(setting_get(build->merged, "dataplane.panic_share"));
+        double share = build->config->panic_share;
 
-        build->config->panic_share = share;
         if (share >= 0 && share <= 1)
                 return 0;
         return lines_add(
@@ -235,9 +234,9 @@ static int set_panic_share(struct build *build)
 int build_limits(struct build *build)
 {
         static int (*const steps[])(struct build *) = {
-            check_cidrs,        check_counts,     check_cache,     check_ui,
-            check_features,     check_ranges,     set_panic_share, warn_risks,
-            build_tls_warnings, build_deprecated, warn_enterprise, check_short_durations};
+            check_cidrs,        check_counts,     check_cache,       check_ui,
+            check_features,     check_ranges,     check_panic_share, warn_risks,
+            build_tls_warnings, build_deprecated, warn_enterprise,   check_short_durations};
 
         for (size_t i = 0; i < ARRAY_LEN(steps); i++) {
                 int ret = steps[i](build);

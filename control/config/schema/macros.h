@@ -12,6 +12,23 @@
 #define LATER(key, kind)      FIELD(key, kind, SCHEMA_LATER)
 #define LATER_OBJECT(key, of) FIELD(key, OBJECT, SCHEMA_LATER, .fields = (of))
 
+/*
+ * What a reload does with a key, at most one block deep; they follow the flags in FIELD().
+ * RELOADS applies it, and exchanges the members that are listed: see struct key_member.
+ */
+// clang-format off
+#define RELOADS(...)            .binding = (const struct key_member[]){__VA_ARGS__, {0}}
+#define NO_MEMBER               {0}
+#define SWAPPED_BY(function)    {.swap = (function)}
+#define MEMBER_AT(name)         .offset = offsetof(struct config, name),                           \
+                                .size = sizeof(((struct config *)NULL)->name)
+#define MEMBER(name)            {MEMBER_AT(name)}
+#define FILLED(name, otherwise) {MEMBER_AT(name), .is_filled = true, .fallback = (otherwise)}
+// clang-format on
+
+/* A reloadable key with a single value. */
+#define RELOADABLE(key, kind, ...) FIELD(key, kind, 0, RELOADS(__VA_ARGS__))
+
 /* The keys of blocks with little or no effect. */
 extern const struct schema_field schema_segment[];
 extern const struct schema_field schema_auto_encrypt[];

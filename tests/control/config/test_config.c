@@ -407,6 +407,24 @@ Test(config, a_reload_exchanges_what_may_change_and_can_be_undone)
         built_fini(&fresh);
 }
 
+Test(config, the_table_of_keys_fills_members_and_a_reload_exchanges_them)
+{
+        struct built running = build_text("{}");
+        struct built fresh =
+            build_text("{\"limits\": {\"rpc_rate\": 2.5, \"rpc_client_timeout\": \"-1s\", "
+                       "\"rpc_handshake_timeout\": \"1.5s\", \"rpc_max_conns_per_client\": 7}}");
+        const struct config_cluster *now = &running.config->cluster, *old = &fresh.config->cluster;
+
+        config_swap_reloadable(running.config, fresh.config);
+        cr_expect(now->rpc_rate == 2.5 && old->rpc_rate == 0);
+        cr_expect(now->rpc_client_timeout_ms == 0 && old->rpc_client_timeout_ms == 60000);
+        cr_expect(now->rpc_handshake_timeout_ms == 1500 && old->rpc_handshake_timeout_ms == 5000);
+        cr_expect(now->rpc_max_conns_per_client == 7 && old->rpc_max_conns_per_client == 100);
+        cr_expect(now->relay_max_conns_per_client == 7 && old->relay_max_conns_per_client == 0);
+        built_fini(&running);
+        built_fini(&fresh);
+}
+
 Test(config, files_that_cannot_be_read_are_named)
 {
         static const struct {
