@@ -63,26 +63,6 @@ static int add_file(const struct config_input *input, json_t *merged, const char
         return ret;
 }
 
-int config_read_services(const char *path, json_t **services, char **error)
-{
-        const struct config_input input = {.format = CONFIG_FORMAT_BY_NAME};
-        json_t *merged = json_object();
-        struct lines later = {0};
-        int ret = merged != NULL ? 0 : -ENOMEM;
-
-        *error = NULL;
-        if (ret == 0)
-                ret = add_file(&input, merged, path, &later, error);
-        if (ret == 0) {
-                json_t *found = json_object_get(merged, "services");
-
-                *services = found != NULL ? json_incref(found) : json_array();
-        }
-        lines_fini(&later);
-        json_decref(merged);
-        return ret;
-}
-
 static int add_source(const struct config_input *input, json_t *merged, const char *path,
                       struct lines *later, struct lines *warnings, char **error)
 {
@@ -92,6 +72,34 @@ static int add_source(const struct config_input *input, json_t *merged, const ch
         for (size_t i = 0; ret == 0 && i < files.count; i++)
                 ret = add_file(input, merged, files.items[i], later, error);
         lines_fini(&files);
+        return ret;
+}
+
+int config_read_services(const char *path, json_t **services, struct config_report *report)
+{
+        const struct config_input input = {.format = CONFIG_FORMAT_BY_NAME};
+        struct config config = {0};
+        struct build build = {.config = &config};
+        json_t *merged = json_pack("{s[]}", "services");
+        struct lines later = {0};
+        int ret = merged != NULL ? 0 : -ENOMEM;
+
+        *report = (struct config_report){0};
+        if (ret == 0)
+                ret = add_source(&input, merged, path, &later, &build.warnings, &report->error);
+        config.services = json_object_get(merged, "services");
+        if (ret == 0)
+                ret = build_definitions(&build);
+        if (ret == 0 && build.errors.count > 0) {
+                report->error = lines_join(&build.errors, true);
+                ret = -EINVAL;
+        }
+        *services = ret == 0 ? json_incref(config.services) : NULL;
+        report->warnings = build.warnings.items;
+        report->warning_count = build.warnings.count;
+        lines_fini(&build.errors);
+        lines_fini(&later);
+        json_decref(merged);
         return ret;
 }
 

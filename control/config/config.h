@@ -284,12 +284,12 @@ void config_destroy(struct config *take_config);
 void config_report_fini(struct config_report *report);
 
 /**
- * Read the "service" and "services" of one file, HCL or JSON by its name.
- * @services  an array owned by the caller.
- * @error     on failure what is wrong, owned by the caller; NULL when memory ran out.
+ * Read and check the "service" and "services" of a file or directory, as config_build() does.
+ * @services  an array owned by the caller; NULL on failure.
+ * @report    as for config_build(), but without an error when memory ran out.
  * returns    0 or a negative errno.
  */
-int config_read_services(const char *path, json_t **services, char **error);
+int config_read_services(const char *path, json_t **services, struct config_report *report);
 
 /**
  * Exchange what a reload may change, also in `merged`, between the running settings and fresh ones.

@@ -386,6 +386,62 @@ class Answers(TestCase):
                              {"wan": {"Address": "192.0.2.1", "Port": 81}, "lan": {"Address": "::1", "Port": 82}})
 
 
+class ServiceFiles(TestCase):
+    """`services register` and the agent make the same of a file."""
+    LOADED = {
+        "checks.hcl": """service {
+            name = "checked"
+            namespace = "default"
+            check { id = "alive", name = "alive", ttl = "1h", token = "t", service_id = "other" }
+            checks = [
+              { check_id = "tcp", tcp = "127.0.0.1:9", interval = "1h", failures_before_critical = 3,
+                failures_before_warning = 2, success_before_passing = 2, output_max_size = 100 },
+              { name = "alias", alias_service = "socket" }]
+        }""",
+        "socket.json": """{"services": [{"Name": "socket", "socket_path": "/run/web.sock"},
+            {"name": "weighted", "weights": {"warning": 3}, "tagged_addresses": {"wan": {"address": "192.0.2.1"}}}]}""",
+        "mesh.hcl": """service {
+            name = "web"
+            port = 80
+            connect { sidecar_service {
+              check { id = "side", ttl = "1h" }
+              proxy { upstreams { destination_name = "db", local_bind_port = 9191, config { a_b = 1 } } }
+            } }
+        }
+        services {
+            name = "proxy"
+            kind = "connect-proxy"
+            port = 81
+            proxy { destination_service_name = "web", local_service_socket_path = "/run/a.sock" }
+        }""",
+    }
+    REFUSED = [
+        ('service { name = "a", colour = "red" }', "invalid config key service.colour"),
+        ('service { name = "a", port = 1, socket_path = "/a" }', "cannot have both socket path /a and address/port"),
+        ('service { name = "a", check { ttl = "soon" } }', 'check[].ttl: invalid duration: "soon"'),
+    ]
+
+    @staticmethod
+    def registered(agent):
+        checks = agent.get("/v1/agent/checks")[1]
+        return agent.get("/v1/agent/services")[1], {
+            name: [check[key] for key in ("Name", "ServiceID", "Type", "Interval")] for name, check in checks.items()}
+
+    def test_the_command_takes_the_files_that_the_agent_loads(self):
+        with Agent(files={f"services/{name}": text for name, text in self.LOADED.items()}) as agent:
+            folder, address = os.path.join(agent.folder, "services"), f"-http-addr=127.0.0.1:{agent.http_port}"
+            for text, error in self.REFUSED:
+                agent.write("refused.hcl", text)
+                done = run("services", "register", address, "refused.hcl", cwd=agent.folder)
+                self.assertEqual(done.returncode, 1, text)
+                self.assertIn(error, done.stderr)
+            done = run("services", "register", address, folder)
+            self.assertEqual(done.returncode, 0, done)
+            with Agent(args=[f"-config-dir={folder}"]) as loader:
+                self.assertEqual(len(self.registered(loader)[0]), 6)
+                self.assertEqual(self.registered(agent), self.registered(loader))
+
+
 class Environment(TestCase):
     def ask(self, env, *args):
         """catalog datacenters, with each variable under both of its names in turn."""

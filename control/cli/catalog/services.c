@@ -2,11 +2,11 @@
 #include <jansson.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 
 #include "control/base/json/json_text.h"
 #include "control/cli/common/client_flags.h"
 #include "control/config/config.h"
+#include "control/local/services/definition/definition.h"
 #include "lictor/bytes.h"
 
 struct options {
@@ -139,9 +139,11 @@ static int register_one(const struct options *options, const json_t *service)
         const char *name = json_text(service, "name");
         struct client_call call = {.method = "PUT", .path = "/v1/agent/service/register"};
         struct client_reply reply;
-        char what[320], *body = json_dumps(service, JSON_COMPACT);
+        json_t *request = definition_request_body(service);
+        char what[320], *body = json_dumps(request, JSON_COMPACT);
         int status = 1;
 
+        json_decref(request);
         snprintf(what, sizeof(what), "Error registering service \"%s\"", name);
         if (body != NULL) {
                 call.body = body;
@@ -186,16 +188,6 @@ static int deregister_one(const struct options *options, const json_t *service)
 
 typedef int (*service_fn)(const struct options *options, const json_t *service);
 
-// Whether to read a path: other files are skipped, but a path that cannot be read is reported.
-static bool is_definition(const char *path)
-{
-        const char *dot = strrchr(path, '.');
-        struct stat info;
-
-        return (dot != NULL && (strcmp(dot, ".hcl") == 0 || strcmp(dot, ".json") == 0)) ||
-               stat(path, &info) < 0 || !S_ISREG(info.st_mode);
-}
-
 // All files are read before anything is done, so that a mistake in one changes nothing.
 static int for_files(const struct options *options, int count, char *const paths[], service_fn fn)
 {
@@ -204,23 +196,18 @@ static int for_files(const struct options *options, int count, char *const paths
         size_t i;
 
         for (int n = 0; status == 0 && n < count; n++) {
-                json_t *services = NULL;
-                char *error = NULL;
+                struct config_report report;
+                json_t *services;
 
-                if (!is_definition(paths[n])) {
-                        fprintf(stderr,
-                                "skipping file %s, extension must be .hcl or .json, or config "
-                                "format must be set\n",
-                                paths[n]);
-                        continue;
-                }
-                if (config_read_services(paths[n], &services, &error) < 0) {
-                        fprintf(stderr, "Error: %s\n", error != NULL ? error : "out of memory");
-                        status = 1;
-                }
+                status = config_read_services(paths[n], &services, &report) < 0;
+                for (size_t k = 0; k < report.warning_count; k++)
+                        fprintf(stderr, "%s\n", report.warnings[k]);
+                if (status != 0)
+                        fprintf(stderr, "Error: %s\n",
+                                report.error != NULL ? report.error : "out of memory");
                 json_array_extend(all, services);
                 json_decref(services);
-                free(error);
+                config_report_fini(&report);
         }
         json_array_foreach(all, i, service)
         {

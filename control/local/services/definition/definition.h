@@ -86,6 +86,12 @@ json_t *definition_service_check(const json_t *definition, size_t n);
 /** The number of checks in a service's definition. */
 size_t definition_check_count(const json_t *definition);
 
+/**
+ * The body of PUT /v1/agent/service/register for a service as a file defines it.
+ * returns  a new reference, or NULL if the definition does not fit its schema.
+ */
+json_t *definition_request_body(const json_t *in_file);
+
 // Checks the checks of a configuration by the rules that hold on every host.
 // returns  0, or -EINVAL with the error of Consul's `validate`.
 int definition_check_files(const json_t *services, const json_t *checks, char *error,

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "control/base/text/duration.h"
+#include "control/local/services/definition/sidecar.h"
 #include "control/state/records/record_json.h"
 
 const char *definition_service_id(const json_t *definition)
@@ -170,4 +171,34 @@ json_t *definition_service_check(const json_t *definition, size_t n)
                 return NULL;
         }
         return check;
+}
+
+// Within a service, the endpoint knows a check's id only as CheckID.
+static void move_id(json_t *check)
+{
+        if (*json_schema_string(check, "CheckID") == '\0')
+                json_object_set(check, "CheckID", json_object_get(check, "ID"));
+}
+
+json_t *definition_request_body(const json_t *in_file)
+{
+        json_t *definition, *body = NULL, *connect;
+        char error[SCHEMA_ERROR_MAX];
+
+        if (schema_apply(service_definition_schema, SCHEMA_SNAKE_CASE, in_file, &definition,
+                         error) < 0)
+                return NULL;
+        move_id(json_object_get(definition, "Check"));
+        for (size_t i = 0; i < json_array_size(json_object_get(definition, "Checks")); i++)
+                move_id(json_array_get(json_object_get(definition, "Checks"), i));
+        mesh_respell(definition, error);
+        // The loader has left out a sidecar's sidecar, so this goes one level deep.
+        connect = json_object_get(definition, "Connect");
+        if (json_object_get(connect, "SidecarService") != NULL)
+                json_object_set_new(
+                    connect, "SidecarService",
+                    definition_request_body(json_object_get(connect, "SidecarService")));
+        schema_apply(service_body_schema, SCHEMA_IGNORE_UNKNOWN, definition, &body, error);
+        json_decref(definition);
+        return body;
 }
