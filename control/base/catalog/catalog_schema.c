@@ -3,16 +3,19 @@
 #include "control/base/catalog/catalog_fields.h"
 #include "control/base/json/schema_fields.h"
 
+// A field that subscriptions carry, with its number in Consul's proto/pbservice.
+#define SENT(n, key, kind, ...) FIELD(key, kind, __VA_ARGS__, .number = (n))
+
 // --- Proxies. The API shows members in this order once central defaults are merged in.
 
-#define FREE_FORM(key) FIELD(key, ANY, SCHEMA_MAP | SCHEMA_RAW)
-
-SCHEMA(mesh_gateway_schema, TEXT("Mode"));
-SCHEMA(transparent_proxy_schema, NUMBER("OutboundListenerPort"), FLAG("DialedDirectly"));
-static SCHEMA(path_schema, NUMBER("ListenerPort"), TEXT("Path"), NUMBER("LocalPathPort"),
-              TEXT("Protocol"), FIELD("ParsedFromCheck", BOOL, SCHEMA_NOT_IN_FILES));
-SCHEMA(expose_schema, FLAG("Checks"), FIELD("Port", INT, SCHEMA_NOT_WEAK),
-       OBJECTS("Paths", path_schema));
+SCHEMA(mesh_gateway_schema, SENT(1, "Mode", TEXT, 0));
+SCHEMA(transparent_proxy_schema, SENT(1, "OutboundListenerPort", INT, 0),
+       SENT(2, "DialedDirectly", BOOL, 0));
+static SCHEMA(path_schema, SENT(1, "ListenerPort", INT, 0), SENT(2, "Path", TEXT, 0),
+              SENT(3, "LocalPathPort", INT, 0), SENT(4, "Protocol", TEXT, 0),
+              SENT(5, "ParsedFromCheck", BOOL, SCHEMA_NOT_IN_FILES));
+SCHEMA(expose_schema, SENT(1, "Checks", BOOL, 0), FIELD("Port", INT, SCHEMA_NOT_WEAK),
+       SENT(2, "Paths", OBJECT, SCHEMA_LIST, .fields = path_schema));
 SCHEMA(access_logs_schema, FLAG("Enabled"), FLAG("DisableListenerLogs"), TEXT("Type"), TEXT("Path"),
        TEXT("JSONFormat"), TEXT("TextFormat"));
 SCHEMA(envoy_extension_schema, SHOWN_TEXT("Name"), SHOWN_FLAG("Required"),
@@ -20,57 +23,74 @@ SCHEMA(envoy_extension_schema, SHOWN_TEXT("Name"), SHOWN_FLAG("Required"),
        SHOWN_TEXT("EnvoyVersion"));
 
 static const struct schema_field upstream_schema[] = {
-    SHOWN_TEXT("DestinationType"),
-    TEXT("DestinationNamespace"),
+    SENT(1, "DestinationType", TEXT, SCHEMA_SHOWN),
+    SENT(2, "DestinationNamespace", TEXT, 0),
     TEXT("DestinationPartition"),
     TEXT("DestinationPeer"),
-    SHOWN_TEXT("DestinationName"),
-    SHOWN_TEXT("Datacenter"),
-    TEXT("LocalBindAddress"),
-    NUMBER("LocalBindPort"),
-    TEXT("LocalBindSocketPath"),
-    TEXT("LocalBindSocketMode"),
-    FREE_FORM("Config"),
-    OBJECT("MeshGateway", mesh_gateway_schema),
-    FIELD("CentrallyConfigured", BOOL, SCHEMA_NOT_IN_FILES),
+    SENT(3, "DestinationName", TEXT, SCHEMA_SHOWN),
+    SENT(4, "Datacenter", TEXT, SCHEMA_SHOWN),
+    SENT(5, "LocalBindAddress", TEXT, 0),
+    SENT(6, "LocalBindPort", INT, 0),
+    SENT(10, "LocalBindSocketPath", TEXT, 0),
+    SENT(11, "LocalBindSocketMode", TEXT, 0),
+    SENT(7, "Config", ANY, SCHEMA_MAP | SCHEMA_RAW),
+    SENT(8, "MeshGateway", OBJECT, SCHEMA_SHOWN, .fields = mesh_gateway_schema),
+    SENT(9, "CentrallyConfigured", BOOL, SCHEMA_NOT_IN_FILES),
     END,
 };
 
 const struct schema_field proxy_schema[] = {
-    FIELD("TransparentProxy", OBJECT, 0, .fields = transparent_proxy_schema),
+    SENT(10, "TransparentProxy", OBJECT, 0, .fields = transparent_proxy_schema),
     FIELD("AccessLogs", OBJECT, SCHEMA_RAW | SCHEMA_NOT_IN_FILES, .fields = access_logs_schema),
     FIELD("EnvoyExtensions", OBJECT, SCHEMA_LIST | SCHEMA_RAW | SCHEMA_NOT_IN_FILES,
           .fields = envoy_extension_schema),
-    TEXT("DestinationServiceName"),
-    TEXT("DestinationServiceID"),
-    TEXT("LocalServiceAddress"),
-    NUMBER("LocalServicePort"),
-    TEXT("LocalServiceSocketPath"),
-    SHOWN_TEXT("Mode"),
-    FREE_FORM("Config"),
-    OBJECTS("Upstreams", upstream_schema),
-    OBJECT("MeshGateway", mesh_gateway_schema),
-    OBJECT("Expose", expose_schema),
+    SENT(1, "DestinationServiceName", TEXT, 0),
+    SENT(2, "DestinationServiceID", TEXT, 0),
+    SENT(3, "LocalServiceAddress", TEXT, 0),
+    SENT(4, "LocalServicePort", INT, 0),
+    SENT(11, "LocalServiceSocketPath", TEXT, 0),
+    SENT(9, "Mode", TEXT, SCHEMA_SHOWN),
+    SENT(5, "Config", ANY, SCHEMA_MAP | SCHEMA_RAW),
+    SENT(6, "Upstreams", OBJECT, SCHEMA_LIST, .fields = upstream_schema),
+    SENT(7, "MeshGateway", OBJECT, SCHEMA_SHOWN, .fields = mesh_gateway_schema),
+    SENT(8, "Expose", OBJECT, SCHEMA_SHOWN, .fields = expose_schema),
     END,
 };
 
-SCHEMA(connect_schema, FLAG("Native"),
+SCHEMA(connect_schema, SENT(1, "Native", BOOL, 0),
        FIELD("SidecarService", OBJECT, SCHEMA_RAW, .fields = service_definition_schema));
 
 // --- Checks. @snake is SCHEMA_ALSO_SNAKE, or 0 where Consul has no such spellings.
 
 // How a check is run: the catalog's Definition, and part of the agent's.
+// clang-format off
 #define PROBE_FIELDS(snake)                                                                        \
-        TEXT("HTTP"), FIELD("TLSServerName", TEXT, snake), FIELD("TLSSkipVerify", BOOL, snake),    \
-            FIELD("Header", TEXT, SCHEMA_MAP | SCHEMA_LIST), TEXT("Method"), TEXT("Body"),         \
-            FIELD("DisableRedirects", BOOL, snake), TEXT("TCP"), FIELD("TCPUseTLS", BOOL, snake),  \
-            TEXT("UDP"), TEXT("H2PING"), FIELD("H2PingUseTLS", BOOL, snake), TEXT("GRPC"),         \
-            FIELD("GRPCUseTLS", BOOL, snake), TEXT("OSService"),                                   \
-            FIELD("ScriptArgs", TEXT, SCHEMA_LIST | (snake)),                                      \
-            FIELD("DockerContainerID", TEXT, snake), TEXT("Shell"), TEXT("AliasNode"),             \
-            TEXT("AliasService"), NUMBER("OutputMaxSize"), DURATION("Interval"),                   \
-            DURATION("Timeout"), DURATION("TTL"),                                                  \
-            FIELD("DeregisterCriticalServiceAfter", DURATION, snake)
+        SENT(1, "HTTP", TEXT, 0),                                                                  \
+        SENT(2, "TLSSkipVerify", BOOL, snake),                                                     \
+        SENT(3, "Header", TEXT, SCHEMA_MAP | SCHEMA_LIST),                                         \
+        SENT(4, "Method", TEXT, 0),                                                                \
+        SENT(5, "TCP", TEXT, 0),                                                                   \
+        SENT(6, "Interval", DURATION, 0),                                                          \
+        SENT(7, "Timeout", DURATION, 0),                                                           \
+        SENT(8, "DeregisterCriticalServiceAfter", DURATION, snake),                                \
+        SENT(9, "OutputMaxSize", INT, 0),                                                          \
+        SENT(10, "ScriptArgs", TEXT, SCHEMA_LIST | (snake)),                                       \
+        SENT(11, "DockerContainerID", TEXT, snake),                                                \
+        SENT(12, "Shell", TEXT, 0),                                                                \
+        SENT(13, "GRPC", TEXT, 0),                                                                 \
+        SENT(14, "GRPCUseTLS", BOOL, snake),                                                       \
+        SENT(15, "AliasNode", TEXT, 0),                                                            \
+        SENT(16, "AliasService", TEXT, 0),                                                         \
+        SENT(17, "TTL", DURATION, 0),                                                              \
+        SENT(18, "Body", TEXT, 0),                                                                 \
+        SENT(19, "TLSServerName", TEXT, snake),                                                    \
+        SENT(20, "H2PING", TEXT, 0),                                                               \
+        SENT(21, "H2PingUseTLS", BOOL, snake),                                                     \
+        SENT(22, "DisableRedirects", BOOL, snake),                                                 \
+        SENT(23, "UDP", TEXT, 0),                                                                  \
+        SENT(24, "OSService", TEXT, 0),                                                            \
+        SENT(25, "TCPUseTLS", BOOL, snake)
+// clang-format on
 
 // What every definition of a check has.
 #define AGENT_CHECK_FIELDS(snake)                                                                  \
@@ -85,7 +105,7 @@ SCHEMA(connect_schema, FLAG("Native"),
         TEXT("ID"), TEXT("CheckID"), TEXT("ServiceID"), TEXT("Token"), TEXT("Namespace"),          \
             EXPOSED_FIELDS, AGENT_CHECK_FIELDS(0)
 
-static SCHEMA(probe_schema, PROBE_FIELDS(0));
+SCHEMA(probe_schema, PROBE_FIELDS(0));
 SCHEMA(check_definition_schema, CHECK_DEFINITION_FIELDS);
 SCHEMA(kept_check_schema, FLAG(DEFINITION_OF_SERVICE), CHECK_DEFINITION_FIELDS);
 SCHEMA(check_body_schema, TEXT("ID"), FIELD("ServiceID", TEXT, SCHEMA_ALSO_SNAKE), TEXT("Token"),

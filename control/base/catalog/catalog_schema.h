@@ -22,6 +22,9 @@ extern const struct schema_field service_body_schema[], check_body_schema[];
 extern const struct schema_field catalog_service_schema[], catalog_check_schema[],
     txn_node_schema[], txn_service_schema[], txn_check_schema[], locality_schema[];
 
+/* The Definition of a check in the catalog. */
+extern const struct schema_field probe_schema[];
+
 /* A service's Proxy and Connect, and the parts of a proxy that config entries have, too. */
 extern const struct schema_field proxy_schema[], connect_schema[], mesh_gateway_schema[],
     transparent_proxy_schema[], expose_schema[], access_logs_schema[], envoy_extension_schema[];

@@ -65,7 +65,8 @@ struct schema_field {
         const struct schema_field *fields; /* of an object; NULL: it may have any */
         const char *fallback;              /* weak: of a text that is not given */
         const char *alias;                 /* weak: another name */
-        const void *binding;               /* what the table's owner ties to the field */
+        unsigned number;     /* in Consul's protobuf message; 0: it is not sent there */
+        const void *binding; /* what the table's owner ties to the field */
 };
 
 /* --- The strict dialect. */

@@ -163,17 +163,12 @@ static void put_weights(struct byte_buffer *b, uint32_t number, const int32_t we
         pb_end(b, begun);
 }
 
-static void put_settings(struct byte_buffer *b, uint32_t number, enum record_field_kind kind,
+static void put_settings(struct byte_buffer *b, uint32_t number, const struct schema_field *schema,
                          const char *json)
 {
         size_t begun = pb_begin(b, number);
 
-        if (kind == FIELD_PROXY)
-                settings_put_proxy(b, json);
-        else if (kind == FIELD_CONNECT)
-                settings_put_connect(b, json);
-        else
-                settings_put_definition(b, json);
+        settings_put(b, schema, json);
         pb_end(b, begun);
 }
 
@@ -209,9 +204,13 @@ static void put_member(struct byte_buffer *b, uint32_t number, enum record_field
                 put_locality(b, number, member);
                 break;
         case FIELD_PROXY:
+                put_settings(b, number, proxy_schema, *(const char *const *)member);
+                break;
         case FIELD_CONNECT:
+                put_settings(b, number, connect_schema, *(const char *const *)member);
+                break;
         case FIELD_DEFINITION:
-                put_settings(b, number, kind, *(const char *const *)member);
+                put_settings(b, number, probe_schema, *(const char *const *)member);
                 break;
         }
 }

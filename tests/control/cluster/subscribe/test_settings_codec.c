@@ -4,14 +4,13 @@
 
 #include "control/cluster/subscribe/settings_codec.h"
 
-typedef void put_fn(struct byte_buffer *b, const char *json);
-
 // Compares with bytes written by hand from the field numbers and the wire format.
-static void expect(put_fn *put, const char *json, const char *bytes, size_t len, const char *name)
+static void expect(const struct schema_field *schema, const char *json, const char *bytes,
+                   size_t len, const char *name)
 {
         struct byte_buffer out = BYTE_BUFFER_INIT;
 
-        put(&out, json);
+        settings_put(&out, schema, json);
         cr_expect_eq(out.len, len, "%s: %zu bytes, not %zu", name, out.len, len);
         if (out.len == len && len > 0)
                 cr_expect_arr_eq(out.bytes, bytes, len, "%s", name);
@@ -52,10 +51,9 @@ Test(settings_codec, a_proxys_settings_take_their_numbers)
         };
 
         for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++)
-                expect(settings_put_proxy, cases[i].json, cases[i].bytes, cases[i].len,
-                       cases[i].name);
-        expect(settings_put_connect, "{\"Native\": true}", BYTES("\x08\1"), "native");
-        expect(settings_put_connect, "{\"Native\": false}", BYTES(""), "not native");
+                expect(proxy_schema, cases[i].json, cases[i].bytes, cases[i].len, cases[i].name);
+        expect(connect_schema, "{\"Native\": true}", BYTES("\x08\1"), "native");
+        expect(connect_schema, "{\"Native\": false}", BYTES(""), "not native");
 }
 
 Test(settings_codec, a_definition_has_durations_and_headers)
@@ -75,8 +73,7 @@ Test(settings_codec, a_definition_has_durations_and_headers)
         };
 
         for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++)
-                expect(settings_put_definition, cases[i].json, cases[i].bytes, cases[i].len,
-                       cases[i].name);
+                expect(probe_schema, cases[i].json, cases[i].bytes, cases[i].len, cases[i].name);
 }
 
 Test(settings_codec, what_nests_too_deep_becomes_null)
@@ -87,7 +84,7 @@ Test(settings_codec, what_nests_too_deep_becomes_null)
         memset(open, '[', sizeof(open) - 1);
         memset(close, ']', sizeof(close) - 1);
         snprintf(json, sizeof(json), "{\"Config\": {\"a\": %s%s}}", open, close);
-        settings_put_proxy(&out, json);
+        settings_put(&out, proxy_schema, json);
         cr_expect_gt(out.len, 64);
         cr_expect_lt(out.len, 512);
         // The innermost value.
