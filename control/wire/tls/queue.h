@@ -26,29 +26,17 @@ static inline const uint8_t *tls_queue_front(const struct tls_queue *queue)
         return tls_queue_len(queue) > 0 ? queue->buffer.bytes + queue->taken : (const uint8_t *)"";
 }
 
-/** Room for @len > 0 bytes at the end, which count after tls_queue_commit(). */
-static inline uint8_t *tls_queue_reserve(struct tls_queue *queue, size_t len)
+static inline void tls_queue_add(struct tls_queue *queue, const void *bytes, size_t len)
 {
+        if (len == 0)
+                return;
         // A queue that never runs empty must not grow for ever.
         if (queue->taken > tls_queue_len(queue)) {
                 memmove(queue->buffer.bytes, tls_queue_front(queue), tls_queue_len(queue));
                 queue->buffer.len -= queue->taken;
                 queue->taken = 0;
         }
-        byte_buffer_reserve(&queue->buffer, len);
-        return queue->buffer.bytes + queue->buffer.len;
-}
-
-static inline void tls_queue_commit(struct tls_queue *queue, size_t len)
-{
-        queue->buffer.len += len;
-}
-
-static inline void tls_queue_add(struct tls_queue *queue, const void *bytes, size_t len)
-{
-        if (len > 0)
-                memcpy(tls_queue_reserve(queue, len), bytes, len);
-        tls_queue_commit(queue, len);
+        byte_buffer_append(&queue->buffer, bytes, len);
 }
 
 static inline void tls_queue_drop(struct tls_queue *queue, size_t len)

@@ -1,16 +1,12 @@
-#include <assert.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "control/wire/tls/tls_internal.h"
-#include "lictor/bytes.h"
 
-#define EXTENSION_MAX_FRAGMENT_LENGTH 1
-#define EXTENSION_RECORD_SIZE_LIMIT   28
-#define EXTENSION_SUPPORTED_VERSIONS  43
-#define HANDSHAKE_BYTES_MAX           65536
+#define EXTENSION_SUPPORTED_VERSIONS 43
+#define HANDSHAKE_BYTES_MAX          65536
 
 struct tls_session *tls_session_create(const struct tls_terms *terms)
 {
@@ -30,13 +26,11 @@ void tls_session_destroy(struct tls_session *take_session)
 {
         if (take_session == NULL)
                 return;
-        tls_offload_end(take_session->offload);
         if (take_session->gnutls != NULL)
                 gnutls_deinit(take_session->gnutls);
         tls_credentials_release(take_session->terms.credentials);
         byte_buffer_fini(&take_session->input.buffer);
         byte_buffer_fini(&take_session->output.buffer);
-        byte_buffer_fini(&take_session->unread.buffer);
         free(take_session);
 }
 
@@ -80,35 +74,27 @@ static int on_certificate(gnutls_session_t gnutls)
         return tls_verify_peer(gnutls_transport_get_ptr(gnutls)) ? 0 : GNUTLS_E_CERTIFICATE_ERROR;
 }
 
-// What a ClientHello says, and GnuTLS does not tell or tells too late.
-struct wishes {
-        bool offers_1_3, limits_records;
-};
-
 static int on_extension(void *arg, unsigned type, const unsigned char *data, unsigned len)
 {
-        struct wishes *wishes = arg;
+        bool *offers_1_3 = arg;
 
         for (unsigned at = 1; type == EXTENSION_SUPPORTED_VERSIONS && at + 1 < len; at += 2)
-                wishes->offers_1_3 |= data[at] == 3 && data[at + 1] == 4;
-        // The limit counts the content type too (RFC 8449, 4).
-        if (type == EXTENSION_MAX_FRAGMENT_LENGTH ||
-            (type == EXTENSION_RECORD_SIZE_LIMIT &&
-             (len != 2 || load_be16(data) <= TLS_RECORD_MAX)))
-                wishes->limits_records = true;
+                *offers_1_3 |= data[at] == 3 && data[at + 1] == 4;
         return 0;
 }
 
+// GnuTLS tells the client's versions too late to choose priorities by them.
 static int on_client_hello(gnutls_session_t gnutls, const gnutls_datum_t *hello)
 {
         struct tls_session *session = gnutls_transport_get_ptr(gnutls);
         gnutls_priority_t below_1_3 = session->terms.credentials->priority_below_1_3;
-        struct wishes wishes = {0};
-        const int ret = gnutls_ext_raw_parse(&wishes, on_extension, hello,
-                                             GNUTLS_EXT_RAW_FLAG_TLS_CLIENT_HELLO);
+        bool offers_1_3 = false;
 
-        session->client_takes_full_records = ret == 0 && !wishes.limits_records;
-        return wishes.offers_1_3 || below_1_3 == NULL ? 0 : gnutls_priority_set(gnutls, below_1_3);
+        if (below_1_3 == NULL)
+                return 0;
+        (void)gnutls_ext_raw_parse(&offers_1_3, on_extension, hello,
+                                   GNUTLS_EXT_RAW_FLAG_TLS_CLIENT_HELLO);
+        return offers_1_3 ? 0 : gnutls_priority_set(gnutls, below_1_3);
 }
 
 static int on_message(gnutls_session_t gnutls, unsigned type, unsigned when, unsigned incoming,
@@ -213,7 +199,6 @@ int tls_session_step(struct tls_session *session)
 {
         int ret;
 
-        assert(session->offload == NULL);
         if (session->gnutls == NULL) {
                 if (answer_text(session))
                         return -EPROTO;
@@ -233,9 +218,6 @@ int tls_session_step(struct tls_session *session)
                 return fail(session, GNUTLS_E_CERTIFICATE_ERROR);
         if (!tls_verify_suite(session))
                 return fail(session, GNUTLS_E_NO_CIPHER_SUITES);
-        // Only on a server: a client's offload would end with the first ticket.
-        if (session->client_takes_full_records)
-                session->offload = tls_offload_begin(session->gnutls);
         return 0;
 }
 

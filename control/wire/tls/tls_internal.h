@@ -5,7 +5,6 @@
 #include <gnutls/x509.h>
 #include <stdatomic.h>
 
-#include "control/wire/tls/offload.h"
 #include "control/wire/tls/queue.h"
 #include "control/wire/tls/session.h"
 
@@ -22,11 +21,9 @@ struct tls_credentials {
 struct tls_session {
         gnutls_session_t gnutls; /* NULL until the handshake's first step */
         struct tls_terms terms;
-        struct tls_offload *offload;    /* NULL: GnuTLS has the records */
         struct tls_queue input, output; /* records */
-        struct tls_queue unread;        /* data that the offload has decrypted */
         size_t unreported; /* plain bytes whose records tls_socket_send() is still sending */
-        bool is_verified, peer_is_server, client_takes_full_records;
+        bool is_verified, peer_is_server;
         char error[TLS_ERROR_MAX];
         char server_name[];
 };

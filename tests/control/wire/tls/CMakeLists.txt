@@ -1,1 +1,1 @@
-lictor_test(test_tls SOURCES test_tls.c test_offload.c connected.c self_signed.c LIBS lictor-control)
+lictor_test(test_tls SOURCES test_tls.c test_records.c connected.c self_signed.c LIBS lictor-control)

@@ -1,7 +1,6 @@
-// The client is GnuTLS's record layer, which takes no record under a sequence number already used.
+// A server's session after its handshake, against a client that is GnuTLS alone.
 
 #include <criterion/criterion.h>
-#include <endian.h>
 #include <errno.h>
 
 #include "connected.h"
@@ -18,7 +17,7 @@ static void fill_message(void)
                 message[i] = (uint8_t)(i % 251);
 }
 
-TestSuite(offload, .init = fill_message);
+TestSuite(records, .init = fill_message);
 
 static void client_sends(size_t len)
 {
@@ -69,22 +68,16 @@ static void open_and_use(void)
 {
         connected_open(&pair, "NORMAL", 0);
         echo(100, SIZE_MAX, 200);
-        cr_assert_not_null(pair.server->offload);
 }
 
-Test(offload, data_arrives_however_it_is_cut_and_read)
+Test(records, data_arrives_however_it_is_cut_and_read)
 {
         static const struct {
                 const char *priority;
                 size_t record_max;
-                bool is_offloaded;
         } rows[] = {
-            {ONLY("AES-128-GCM"), 0, true},
-            {ONLY("AES-256-GCM"), 0, true},
-            {ONLY("CHACHA20-POLY1305"), 0, true},
-            {"NORMAL:-VERS-TLS1.3", 0, false},
-            {"NORMAL", 512, false},
-            {"NORMAL", TLS_RECORD_MAX - 1, false},
+            {ONLY("AES-128-GCM"), 0},   {ONLY("AES-256-GCM"), 0}, {ONLY("CHACHA20-POLY1305"), 0},
+            {"NORMAL:-VERS-TLS1.3", 0}, {"NORMAL", 512},          {"NORMAL", TLS_RECORD_MAX - 1},
         };
         static const size_t sizes[] = {
             1, 99, 100, TLS_RECORD_MAX, TLS_RECORD_MAX + 1, sizeof(message)};
@@ -94,23 +87,21 @@ Test(offload, data_arrives_however_it_is_cut_and_read)
                 connected_open(&pair, rows[i].priority, rows[i].record_max);
                 for (size_t k = 0; k < n * n; k++)
                         echo(sizes[k / n], sizes[(k + k / n) % n], sizes[k % n]);
-                cr_expect_eq(pair.server->offload != NULL, rows[i].is_offloaded, "row %zu", i);
                 connected_close(&pair);
         }
 }
 
-Test(offload, gnutls_goes_on_after_a_key_update)
+Test(records, data_flows_after_a_key_update)
 {
         for (unsigned flags = 0; flags <= GNUTLS_KU_PEER; flags++) {
                 open_and_use();
                 cr_assert_eq(gnutls_session_key_update(pair.client, flags), 0);
                 echo(100, 7, 3);
-                cr_expect_null(pair.server->offload);
                 connected_close(&pair);
         }
 }
 
-Test(offload, padding_is_no_data)
+Test(records, padding_is_no_data)
 {
         open_and_use();
         cr_assert_eq(gnutls_record_send2(pair.client, message, 24, 50, 0), 24);
@@ -119,7 +110,7 @@ Test(offload, padding_is_no_data)
         connected_close(&pair);
 }
 
-Test(offload, either_side_closes)
+Test(records, either_side_closes)
 {
         open_and_use();
         tls_session_end(pair.server);
@@ -132,7 +123,7 @@ Test(offload, either_side_closes)
         connected_close(&pair);
 }
 
-Test(offload, a_changed_record_is_refused)
+Test(records, a_changed_record_is_refused)
 {
         // Length, data, content type, tag.
         static const size_t places[] = {4, 5, 7, 8, 23};
@@ -147,9 +138,9 @@ Test(offload, a_changed_record_is_refused)
         }
 }
 
-Test(offload, a_repeated_record_is_refused)
+Test(records, a_repeated_record_is_refused)
 {
-        uint8_t record[2 + TLS_OFFLOAD_OVERHEAD];
+        uint8_t record[2 + 22]; // with header, content type and tag
 
         open_and_use();
         client_sends(2);
@@ -160,32 +151,13 @@ Test(offload, a_repeated_record_is_refused)
         connected_close(&pair);
 }
 
-Test(offload, ends_before_a_key_must_be_renewed)
-{
-        const uint64_t last = htobe64(TLS_OFFLOAD_RECORDS_MAX - 1);
-
-        for (unsigned reads = 0; reads < 2; reads++) {
-                open_and_use();
-                tls_offload_end(pair.server->offload);
-                gnutls_record_set_state(pair.server->gnutls, reads, (const uint8_t *)&last);
-                gnutls_record_set_state(pair.client, !reads, (const uint8_t *)&last);
-                pair.server->offload = tls_offload_begin(pair.server->gnutls);
-                echo(100, SIZE_MAX, 200);
-                cr_expect_not_null(pair.server->offload);
-                echo(100, SIZE_MAX, 200);
-                cr_expect_null(pair.server->offload);
-                connected_close(&pair);
-        }
-}
-
-Test(offload, input_that_always_ends_inside_a_record_does_not_pile_up)
+Test(records, input_that_always_ends_inside_a_record_does_not_pile_up)
 {
         open_and_use();
         for (unsigned i = 0; i < 1000; i++) {
                 client_sends(100);
                 connected_deliver(&pair, tls_queue_len(&pair.sent) - 1);
                 cr_assert_eq(tls_session_read(pair.server, got, 200), i > 0 ? 100 : -EAGAIN);
-                cr_assert_not(tls_session_has_input(pair.server));
         }
         cr_expect_leq(pair.server->input.buffer.capacity, TLS_QUEUE_KEPT_MAX);
         connected_close(&pair);
