@@ -42,6 +42,7 @@ foreach(module
   wire/http_client
   wire/relay
   wire/server_port
+  wire/socket
   wire/tls
   wire/yamux
   dns
