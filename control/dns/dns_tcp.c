@@ -2,11 +2,9 @@
 
 #include <errno.h>
 #include <netdb.h>
-#include <netinet/in.h>
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "control/base/process/listeners.h"
 #include "control/dns/tcp_internal.h"
 #include "lictor/address.h"
 
@@ -38,45 +36,14 @@ static void on_sweep(uv_timer_t *timer)
         }
 }
 
-static void on_connection(uv_stream_t *stream, int status)
-{
-        struct dns_tcp *tcp = stream->data;
-        struct tcp_listener *listener = (struct tcp_listener *)stream;
-
-        if (status == 0 && !tcp->stopping)
-                tcp_connection_accept(listener);
-}
-
-static uint16_t bound_port(const uv_tcp_t *handle)
-{
-        struct sockaddr_storage bound = {0};
-        int length = sizeof(bound);
-
-        if (uv_tcp_getsockname(handle, (struct sockaddr *)&bound, &length) < 0)
-                return 0;
-        return ntohs(bound.ss_family == AF_INET6 ? ((struct sockaddr_in6 *)&bound)->sin6_port
-                                                 : ((struct sockaddr_in *)&bound)->sin_port);
-}
-
 static int listen_on(struct dns_tcp *tcp, const struct sockaddr_storage *address, char *error,
                      size_t error_size)
 {
-        struct tcp_listener *listener = &tcp->listeners[tcp->listener_count];
-        // Otherwise the IPv6 wildcard would take the port for IPv4 as well.
-        unsigned flags = address->ss_family == AF_INET6 ? UV_TCP_IPV6ONLY : 0;
+        const struct listener_options options = {
+            .loop = tcp->loop, .arg = tcp, .accept = tcp_connection_accept};
+        const int ret = listener_open(&tcp->listeners, &options, address);
         char text[NI_MAXHOST + NI_MAXSERV];
-        int ret = uv_tcp_init(tcp->loop, &listener->handle);
 
-        if (ret < 0)
-                return ret;
-        listener->tcp = tcp;
-        listener->handle.data = tcp;
-        tcp->listener_count++;
-        tcp->handle_count++;
-        ret = listener_bind_tcp(&listener->handle, (const struct sockaddr *)address, flags);
-        if (ret == 0)
-                ret = uv_listen((uv_stream_t *)&listener->handle, TCP_BACKLOG, on_connection);
-        listener->port = bound_port(&listener->handle);
         if (ret < 0) {
                 address_text((const struct sockaddr *)address, text, sizeof(text));
                 snprintf(error, error_size, "listen tcp %s: bind: %s", text, uv_strerror(ret));
@@ -91,8 +58,6 @@ int dns_tcp_start(uv_loop_t *loop, const struct dns_tcp_config *config, struct d
         int ret = 0;
 
         snprintf(error, error_size, "cannot start DNS over TCP");
-        if (config->address_count > TCP_LISTEN_MAX)
-                return -E2BIG;
         tcp = calloc(1, sizeof(*tcp));
         if (tcp == NULL)
                 return -ENOMEM;
@@ -122,16 +87,9 @@ void dns_tcp_guard(struct dns_tcp *tcp, struct runtime *runtime)
         tcp->runtime = runtime;
 }
 
-static void close_listeners(struct dns_tcp *tcp)
-{
-        while (tcp->listener_count > 0)
-                uv_close((uv_handle_t *)&tcp->listeners[--tcp->listener_count].handle,
-                         on_handle_closed);
-}
-
 bool dns_tcp_drain(struct dns_tcp *tcp)
 {
-        close_listeners(tcp);
+        listener_close(&tcp->listeners);
         return tcp->connection_count == 0;
 }
 
@@ -142,13 +100,13 @@ void dns_tcp_stop(struct dns_tcp *tcp)
         tcp->stopping = true;
         while (tcp->oldest != NULL)
                 tcp_connection_close(tcp->oldest);
-        close_listeners(tcp);
+        listener_close(&tcp->listeners);
         uv_close((uv_handle_t *)&tcp->timer, on_handle_closed);
 }
 
 uint16_t dns_tcp_port(const struct dns_tcp *tcp, size_t i)
 {
-        return tcp->listeners[i].port;
+        return listener_port(tcp->listeners, i);
 }
 
 unsigned dns_tcp_connections(const struct dns_tcp *tcp)

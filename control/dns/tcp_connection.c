@@ -1,5 +1,6 @@
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "control/dns/tcp_internal.h"
 #include "lictor/bytes.h"
@@ -353,31 +354,32 @@ static struct tcp_connection *new_connection(struct dns_tcp *tcp)
         return c;
 }
 
-static bool identify(struct tcp_connection *c)
+static bool identify(struct tcp_connection *c, const struct sockaddr_storage *peer)
 {
         const struct guard *guard = guard_of(c->tcp);
-        struct sockaddr_storage peer = {0}, own = {0};
-        int length = sizeof(peer);
+        struct sockaddr_storage own = {0};
+        int length = sizeof(own);
 
-        if (uv_tcp_getpeername(&c->handle, (struct sockaddr *)&peer, &length) < 0 ||
-            uv_tcp_getsockname(&c->handle, (struct sockaddr *)&own, &length) < 0)
+        if (uv_tcp_getsockname(&c->handle, (struct sockaddr *)&own, &length) < 0)
                 return false;
-        c->flow.ip_version = capture_endpoint_of(&peer, &c->flow.client);
+        c->flow.ip_version = capture_endpoint_of(peer, &c->flow.client);
         capture_endpoint_of(&own, &c->flow.server);
-        c->client = port_socket_source((struct sockaddr *)&peer);
+        c->client = port_socket_source((const struct sockaddr *)peer);
         return guard == NULL || guard_rules_allow(guard->rules, c->client);
 }
 
-void tcp_connection_accept(struct tcp_listener *listener)
+void tcp_connection_accept(void *arg, int take_fd, const struct sockaddr_storage *peer)
 {
-        struct dns_tcp *tcp = listener->tcp;
+        struct dns_tcp *tcp = arg;
         struct tcp_connection *c = new_connection(tcp);
+        const bool is_open = c != NULL && uv_tcp_open(&c->handle, take_fd) == 0;
 
+        if (!is_open)
+                close(take_fd);
         if (c == NULL)
                 return;
         // Before room is made: a denied client is not to push others out.
-        if (uv_accept((uv_stream_t *)&listener->handle, (uv_stream_t *)&c->handle) < 0 ||
-            !identify(c)) {
+        if (!is_open || !identify(c, peer)) {
                 tcp_connection_close(c);
                 return;
         }

@@ -5,16 +5,15 @@
 
 #include "control/dns/dns_tcp.h"
 #include "control/dns/resolver.h"
+#include "control/wire/socket/listener.h"
 #include "dataplane/runtime/runtime.h"
 #include "dataplane/runtime/runtime_capture.h"
 
-#define TCP_LISTEN_MAX  8u
 #define TCP_PREFIX      2u /* RFC 1035, 4.2.2: the length before each message */
 #define TCP_MESSAGE_MAX 65535u
 #define TCP_INPUT_SMALL 2048u        /* larger queries get a buffer of their own */
 #define TCP_OUTPUT_MAX  (256u << 10) /* unread bytes at which a client is not read from */
-#define TCP_BACKLOG     512
-#define TCP_JOBS_MAX    64u /* a client's outstanding jobs */
+#define TCP_JOBS_MAX    64u          /* a client's outstanding jobs */
 
 /* A client, in a list sorted by the time of the last complete query. */
 struct tcp_connection {
@@ -35,18 +34,11 @@ struct tcp_connection {
         uint8_t small[TCP_INPUT_SMALL];
 };
 
-struct tcp_listener {
-        uv_tcp_t handle;
-        struct dns_tcp *tcp;
-        uint16_t port;
-};
-
 struct dns_tcp {
         uv_loop_t *loop;
         struct dns_resolver *resolver;
         struct runtime *runtime; /* whose guard applies; may be NULL */
-        struct tcp_listener listeners[TCP_LISTEN_MAX];
-        size_t listener_count;
+        struct listener *listeners;
         uv_timer_t timer;
         unsigned handle_count; /* open ones; the last one's end frees this */
         unsigned connection_limit;
@@ -61,8 +53,8 @@ struct dns_tcp {
         uint8_t scratch[SVC_BURST_MAX][TCP_PREFIX + TCP_MESSAGE_MAX];
 };
 
-/** Accept a waiting client. */
-void tcp_connection_accept(struct tcp_listener *listener);
+/** Take a client from the listener. @arg  the server. */
+void tcp_connection_accept(void *arg, int take_fd, const struct sockaddr_storage *peer);
 
 /** Close a connection; the loop's next turn frees it. */
 void tcp_connection_close(struct tcp_connection *connection);

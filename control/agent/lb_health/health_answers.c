@@ -90,7 +90,7 @@ void health_answers_free(struct health_answers *take_answers)
 
 const struct health_listener_stats *health_answers_stats(const struct health_answers *answers)
 {
-        return answers->listener.socket_count > 0 ? &answers->listener.stats : NULL;
+        return answers->listener.sockets != NULL ? &answers->listener.stats : NULL;
 }
 
 const struct reflector *health_answers_reflector(const struct health_answers *answers)
@@ -114,6 +114,6 @@ bool health_answers_leave(struct health_answers *answers)
 {
         if (answers == NULL)
                 return true;
-        health_listener_close_sockets(&answers->listener);
+        listener_close(&answers->listener.sockets);
         return answers->listener.connection_count == 0;
 }

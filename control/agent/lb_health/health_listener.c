@@ -1,11 +1,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "control/agent/lb_health/internal.h"
 #include "control/base/bytes/ascii.h"
 #include "control/base/bytes/memory.h"
-#include "control/base/process/listeners.h"
 
 #define CONNECTION_MAX     1024u
 #define REQUEST_TIMEOUT_MS 10000u
@@ -145,52 +145,44 @@ static void evict_oldest(struct health_listener *listener)
         }
 }
 
-static void on_connection(uv_stream_t *server, int status)
+static void on_connection(void *arg, int take_fd, const struct sockaddr_storage *peer)
 {
-        struct health_listener *listener = server->data;
+        struct health_listener *listener = arg;
+        uv_loop_t *loop = listener->timer.loop;
         struct health_connection *connection;
 
-        if (status < 0)
-                return;
+        (void)peer;
         if (listener->connection_count == CONNECTION_MAX)
                 evict_oldest(listener);
         connection = memory_get(sizeof(*connection));
-        uv_tcp_init(server->loop, &connection->tcp);
+        uv_tcp_init(loop, &connection->tcp);
         connection->tcp.data = connection;
         connection->listener = listener;
-        connection->deadline_ms = uv_now(server->loop) + REQUEST_TIMEOUT_MS;
+        connection->deadline_ms = uv_now(loop) + REQUEST_TIMEOUT_MS;
         connection->length = 0;
         TAILQ_INSERT_TAIL(&listener->connections, connection, link);
         if (listener->connection_count++ == 0)
                 uv_timer_start(&listener->timer, on_deadline, REQUEST_TIMEOUT_MS, 0);
-        if (uv_accept(server, (uv_stream_t *)&connection->tcp) < 0 ||
-            uv_read_start((uv_stream_t *)&connection->tcp, on_allocate, on_read) < 0)
-                close_connection(connection);
-}
-
-static int listen_on(struct health_listener *listener, const struct sockaddr_storage *address)
-{
-        uv_tcp_t *tcp = &listener->sockets[listener->socket_count++];
-        int ret;
-
-        uv_tcp_init(listener->timer.loop, tcp);
-        tcp->data = listener;
-        ret = listener_bind_tcp(tcp, (const struct sockaddr *)address,
-                                address->ss_family == AF_INET6 ? UV_TCP_IPV6ONLY : 0);
-        return ret < 0 ? ret : uv_listen((uv_stream_t *)tcp, SOMAXCONN, on_connection);
+        if (uv_tcp_open(&connection->tcp, take_fd) < 0)
+                close(take_fd);
+        else if (uv_read_start((uv_stream_t *)&connection->tcp, on_allocate, on_read) == 0)
+                return;
+        close_connection(connection);
 }
 
 int health_listener_start(struct health_listener *listener, struct agent *agent,
                           const struct health_source *source, char *error, size_t error_size)
 {
         const struct config_listen *config = &agent->config->health_listen;
+        const struct listener_options options = {
+            .loop = &agent->loop, .arg = listener, .accept = on_connection};
 
         listener->source = source;
         TAILQ_INIT(&listener->connections);
         uv_timer_init(&agent->loop, &listener->timer);
         listener->timer.data = listener;
         for (size_t i = 0; i < config->count; i++) {
-                const int ret = listen_on(listener, &config->addresses[i]);
+                const int ret = listener_open(&listener->sockets, &options, &config->addresses[i]);
                 char address[CONFIG_ADDRESS_TEXT_MAX];
 
                 config_address_text(&config->addresses[i], address);
@@ -206,17 +198,11 @@ int health_listener_start(struct health_listener *listener, struct agent *agent,
         return 0;
 }
 
-void health_listener_close_sockets(struct health_listener *listener)
-{
-        while (listener->socket_count > 0)
-                uv_close((uv_handle_t *)&listener->sockets[--listener->socket_count], NULL);
-}
-
 void health_listener_stop(struct health_listener *listener)
 {
         while (!TAILQ_EMPTY(&listener->connections))
                 close_connection(TAILQ_FIRST(&listener->connections));
-        health_listener_close_sockets(listener);
+        listener_close(&listener->sockets);
         uv_close((uv_handle_t *)&listener->timer, NULL);
         for (size_t set = 0; set < HEALTH_CACHE_SETS; set++)
                 for (size_t way = 0; way < HEALTH_CACHE_WAYS; way++)

@@ -7,6 +7,7 @@
 
 #include "control/agent/agent.h"
 #include "control/agent/lb_health/health_answers.h"
+#include "control/wire/socket/listener.h"
 #include "dataplane/packet/announce_timer.h"
 
 #define HEALTH_CACHE_SETS 1024u
@@ -33,8 +34,7 @@ void drain_keys_stop(struct drain_keys *keys);
 /* The kernel's sockets of ports.health. */
 struct health_listener {
         const struct health_source *source;
-        uv_tcp_t sockets[CONFIG_LISTEN_MAX];
-        size_t socket_count;
+        struct listener *sockets;
         uv_timer_t timer;
         TAILQ_HEAD(connection_queue, health_connection) connections; /* the oldest first */
         size_t connection_count;
@@ -45,7 +45,6 @@ struct health_listener {
 /** To be stopped even after a failure. returns  0, or a negative errno with the error written. */
 int health_listener_start(struct health_listener *listener, struct agent *agent,
                           const struct health_source *source, char *error, size_t error_size);
-void health_listener_close_sockets(struct health_listener *listener);
 void health_listener_stop(struct health_listener *listener);
 
 /* Keeps the lcores' table in step with dataplane.reflect and with the health of its services. */

@@ -6,70 +6,73 @@
 #include "control/agent/limits/request_limits.h"
 #include "control/api/grpc/grpc_api.h"
 #include "control/config/settings.h"
-#include "control/wire/grpc/grpc_listener.h"
 #include "control/wire/grpc/grpc_server.h"
+#include "control/wire/socket/listener.h"
+#include "lictor/address.h"
 
 #define NS_PER_S INT64_C(1000000000)
+
+struct port {
+        struct grpc_ports *ports;
+        const char *name; // its key in "ports"
+        int *number;
+        struct config_listen *listen;
+        demux_accept_fn accept;
+        struct listener *listeners;
+};
 
 struct grpc_ports {
         struct agent *agent;
         struct grpc_server *server;
         struct grpc_services services;
-        struct grpc_listener *listeners[2 * CONFIG_LISTEN_MAX];
-        size_t listener_count;
+        struct port plain, secure;
 };
 
-struct port {
-        const char *name; // its key in "ports"
-        int *number;
-        struct config_listen *listen;
-        demux_accept_fn accept;
-};
-
-static void close_listeners(struct grpc_ports *ports, size_t keep)
+static void on_connection(void *arg, int take_fd, const struct sockaddr_storage *peer)
 {
-        while (ports->listener_count > keep)
-                grpc_listener_close(ports->listeners[--ports->listener_count]);
+        const struct port *port = arg;
+        uv_tcp_t *tcp = listener_wrap(&port->ports->agent->loop, take_fd);
+        char text[ADDRESS_TEXT_MAX] = "unix";
+
+        if (peer->ss_family != AF_UNIX)
+                address_text((const struct sockaddr *)peer, text, sizeof(text));
+        if (tcp != NULL)
+                port->accept(port->ports->server, tcp, text);
 }
 
-static int listen_all(struct grpc_ports *ports, const struct port *port, char *error,
-                      size_t error_size)
+static int listen_all(struct grpc_ports *ports, struct port *port, char *error, size_t error_size)
 {
         const struct config *config = ports->agent->config;
-        struct grpc_listener_options options = {.loop = &ports->agent->loop,
-                                                .user = config->unix_user,
-                                                .group = config->unix_group,
-                                                .mode = config->unix_mode,
-                                                .accept = port->accept,
-                                                .arg = ports->server};
+        const struct unix_permissions permissions = {config->unix_user, config->unix_group,
+                                                     config->unix_mode};
+        const struct listener_options options = {.loop = &ports->agent->loop,
+                                                 .arg = port,
+                                                 .accept = on_connection,
+                                                 .permissions = &permissions};
 
         for (size_t i = 0; i < port->listen->count; i++) {
+                const struct sockaddr_storage *address = &port->listen->addresses[i];
+                const int ret = listener_open(&port->listeners, &options, address);
                 char text[CONFIG_ADDRESS_TEXT_MAX];
-                int ret;
 
-                options.address = &port->listen->addresses[i];
-                config_address_text(options.address, text);
-                ret = grpc_listener_open(&options, &ports->listeners[ports->listener_count]);
+                config_address_text(address, text);
                 if (ret < 0) {
                         snprintf(error, error_size, "gRPC cannot listen on %s: %s", text,
                                  uv_strerror(ret));
                         return ret;
                 }
-                ports->listener_count++;
                 log_info(ports->agent->log, "agent",
                          "Started gRPC listeners: port_name=%s address=%s network=%s", port->name,
-                         text, options.address->ss_family == AF_UNIX ? "unix" : "tcp");
+                         text, address->ss_family == AF_UNIX ? "unix" : "tcp");
         }
         return 0;
 }
 
 // Agents that share a host need not name a port that is open by default: the first one gets it.
 // They may also name the same plain port, which release 0.1.0 ignored.
-static int open_port(struct grpc_ports *ports, const struct port *port, char *error,
-                     size_t error_size)
+static int open_port(struct grpc_ports *ports, struct port *port, char *error, size_t error_size)
 {
         const json_t *named = json_object_get(ports->agent->config->merged, "ports");
-        size_t before = ports->listener_count;
         int ret = listen_all(ports, port, error, error_size);
 
         if (ret == 0 ||
@@ -77,7 +80,7 @@ static int open_port(struct grpc_ports *ports, const struct port *port, char *er
                 return ret;
         log_warn(ports->agent->log, "agent", "going on without ports.%s: error=\"%s\"", port->name,
                  error);
-        close_listeners(ports, before);
+        listener_close(&port->listeners);
         port->listen->count = 0;
         *port->number = -1;
         return 0;
@@ -97,10 +100,6 @@ static unsigned seconds_of(const struct config *config, const char *path, int64_
 int grpc_ports_open(struct agent *agent, char *error, size_t error_size)
 {
         struct config *config = agent->config;
-        const struct port plain = {"grpc", &config->ports.grpc, &config->grpc_listen,
-                                   grpc_server_accept};
-        const struct port secure = {"grpc_tls", &config->ports.grpc_tls, &config->grpc_tls_listen,
-                                    grpc_server_accept_tls};
         struct grpc_server_options options = {.tls = agent->tls,
                                               .loop = &agent->loop,
                                               .log = agent->log,
@@ -118,6 +117,14 @@ int grpc_ports_open(struct agent *agent, char *error, size_t error_size)
                 return -ENOMEM;
         agent->grpc_ports = ports;
         ports->agent = agent;
+        ports->plain = (struct port){
+            ports, "grpc", &config->ports.grpc, &config->grpc_listen, grpc_server_accept, NULL};
+        ports->secure = (struct port){ports,
+                                      "grpc_tls",
+                                      &config->ports.grpc_tls,
+                                      &config->grpc_tls_listen,
+                                      grpc_server_accept_tls,
+                                      NULL};
         grpc_services_init(&ports->services, agent, false);
         options.methods = ports->services.methods;
         options.method_count = ports->services.count;
@@ -125,8 +132,8 @@ int grpc_ports_open(struct agent *agent, char *error, size_t error_size)
         options.keepalive_timeout_s = seconds_of(config, "performance.grpc_keepalive_timeout", 20);
         ret = grpc_server_create(&options, &ports->server);
         if (ret == 0)
-                ret = open_port(ports, &plain, error, error_size);
-        return ret == 0 ? open_port(ports, &secure, error, error_size) : ret;
+                ret = open_port(ports, &ports->plain, error, error_size);
+        return ret == 0 ? open_port(ports, &ports->secure, error, error_size) : ret;
 }
 
 void grpc_ports_set_limits(struct grpc_ports *ports)
@@ -140,7 +147,8 @@ void grpc_ports_close(struct grpc_ports *take_ports)
 {
         if (take_ports == NULL)
                 return;
-        close_listeners(take_ports, 0);
+        listener_close(&take_ports->plain.listeners);
+        listener_close(&take_ports->secure.listeners);
         grpc_server_destroy(take_ports->server);
         free(take_ports);
 }

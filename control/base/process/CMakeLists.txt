@@ -2,7 +2,6 @@ lictor_shell(ct_process
   SOURCES
     descriptors.c
     file_access.c
-    listeners.c
     process.c
     program.c
     reaper.c

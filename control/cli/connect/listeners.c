@@ -1,4 +1,3 @@
-#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -7,62 +6,74 @@
 #include "control/base/bytes/memory.h"
 #include "control/base/hosts/answer.h"
 #include "control/cli/connect/proxy_internal.h"
+#include "control/wire/socket/listener.h"
 
-struct listener {
-        union proxy_socket socket;
+struct route_listener {
+        struct listener *socket;
         struct proxy *proxy;
         json_t *route;
-        LIST_ENTRY(listener) entry;
+        LIST_ENTRY(route_listener) entry;
 };
 
-static void on_closed(uv_handle_t *handle)
-{
-        struct listener *listener = handle->data;
-
-        json_decref(listener->route);
-        free(listener);
-}
-
-static void close_listener(struct listener *take_listener)
+static void close_listener(struct route_listener *take_listener)
 {
         LIST_REMOVE(take_listener, entry);
-        uv_close(&take_listener->socket.handle, on_closed);
+        listener_close(&take_listener->socket);
+        json_decref(take_listener->route);
+        free(take_listener);
 }
 
-static void on_connection(uv_stream_t *stream, int status)
+static void on_connection(void *arg, int take_fd, const struct sockaddr_storage *peer)
 {
-        struct listener *listener = stream->data;
+        struct route_listener *listener = arg;
 
-        if (status == 0)
-                tunnel_accept(listener->proxy, stream, listener->route);
+        tunnel_accept(listener->proxy, take_fd, peer->ss_family == AF_UNIX, listener->route);
 }
 
-static int bind_path(struct listener *listener, const char *path)
+static int listen_at(struct route_listener *listener, const void *address)
 {
         const char *mode = json_schema_string(listener->route, "LocalBindSocketMode");
-        int ret;
+        const struct unix_permissions permissions = {
+            UNIX_PERMISSION_KEEP, UNIX_PERMISSION_KEEP,
+            *mode != '\0' ? (uint32_t)strtoul(mode, NULL, 8) : UNIX_PERMISSION_KEEP};
+        const struct listener_options options = {.loop = &listener->proxy->loop,
+                                                 .arg = listener,
+                                                 .accept = on_connection,
+                                                 .permissions = &permissions,
+                                                 .is_dual_stack = true};
 
-        uv_pipe_init(&listener->proxy->loop, &listener->socket.pipe, 0);
-        if (strlen(path) >= sizeof(((struct sockaddr_un *)NULL)->sun_path))
-                return UV_ENAMETOOLONG;
-        ret = uv_pipe_bind(&listener->socket.pipe, path);
-        if (ret == 0 && *mode != '\0' && chmod(path, (mode_t)strtoul(mode, NULL, 8)) < 0)
-                return -errno;
-        return ret;
+        return listener_open(&listener->socket, &options, address);
 }
 
-static int bind_port(struct listener *listener, const char *host, json_int_t port)
+static int listen_at_path(struct route_listener *listener, const char *path)
+{
+        struct sockaddr_un address = {.sun_family = AF_UNIX};
+        const size_t size = strlen(path) + 1;
+        struct stat info;
+        int ret;
+
+        if (size > sizeof(address.sun_path))
+                return UV_ENAMETOOLONG;
+        // The path comes from a registration, which must not displace another program's socket.
+        if (lstat(path, &info) == 0)
+                return UV_EADDRINUSE;
+        memcpy(address.sun_path, path, size);
+        ret = listen_at(listener, &address);
+        // A missing folder is reported as libuv reports it.
+        return ret == UV_ENOENT ? UV_EACCES : ret;
+}
+
+static int listen_at_port(struct route_listener *listener, const char *host, json_int_t port)
 {
         union name_address address;
 
-        uv_tcp_init(&listener->proxy->loop, &listener->socket.tcp);
         if (*host == '\0' || strcmp(host, "localhost") == 0)
                 host = "127.0.0.1";
         if (port < 1 || port > UINT16_MAX ||
             (uv_ip4_addr(host, (int)port, &address.four) < 0 &&
              uv_ip6_addr(host, (int)port, &address.six) < 0))
                 return UV_EINVAL;
-        return uv_tcp_bind(&listener->socket.tcp, &address.any, 0);
+        return listen_at(listener, &address);
 }
 
 static bool open_listener(struct proxy *proxy, json_t *route)
@@ -70,16 +81,13 @@ static bool open_listener(struct proxy *proxy, json_t *route)
         const char *path = json_schema_string(route, "LocalBindSocketPath"),
                    *host = json_schema_string(route, "LocalBindAddress");
         json_int_t port = json_schema_int(route, "LocalBindPort");
-        struct listener *listener = memory_get_zeroed(1, sizeof(*listener));
+        struct route_listener *listener = memory_get_zeroed(1, sizeof(*listener));
         int ret;
 
         listener->proxy = proxy;
         listener->route = json_incref(route);
         LIST_INSERT_HEAD(&proxy->listeners, listener, entry);
-        ret = *path != '\0' ? bind_path(listener, path) : bind_port(listener, host, port);
-        listener->socket.handle.data = listener;
-        if (ret == 0)
-                ret = uv_listen(&listener->socket.stream, SOMAXCONN, on_connection);
+        ret = *path != '\0' ? listen_at_path(listener, path) : listen_at_port(listener, host, port);
         if (ret < 0) {
                 log_error(&proxy->log, "proxy", "cannot listen: bind_addr=%s%s:%lld error=\"%s\"",
                           path, host, port, uv_strerror(ret));
@@ -138,10 +146,10 @@ static bool remove_equal(json_t *list, const json_t *value)
 bool listeners_update(struct proxy *proxy, const json_t *service)
 {
         json_t *missing = routes_of(service);
-        struct listener *next;
+        struct route_listener *next;
         bool all_open = true;
 
-        for (struct listener *listener = LIST_FIRST(&proxy->listeners); listener != NULL;
+        for (struct route_listener *listener = LIST_FIRST(&proxy->listeners); listener != NULL;
              listener = next) {
                 next = LIST_NEXT(listener, entry);
                 if (!remove_equal(missing, listener->route))

@@ -67,7 +67,7 @@ struct proxy {
         uv_timer_t heartbeat_timer;
         uv_signal_t signals[2];
         TAILQ_HEAD(proxy_request_list, proxy_request) requests; // those sent come first
-        LIST_HEAD(listener_list, listener) listeners;
+        LIST_HEAD(listener_list, route_listener) listeners;
         LIST_HEAD(tunnel_list, tunnel) tunnels;
         uint64_t random;
         int exit_status;    // -1 while it runs
@@ -79,17 +79,17 @@ int proxy_run(struct proxy *proxy);
 
 // --- listeners.c
 
+// Opens and closes listeners to match a service; NULL closes all. returns  whether all are open.
+bool listeners_update(struct proxy *proxy, const json_t *service);
+
+// --- tunnel.c, pump.c: an accepted connection, and the one that it is joined to.
+
 union proxy_socket {
         uv_handle_t handle;
         uv_stream_t stream;
         uv_tcp_t tcp;
         uv_pipe_t pipe;
 };
-
-// Opens and closes listeners to match a service; NULL closes all. returns  whether all are open.
-bool listeners_update(struct proxy *proxy, const json_t *service);
-
-// --- tunnel.c, pump.c: an accepted connection, and the one that it is joined to.
 
 struct tunnel_end {
         union proxy_socket socket;
@@ -117,7 +117,7 @@ struct tunnel {
         LIST_ENTRY(tunnel) entry;
 };
 
-void tunnel_accept(struct proxy *proxy, uv_stream_t *listener, json_t *route);
+void tunnel_accept(struct proxy *proxy, int take_fd, bool is_pipe, json_t *route);
 void tunnel_close(struct tunnel *take_tunnel);
 // Copies both ways until both have ended.
 void tunnel_pump(struct tunnel *tunnel);

@@ -1,6 +1,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+#include <unistd.h>
 
 #include "control/base/bytes/memory.h"
 #include "control/base/hosts/lookup.h"
@@ -324,20 +325,24 @@ static void on_client_secured(void *arg, const char *error)
                             "ClientCertURI", uri));
 }
 
-void tunnel_accept(struct proxy *proxy, uv_stream_t *listener, json_t *route)
+void tunnel_accept(struct proxy *proxy, int take_fd, bool is_pipe, json_t *route)
 {
         struct tunnel *tunnel = memory_get(sizeof(*tunnel));
+        union proxy_socket *socket = &tunnel->accepted.socket;
 
         *tunnel = (struct tunnel){.proxy = proxy, .route = json_incref(route), .handle_count = 1};
         LIST_INSERT_HEAD(&proxy->tunnels, tunnel, entry);
         uv_timer_init(&proxy->loop, &tunnel->deadline);
         tunnel->deadline.data = tunnel->connect.data = tunnel;
-        open_end(tunnel, &tunnel->accepted, listener->type == UV_NAMED_PIPE);
+        open_end(tunnel, &tunnel->accepted, is_pipe);
         set_deadline(tunnel, is_inbound(tunnel) ? "handshake_timeout_ms" : "connect_timeout_ms");
-        if (uv_accept(listener, &tunnel->accepted.socket.stream) < 0)
+        if ((is_pipe ? uv_pipe_open(&socket->pipe, take_fd) : uv_tcp_open(&socket->tcp, take_fd)) <
+            0) {
+                close(take_fd);
                 tunnel_close(tunnel);
-        else if (is_inbound(tunnel))
+        } else if (is_inbound(tunnel)) {
                 secure(&tunnel->accepted, on_client_secured);
-        else
+        } else {
                 find_instances(tunnel);
+        }
 }

@@ -1,7 +1,7 @@
 #include "control/gossip/pool/pool_internal.h"
+#include "dataplane/port/handover/fd_store.h"
 #include "lictor/address.h"
 
-#include "control/base/process/listeners.h"
 #include <errno.h>
 #include <gnutls/crypto.h>
 #include <gnutls/gnutls.h>
@@ -11,7 +11,6 @@
 
 #define NSEC_PER_USEC       1000u
 #define REFUSAL_INTERVAL_MS 10000u
-#define BACKLOG             128
 
 void pool_options_lan(struct pool_options *o)
 {
@@ -325,30 +324,40 @@ void pool_counters(const struct pool *pool, struct pool_counters *out)
         *out = pool->counters;
 }
 
-static void on_connection(uv_stream_t *listener, int status)
-{
-        struct pool *pool = listener->data;
-
-        if (status == 0)
-                (void)pool_stream_accept(pool);
-}
-
 /* ---- Start and stop ---- */
+
+/* As uv_udp_bind(), for a socket that an upgrade passes to the next process. */
+static int bind_udp(uv_udp_t *udp, const struct sockaddr *address)
+{
+        int fd = fd_store_take_socket(SOCK_DGRAM, address);
+        int ret = fd >= 0 ? uv_udp_open(udp, fd) : uv_udp_bind(udp, address, 0);
+
+        // uv_udp_open() sets this, which would let other programs bind the port.
+        if (fd >= 0)
+                (void)setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &(int){0}, sizeof(int));
+        if (ret == 0)
+                ret = uv_fileno((uv_handle_t *)udp, &fd);
+        if (ret == 0)
+                fd_store_offer_socket(fd);
+        return ret;
+}
 
 static int bind_sockets(struct pool *pool)
 {
+        const struct listener_options options = {.loop = pool->options.loop,
+                                                 .arg = pool,
+                                                 .accept = pool_stream_accept,
+                                                 .is_dual_stack = true};
         struct sockaddr_storage bound = pool->options.bind;
         int length = sizeof(bound), ret;
 
-        ret = listener_bind_udp(&pool->udp, (const struct sockaddr *)&bound, 0);
+        ret = bind_udp(&pool->udp, (const struct sockaddr *)&bound);
         if (ret < 0)
                 return ret;
         // A port chosen by the kernel is the stream's, too.
         ret = uv_udp_getsockname(&pool->udp, (struct sockaddr *)&bound, &length);
         if (ret == 0)
-                ret = listener_bind_tcp(&pool->listener, (const struct sockaddr *)&bound, 0);
-        if (ret == 0)
-                ret = uv_listen((uv_stream_t *)&pool->listener, BACKLOG, on_connection);
+                ret = listener_open(&pool->listener, &options, &bound);
         if (ret == 0)
                 ret = uv_udp_recv_start(&pool->udp, on_alloc, on_packet);
         return ret < 0 ? ret : pool_address_from((const struct sockaddr *)&bound, &pool->address);
@@ -407,11 +416,10 @@ int pool_start(const struct pool_options *options, struct pool **out, char *erro
                 return -ENOMEM;
         pool->options = *options;
         pool->refusal_limit.interval_ms = REFUSAL_INTERVAL_MS;
-        pool->udp.data = pool->listener.data = pool->timer.data = pool;
+        pool->udp.data = pool->timer.data = pool;
         uv_udp_init(options->loop, &pool->udp);
-        uv_tcp_init(options->loop, &pool->listener);
         uv_timer_init(options->loop, &pool->timer);
-        pool->open_handles = 3;
+        pool->open_handles = 2;
         ret = bind_sockets(pool);
         if (ret < 0) {
                 address_text((const struct sockaddr *)&options->bind, text, sizeof(text));
@@ -451,9 +459,9 @@ void pool_stop(struct pool *pool, void (*closed)(void *arg), void *arg)
         pool->closing = true;
         pool->closed = closed;
         pool->closed_arg = arg;
+        listener_close(&pool->listener);
         pool_streams_close(pool);
         uv_close((uv_handle_t *)&pool->udp, on_closed);
-        uv_close((uv_handle_t *)&pool->listener, on_closed);
         uv_close((uv_handle_t *)&pool->timer, on_closed);
 }
 

@@ -3,6 +3,7 @@
 
 #include "control/gossip/pool/pool.h"
 #include "control/gossip/swim/encryption.h"
+#include "control/wire/socket/listener.h"
 
 #define STREAMS_IN_MAX 128u
 #define PACKET_MAX     65536u
@@ -15,7 +16,7 @@ struct pool {
         struct encryption encryption;
         struct swim_address address;
         uv_udp_t udp;
-        uv_tcp_t listener;
+        struct listener *listener;
         uv_timer_t timer;
         struct stream *streams;
         unsigned streams_in;
@@ -32,7 +33,7 @@ struct pool {
 };
 
 /* stream.c */
-int pool_stream_accept(struct pool *pool);
+void pool_stream_accept(void *arg, int take_fd, const struct sockaddr_storage *peer);
 /* @done  may be NULL. */
 int pool_stream_push_pull(struct pool *pool, const struct sockaddr *address, bool join,
                           pool_joined_fn done, void *arg);

@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "control/base/msgpack/wire_struct.h"
 #include "control/gossip/pool/pool_internal.h"
@@ -316,34 +317,29 @@ static void start_reading(struct stream *t)
                 end(t, ret, uv_strerror(ret));
 }
 
-int pool_stream_accept(struct pool *pool)
+void pool_stream_accept(void *arg, int take_fd, const struct sockaddr_storage *peer)
 {
-        struct stream *t = create(pool, PURPOSE_ANSWER);
-        int length = sizeof(t->peer);
+        struct pool *pool = arg;
         struct swim_address from;
+        struct stream *t = NULL;
 
-        if (t == NULL)
-                return -ENOMEM;
-        pool->streams_in++;
         pool->counters.streams_in++;
-        if (uv_accept((uv_stream_t *)&pool->listener, (uv_stream_t *)&t->tcp) < 0 ||
-            uv_tcp_getpeername(&t->tcp, (struct sockaddr *)&t->peer, &length) < 0) {
-                end(t, -EIO, "");
-                return -EIO;
-        }
-        if (pool_address_from((const struct sockaddr *)&t->peer, &from) < 0 ||
-            !pool_allows(pool, &from)) {
-                pool_refuse(pool, -EPERM, (const struct sockaddr *)&t->peer);
-                end(t, -EPERM, "");
-                return -EPERM;
-        }
-        if (pool->streams_in > STREAMS_IN_MAX) {
+        if (pool_address_from((const struct sockaddr *)peer, &from) < 0 ||
+            !pool_allows(pool, &from))
+                pool_refuse(pool, -EPERM, (const struct sockaddr *)peer);
+        else if (pool->streams_in >= STREAMS_IN_MAX)
                 pool->counters.refused_streams++;
-                end(t, -EBUSY, "");
-                return -EBUSY;
+        else
+                t = create(pool, PURPOSE_ANSWER);
+        if (t == NULL) {
+                close(take_fd);
+                return;
         }
+        pool->streams_in++;
+        t->peer = *peer;
+        if (uv_tcp_open(&t->tcp, take_fd) < 0)
+                close(take_fd);
         start_reading(t);
-        return 0;
 }
 
 static void on_connected(uv_connect_t *connect, int status)

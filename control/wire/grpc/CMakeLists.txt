@@ -4,7 +4,6 @@ lictor_shell(ct_grpc
   SOURCES
     grpc_call.c
     grpc_client.c
-    grpc_listener.c
     grpc_server.c
     grpc_session.c
     grpc_source.c

@@ -102,7 +102,6 @@ static void end(struct http_connection *connection)
         server->connection_count--;
         uv_close((uv_handle_t *)&connection->poll, on_closed);
         close(connection->fd);
-        http_listen_resume(server);
 }
 
 static bool is_waiting(const struct http_connection *connection)
@@ -290,8 +289,8 @@ void http_server_end_unverified(struct http_server *server)
         }
 }
 
-int http_connection_take(struct http_server *server, int fd, const struct sockaddr *address,
-                         socklen_t len, struct http_client_count *take_peer, bool is_tls)
+int http_connection_take(struct http_server *server, int fd, const struct sockaddr_storage *address,
+                         struct http_client_count *take_peer, bool is_tls)
 {
         struct http_connection *connection = calloc(1, sizeof(*connection));
         int on = 1, ret;
@@ -303,13 +302,13 @@ int http_connection_take(struct http_server *server, int fd, const struct sockad
                 free(connection);
                 return ret;
         }
-        if (address->sa_family != AF_UNIX)
+        if (address->ss_family != AF_UNIX)
                 setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
         connection->poll.data = connection;
         connection->server = server;
         connection->fd = fd;
         connection->peer = take_peer;
-        memcpy(&connection->address, address, len);
+        connection->address = *address;
         server->open_handle_count++;
         server->connection_count++;
         link_newest(connection);

@@ -55,8 +55,7 @@ bool http_server_drain(struct http_server *server)
         if (!server->draining)
                 server->drain_began_ms = uv_now(server->loop);
         server->draining = true;
-        for (size_t i = 0; i < server->listener_count; i++)
-                uv_poll_stop(&server->listeners[i].poll);
+        listener_stop(server->listeners);
         for (struct http_connection *c = server->newest; c != NULL && hurried < HURRY_MAX;
              c = c->older) {
                 is_drained = is_drained && !is_in_use(c);

@@ -11,6 +11,7 @@
 
 #include "control/base/json/json_writer.h"
 #include "control/wire/http/router.h"
+#include "control/wire/socket/listener.h"
 
 struct http_server;
 struct http_request;
@@ -35,14 +36,6 @@ struct http_prefix {
         unsigned bits;
 };
 
-// Owner and mode of sockets in the file system.
-#define HTTP_UNIX_KEEP UINT32_MAX // as the process makes them
-struct http_unix_permissions {
-        uint32_t user;
-        uint32_t group;
-        uint32_t mode;
-};
-
 // How a request ended.
 struct http_outcome {
         unsigned status;
@@ -54,7 +47,7 @@ struct http_outcome {
 struct http_server_config {
         const struct sockaddr_storage *addresses; // port 0 takes a free one; AF_UNIX, too
         size_t address_count;
-        struct http_unix_permissions unix_permissions;
+        struct unix_permissions unix_permissions;
         const struct http_route *routes; // borrowed for the server's life
         size_t route_count;
         void *app; // handed to every handler

@@ -20,16 +20,6 @@
 // Requests kept for use by the next, which saves their allocation.
 #define HTTP_SPARE_MAX 256
 
-struct http_listener {
-        struct sockaddr_storage address;
-        struct http_server *server;
-        uv_poll_t poll;
-        int fd;
-        uint16_t port;
-        bool is_tls;
-        bool is_inside; // see http_server_listen_inside()
-};
-
 enum http_phase {
         HTTP_READS_HEAD,
         HTTP_READS_BODY,
@@ -96,17 +86,13 @@ struct http_server {
         struct http_connection *oldest, *newest; // by their last sign of life
         struct http_connection *ready;           // with an answer to be sent
         struct http_client_counts peers;
-        struct http_listener listeners[HTTP_LISTEN_MAX];
-        size_t listener_count;
-        int reserve_fd;             // takes a connection to be refused when no other is free
+        struct listener *listeners; // plain, then TLS, then those inside the process
         uv_timer_t answered_timer;  // frees answered requests without a connection
-        uv_timer_t accept_timer;    // when accepting is paused
         uv_timer_t ready_timer;     // sends answers
         uv_timer_t idle_timer;      // ends connections without a sign of life
         uv_timer_t gone_timer;      // watches clients that have waited for a while
         unsigned open_handle_count; // memory is freed when they are closed
-        bool accept_paused;
-        bool draining; // every answer ends its connection
+        bool draining;              // every answer ends its connection
         bool stopping;
         uint64_t drain_began_ms;
         struct http_request *waiting; // suspended, doubly linked
@@ -183,17 +169,14 @@ struct http_request {
 
 // listen.c
 int http_listen_open(struct http_server *server, char *error, size_t error_size);
-void http_listen_pause(struct http_server *server);
-void http_listen_resume(struct http_server *server);
-void http_listen_close(struct http_server *server);
 
 // server.c
 void http_server_release_handle(struct http_server *server);
 
 // connection.c
 // Takes the descriptor and, on success, the peer. returns  0 or a negative errno.
-int http_connection_take(struct http_server *server, int fd, const struct sockaddr *address,
-                         socklen_t len, struct http_client_count *take_peer, bool is_tls);
+int http_connection_take(struct http_server *server, int fd, const struct sockaddr_storage *address,
+                         struct http_client_count *take_peer, bool is_tls);
 // Have it go on soon.
 void http_connection_wake(struct http_connection *connection);
 // Put off its end by the idle time.

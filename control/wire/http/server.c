@@ -1,12 +1,10 @@
 #include <assert.h>
 #include <errno.h>
-#include <fcntl.h>
 #include <netinet/in.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
-#include <unistd.h>
 
 #include "control/wire/http/http_internal.h"
 
@@ -42,15 +40,14 @@ static void set_defaults(struct http_server_config *config)
                 config->header_limit = DEFAULT_HEADER_LIMIT;
 }
 
-#define TIMER_COUNT 5
+#define TIMER_COUNT 4
 
 static void list_timers(struct http_server *server, uv_timer_t *out[TIMER_COUNT])
 {
         out[0] = &server->answered_timer;
-        out[1] = &server->accept_timer;
-        out[2] = &server->ready_timer;
-        out[3] = &server->idle_timer;
-        out[4] = &server->gone_timer;
+        out[1] = &server->ready_timer;
+        out[2] = &server->idle_timer;
+        out[3] = &server->gone_timer;
 }
 
 static int init_timers(struct http_server *server)
@@ -92,7 +89,6 @@ int http_server_create(struct http_server **out, uv_loop_t *loop,
         snprintf(error, error_size, "HTTP server: out of memory");
         if (server == NULL)
                 return ret;
-        server->reserve_fd = -1;
         if (config->address_count + config->tls_address_count > HTTP_LISTEN_MAX) {
                 snprintf(error, error_size, "HTTP server: more than %d addresses", HTTP_LISTEN_MAX);
                 free(server);
@@ -112,7 +108,6 @@ int http_server_create(struct http_server **out, uv_loop_t *loop,
                 http_server_destroy(server);
                 return ret;
         }
-        server->reserve_fd = open("/dev/null", O_RDONLY | O_CLOEXEC);
         // Addresses are the caller's and no longer needed.
         server->config.addresses = server->config.tls_addresses = NULL;
         error[0] = '\0';
@@ -149,9 +144,7 @@ void http_server_destroy(struct http_server *take_server)
         if (server == NULL)
                 return;
         server->stopping = true;
-        http_listen_close(server);
-        if (server->reserve_fd >= 0)
-                close(server->reserve_fd);
+        listener_close(&server->listeners);
         http_request_cancel_all(server);
         http_injected_free_answered(server);
         http_connections_stop(server);
@@ -173,7 +166,7 @@ void http_server_set_limits(struct http_server *server, unsigned connections_per
 
 uint16_t http_server_port(const struct http_server *server, size_t i)
 {
-        return i < server->listener_count ? server->listeners[i].port : 0;
+        return listener_port(server->listeners, i);
 }
 
 void http_server_stats(const struct http_server *server, struct http_stats *out)

@@ -9,12 +9,11 @@
 #include <sys/ioctl.h>
 #include <sys/queue.h>
 
-#include "control/base/process/listeners.h"
+#include "control/wire/socket/listener.h"
 #include "control/wire/tls/context.h"
 
 #define PENDING_MAX     128u
 #define TIMEOUT_MS      5000u
-#define LISTEN_MAX      8u
 #define LOG_INTERVAL_MS 10000u
 
 struct protocol {
@@ -36,8 +35,7 @@ struct pending {
 struct demux {
         struct demux_options options;
         struct protocol protocols[256];
-        uv_tcp_t listeners[LISTEN_MAX];
-        unsigned listener_count;
+        struct listener *listeners;
         TAILQ_HEAD(pendings, pending) awaited, others; /* the oldest first */
         unsigned awaited_count;
         unsigned closing_count; /* handles that hold this structure */
@@ -298,21 +296,14 @@ static int start_pending(struct demux *demux, uv_tcp_t *connection)
         return 0;
 }
 
-static void on_connection(uv_stream_t *listener, int status)
+static void on_connection(void *arg, int take_fd, const struct sockaddr_storage *peer)
 {
-        struct demux *demux = listener->data;
-        uv_tcp_t *connection;
+        struct demux *demux = arg;
+        uv_tcp_t *connection = listener_wrap(demux->options.loop, take_fd);
 
-        if (status != 0)
-                return;
-        connection = malloc(sizeof(*connection));
+        (void)peer;
         if (connection == NULL)
                 return;
-        uv_tcp_init(demux->options.loop, connection);
-        if (uv_accept(listener, (uv_stream_t *)connection) != 0) {
-                tls_stream_close((uv_handle_t *)connection, on_connection_closed);
-                return;
-        }
         uv_tcp_nodelay(connection, 1);
         if (start_pending(demux, connection) != 0)
                 tls_stream_close((uv_handle_t *)connection, on_connection_closed);
@@ -340,28 +331,14 @@ void demux_register(struct demux *demux, uint8_t first_byte, demux_accept_fn acc
         demux->protocols[first_byte] = (struct protocol){.accept = accept, .arg = arg};
 }
 
-static void on_listener_closed(uv_handle_t *listener)
-{
-        struct demux *demux = listener->data;
-
-        demux->closing_count--;
-        free_when_done(demux);
-}
-
 int demux_listen(struct demux *demux, const struct sockaddr *address)
 {
-        uv_tcp_t *listener = &demux->listeners[demux->listener_count];
-        int ret;
+        const struct listener_options options = {.loop = demux->options.loop,
+                                                 .arg = demux,
+                                                 .accept = on_connection,
+                                                 .is_dual_stack = true};
 
-        if (demux->listener_count == LISTEN_MAX)
-                return -ENOSPC;
-        uv_tcp_init(demux->options.loop, listener);
-        listener->data = demux;
-        demux->listener_count++; // closed with the others, also after a failure
-        ret = listener_bind_tcp(listener, address, 0);
-        if (ret == 0)
-                ret = uv_listen((uv_stream_t *)listener, SOMAXCONN, on_connection);
-        return ret;
+        return listener_open(&demux->listeners, &options, address);
 }
 
 void demux_set_timeout(struct demux *demux, uint64_t timeout_ms)
@@ -371,15 +348,7 @@ void demux_set_timeout(struct demux *demux, uint64_t timeout_ms)
 
 uint16_t demux_port(const struct demux *demux)
 {
-        struct sockaddr_storage address;
-        int length = sizeof(address);
-
-        if (demux->listener_count == 0 ||
-            uv_tcp_getsockname(&demux->listeners[0], (struct sockaddr *)&address, &length) != 0)
-                return 0;
-        return address.ss_family == AF_INET6
-                   ? ntohs(((const struct sockaddr_in6 *)&address)->sin6_port)
-                   : ntohs(((const struct sockaddr_in *)&address)->sin_port);
+        return listener_port(demux->listeners, 0);
 }
 
 void demux_counters(const struct demux *demux, struct demux_counters *out)
@@ -398,9 +367,6 @@ void demux_close(struct demux *take_demux, void (*closed)(void *arg), void *arg)
         while ((p = TAILQ_FIRST(&demux->awaited)) != NULL ||
                (p = TAILQ_FIRST(&demux->others)) != NULL)
                 tls_stream_close((uv_handle_t *)release(p), on_connection_closed);
-        for (unsigned i = 0; i < demux->listener_count; i++) {
-                demux->closing_count++;
-                uv_close((uv_handle_t *)&demux->listeners[i], on_listener_closed);
-        }
+        listener_close(&demux->listeners);
         free_when_done(demux);
 }
