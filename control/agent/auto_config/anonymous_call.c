@@ -1,4 +1,4 @@
-#include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "control/agent/auto_config/auto_config_internal.h"
@@ -14,37 +14,26 @@
 
 struct anonymous_call {
         struct task *task;
-        struct dial *dial;
-        uv_tcp_t *tcp;
-        uv_write_t write;
-        struct byte_buffer question;
+        struct connection *connection;
         struct rpc_reader reader;
-        char error[512];
-        char chunk[4096];
 };
 
-static void free_call(struct anonymous_call *take_call)
+static void on_closed(void *arg)
 {
-        byte_buffer_fini(&take_call->question);
-        rpc_reader_fini(&take_call->reader);
-        free(take_call->tcp);
-        free(take_call);
-}
+        struct anonymous_call *call = arg;
 
-static void on_closed(uv_handle_t *handle)
-{
-        free_call(handle->data);
+        rpc_reader_fini(&call->reader);
+        free(call);
 }
 
 static void hang_up(struct task *task)
 {
         struct anonymous_call *call = task->awaited;
 
-        dial_cancel(call->dial);
-        if (call->tcp != NULL)
-                tls_stream_close((uv_handle_t *)call->tcp, on_closed);
+        if (call->connection != NULL)
+                connection_close(call->connection);
         else
-                free_call(call);
+                on_closed(call);
 }
 
 static void end(struct task *task, const char *error, json_t *take_answer)
@@ -64,65 +53,31 @@ static json_t *decode(const struct config *config, struct pack_slice body)
         return wire_get_json(&r, &answer) == 0 ? answer : NULL;
 }
 
-static void on_read(uv_stream_t *stream, ssize_t len, const uv_buf_t *buffer)
+static void on_received(void *arg, const uint8_t *bytes, size_t len)
 {
-        struct anonymous_call *call = stream->data;
+        struct anonymous_call *call = arg;
         struct rpc_answer answer;
+        char error[512];
         int ret;
 
-        if (len < 0)
-                end(call->task, uv_strerror((int)len), NULL);
-        if (len <= 0)
-                return;
-        rpc_reader_append(&call->reader, (const uint8_t *)buffer->base, (size_t)len);
+        rpc_reader_append(&call->reader, bytes, len);
         ret = rpc_reader_next_answer(&call->reader, &answer);
         if (ret > 0 && answer.error.length > 0) {
-                snprintf(call->error, sizeof(call->error), "%.*s", (int)answer.error.length,
+                snprintf(error, sizeof(error), "%.*s", (int)answer.error.length,
                          (const char *)answer.error.bytes);
-                end(call->task, call->error, NULL);
+                end(call->task, error, NULL);
         } else if (ret != 0) {
                 end(call->task, UNREADABLE_TEXT,
                     ret > 0 ? decode(call->task->agent->config, answer.result) : NULL);
         }
 }
 
-static void lend_chunk(uv_handle_t *handle, size_t suggested, uv_buf_t *out)
+static void on_ended(void *arg, int error, const char *text)
 {
-        struct anonymous_call *call = handle->data;
+        const struct anonymous_call *call = arg;
 
-        (void)suggested;
-        *out = uv_buf_init(call->chunk, sizeof(call->chunk));
-}
-
-// Reading reports a broken connection as well.
-static void on_written(uv_write_t *request, int status)
-{
-        (void)request;
-        (void)status;
-}
-
-static void on_connected(void *arg, uv_tcp_t *take_tcp, int error)
-{
-        struct anonymous_call *call = arg;
-        const uv_buf_t question =
-            uv_buf_init((char *)call->question.bytes, (unsigned)call->question.len);
-
-        call->dial = NULL;
-        call->tcp = take_tcp;
-        if (take_tcp != NULL) {
-                take_tcp->data = call;
-                error = tls_stream_write(&call->write, (uv_stream_t *)take_tcp, &question, 1,
-                                         on_written);
-        }
-        if (error == 0)
-                error = tls_stream_read_start((uv_stream_t *)take_tcp, lend_chunk, on_read);
-        if (error < 0)
-                end(call->task, call->error[0] != '\0' ? call->error : uv_strerror(error), NULL);
-}
-
-static void on_late(uv_timer_t *timer)
-{
-        end(timer->data, "i/o timeout", NULL);
+        (void)error;
+        end(call->task, text, NULL);
 }
 
 static void encode(const struct config *config, const json_t *args, struct byte_buffer *out)
@@ -143,16 +98,23 @@ static void encode(const struct config *config, const json_t *args, struct byte_
 void auto_config_call(struct task *task, const char *address, const json_t *args, task_step_fn next)
 {
         struct anonymous_call *call = memory_get_zeroed(1, sizeof(*call));
-        const struct dial_security security = {
-            .tls = task->agent->tls, .datacenter = "", .is_anonymous = true, .error = call->error};
+        const struct connection_security security = {
+            .tls = task->agent->tls, .datacenter = "", .is_anonymous = true};
+        const struct connection_events events = {
+            .arg = call, .received = on_received, .ended = on_ended, .closed = on_closed};
+        struct byte_buffer request = BYTE_BUFFER_INIT;
 
         call->task = task;
         call->reader.args_max = ANSWER_MAX;
-        encode(task->agent->config, args, &call->question);
         task->awaited = call;
         task_suspend(task, hang_up, next);
-        uv_timer_start(&task->timer, on_late, CALL_MS, 0);
-        call->dial = dial_start_secure(&task->agent->loop, address, &security, on_connected, call);
-        if (call->dial == NULL)
+        call->connection = dial_start(&task->agent->loop, address, &security, &events);
+        if (call->connection == NULL) {
                 end(task, "cannot connect", NULL);
+                return;
+        }
+        connection_set_deadline(call->connection, CALL_MS);
+        encode(task->agent->config, args, &request);
+        connection_write(call->connection, request.bytes, request.len);
+        byte_buffer_fini(&request);
 }

@@ -11,8 +11,6 @@
 #include "control/wire/relay/relay.h"
 #include "control/wire/yamux/yamux.h"
 
-#define SESSION_CHUNK_SIZE 65536u
-
 // A yamux stream, and the call on it.
 struct rpc_stream {
         struct id_node node; // in session->calls, while a call is on it
@@ -37,9 +35,7 @@ struct pending {
 TAILQ_HEAD(pendings, pending);
 
 struct session {
-        uv_tcp_t *tcp;
-        uv_prepare_t flush;
-        uv_timer_t tick;
+        struct connection *connection;
         struct relay_stream_events events;
         struct yamux *yamux;
         struct id_table calls;
@@ -47,12 +43,8 @@ struct session {
         unsigned idle_count;
         struct pendings pending;
         struct byte_buffer stash, scratch;
-        uv_write_t write;
-        uint8_t *writing;   // bytes being written; NULL: none
         const char *broken; // why it ended, reported at the loop's next turn
-        bool has_begun, is_ended, is_closing;
-        unsigned handles_open;
-        uint8_t chunk[SESSION_CHUNK_SIZE];
+        bool is_ended, is_closing;
 };
 
 /** There is output, or an end to be reported: do so before the loop waits. */

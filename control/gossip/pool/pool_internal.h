@@ -20,7 +20,7 @@ struct pool {
         uv_timer_t timer;
         struct stream *streams;
         unsigned streams_in;
-        unsigned open_handles; /* uv's, streams' included, until their close callbacks */
+        unsigned open_handles; /* uv's and the streams', until their close callbacks */
         bool closing;
         void (*closed)(void *arg);
         void *closed_arg;

@@ -6,50 +6,36 @@
 
 #include "control/base/msgpack/wire_struct.h"
 #include "control/gossip/pool/pool_internal.h"
+#include "control/wire/socket/connection.h"
 
-/*
- * A connection for one exchange: what is asked and what is answered are one message each. Its two
- * handles close before it is freed.
- */
+/* A connection for one exchange: what is asked and what is answered are one message each. */
 enum purpose { PURPOSE_ANSWER, PURPOSE_PUSH_PULL, PURPOSE_PING };
 
 struct stream {
         struct pool *pool;
         struct stream *next, **link;
-        uv_tcp_t tcp;
-        uv_timer_t timer;
-        uv_connect_t connect;
-        uv_write_t write;
+        struct connection *connection;
         struct sockaddr_storage peer;
         enum purpose purpose;
         bool join;
         uint32_t sequence;
         pool_joined_fn done;
         void *done_arg;
-        unsigned open_handles;
         bool closing, answered;
-        struct byte_buffer in, out, scratch[2];
-        char chunk[65536];
+        struct byte_buffer in, scratch[2];
 };
 
-static void free_stream(struct stream *t)
+static void on_closed(void *arg)
 {
+        struct stream *t = arg;
+        struct pool *pool = t->pool;
+
         if (t->purpose == PURPOSE_ANSWER)
-                t->pool->streams_in--;
+                pool->streams_in--;
         byte_buffer_fini(&t->in);
-        byte_buffer_fini(&t->out);
         byte_buffer_fini(&t->scratch[0]);
         byte_buffer_fini(&t->scratch[1]);
         free(t);
-}
-
-static void on_closed(uv_handle_t *handle)
-{
-        struct stream *t = handle->data;
-        struct pool *pool = t->pool;
-
-        if (--t->open_handles == 0)
-                free_stream(t);
         pool_handle_closed(pool);
 }
 
@@ -64,61 +50,24 @@ static void end(struct stream *t, int status, const char *why)
                 t->next->link = t->link;
         if (t->done)
                 t->done(t->done_arg, status, why);
-        uv_close((uv_handle_t *)&t->tcp, on_closed);
-        uv_close((uv_handle_t *)&t->timer, on_closed);
-}
-
-static void on_timeout(uv_timer_t *timer)
-{
-        end(timer->data, -ETIMEDOUT, "i/o timeout");
-}
-
-static struct stream *create(struct pool *pool, enum purpose purpose)
-{
-        struct stream *t = calloc(1, sizeof(*t));
-
-        if (t == NULL)
-                return NULL;
-        t->pool = pool;
-        t->purpose = purpose;
-        uv_tcp_init(pool->options.loop, &t->tcp);
-        uv_timer_init(pool->options.loop, &t->timer);
-        t->tcp.data = t->timer.data = t->connect.data = t->write.data = t;
-        t->open_handles = 2;
-        pool->open_handles += 2;
-        t->next = pool->streams;
-        t->link = &pool->streams;
-        if (t->next)
-                t->next->link = &t->next;
-        pool->streams = t;
-        uv_timer_start(&t->timer, on_timeout, pool->options.stream_timeout_ms, 0);
-        return t;
-}
-
-static void on_written(uv_write_t *write, int status)
-{
-        struct stream *t = write->data;
-
-        if (t->closing)
-                return;
-        if (status < 0)
-                end(t, status, uv_strerror(status));
-        else if (t->answered)
-                end(t, 0, "");
+        connection_close(t->connection);
 }
 
 static int send_message(struct stream *t, const struct byte_buffer *message)
 {
         struct pack_slice slice = {message->bytes, (uint32_t)message->len};
+        struct byte_buffer out = BYTE_BUFFER_INIT;
         uint8_t nonce[KEYRING_NONCE_BYTES];
-        uv_buf_t buffer;
+        int ret = pool_nonce(nonce);
 
-        if (pool_nonce(nonce) < 0 ||
-            encryption_put_stream(&t->pool->encryption, nonce, slice, &t->out) < 0)
-                return -EIO;
-        buffer = uv_buf_init((char *)t->out.bytes, (unsigned)t->out.len);
-        t->pool->counters.bytes_out += t->out.len;
-        return uv_write(&t->write, (uv_stream_t *)&t->tcp, &buffer, 1, on_written);
+        if (ret == 0 && encryption_put_stream(&t->pool->encryption, nonce, slice, &out) < 0)
+                ret = -EIO;
+        if (ret == 0) {
+                t->pool->counters.bytes_out += out.len;
+                connection_write(t->connection, out.bytes, out.len);
+        }
+        byte_buffer_fini(&out);
+        return ret;
 }
 
 static int send_state(struct stream *t, bool join)
@@ -195,6 +144,7 @@ static int answer(struct stream *t, uint8_t type, struct pack_slice body)
         int ret;
 
         t->answered = true;
+        connection_wake(t->connection);
         switch (type) {
         case GOSSIP_PUSH_PULL:
                 // Ours as it was before theirs, as both do it.
@@ -265,15 +215,21 @@ static const char *why_refused(int error)
         }
 }
 
-static void take_bytes(struct stream *t)
+static void on_received(void *arg, const uint8_t *bytes, size_t len)
 {
-        struct pack_slice bytes = {t->in.bytes, (uint32_t)t->in.len}, message, body;
+        struct stream *t = arg;
         struct pool *pool = t->pool;
-        int ret = encryption_open_stream(&pool->encryption, bytes, t->scratch, &message);
+        struct pack_slice message, body;
+        int ret;
 
+        pool->counters.bytes_in += len;
+        byte_buffer_append(&t->in, bytes, len);
+        ret = encryption_open_stream(&pool->encryption,
+                                     (struct pack_slice){t->in.bytes, (uint32_t)t->in.len},
+                                     t->scratch, &message);
         if (ret == 0)
                 return;
-        uv_read_stop((uv_stream_t *)&t->tcp);
+        connection_pause(t->connection, true);
         if (ret > 0) {
                 body = (struct pack_slice){message.bytes + 1, message.length - 1};
                 ret = t->purpose == PURPOSE_ANSWER ? answer(t, message.bytes[0], body)
@@ -286,120 +242,133 @@ static void take_bytes(struct stream *t)
         pool_changed(pool);
 }
 
-static void on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *out)
+static void on_connected(void *arg)
 {
-        struct stream *t = handle->data;
+        struct stream *t = arg;
+        const int ret =
+            t->purpose == PURPOSE_PUSH_PULL ? send_state(t, t->join) : send_message(t, &t->in);
 
-        (void)suggested;
-        *out = uv_buf_init(t->chunk, sizeof(t->chunk));
-}
-
-static void on_read(uv_stream_t *stream, ssize_t length, const uv_buf_t *buffer)
-{
-        struct stream *t = stream->data;
-
-        if (t->closing || length == 0)
-                return;
-        if (length < 0) {
-                end(t, (int)length, length == UV_EOF ? "EOF" : uv_strerror((int)length));
-                return;
-        }
-        t->pool->counters.bytes_in += (uint64_t)length;
-        byte_buffer_append(&t->in, buffer->base, (size_t)length);
-        take_bytes(t);
-}
-
-static void start_reading(struct stream *t)
-{
-        int ret = uv_read_start((uv_stream_t *)&t->tcp, on_alloc, on_read);
-
+        t->in.len = 0;
         if (ret < 0)
                 end(t, ret, uv_strerror(ret));
+}
+
+static void on_flush(void *arg)
+{
+        struct stream *t = arg;
+
+        if (t->answered && connection_backlog(t->connection) == 0)
+                end(t, 0, "");
+}
+
+static void on_ended(void *arg, int error, const char *text)
+{
+        end(arg, error, error == UV_EOF ? "EOF" : text);
+}
+
+/* Begins an exchange. returns  NULL without memory; the connection is closed then. */
+static struct stream *create(struct pool *pool, enum purpose purpose,
+                             struct connection *take_connection, const struct sockaddr *peer)
+{
+        struct stream *t = calloc(1, sizeof(*t));
+        const struct connection_events events = {.arg = t,
+                                                 .connected = on_connected,
+                                                 .received = on_received,
+                                                 .flush = on_flush,
+                                                 .ended = on_ended,
+                                                 .closed = on_closed};
+
+        if (t == NULL) {
+                connection_close(take_connection);
+                return NULL;
+        }
+        t->pool = pool;
+        t->purpose = purpose;
+        t->connection = take_connection;
+        memcpy(&t->peer, peer,
+               peer->sa_family == AF_INET6 ? sizeof(struct sockaddr_in6)
+                                           : sizeof(struct sockaddr_in));
+        pool->open_handles++;
+        pool->streams_in += purpose == PURPOSE_ANSWER;
+        t->next = pool->streams;
+        t->link = &pool->streams;
+        if (t->next)
+                t->next->link = &t->next;
+        pool->streams = t;
+        connection_set_events(take_connection, &events);
+        connection_set_deadline(take_connection, pool->options.stream_timeout_ms);
+        return t;
+}
+
+static bool admits(struct pool *pool, const struct sockaddr *peer)
+{
+        struct swim_address from;
+
+        if (pool_address_from(peer, &from) < 0 || !pool_allows(pool, &from)) {
+                pool_refuse(pool, -EPERM, peer);
+                return false;
+        }
+        pool->counters.refused_streams += pool->streams_in >= STREAMS_IN_MAX;
+        return pool->streams_in < STREAMS_IN_MAX;
 }
 
 void pool_stream_accept(void *arg, int take_fd, const struct sockaddr_storage *peer)
 {
         struct pool *pool = arg;
-        struct swim_address from;
-        struct stream *t = NULL;
+        uv_tcp_t *tcp;
 
         pool->counters.streams_in++;
-        if (pool_address_from((const struct sockaddr *)peer, &from) < 0 ||
-            !pool_allows(pool, &from))
-                pool_refuse(pool, -EPERM, (const struct sockaddr *)peer);
-        else if (pool->streams_in >= STREAMS_IN_MAX)
-                pool->counters.refused_streams++;
-        else
-                t = create(pool, PURPOSE_ANSWER);
-        if (t == NULL) {
+        if (!admits(pool, (const struct sockaddr *)peer)) {
                 close(take_fd);
                 return;
         }
-        pool->streams_in++;
-        t->peer = *peer;
-        if (uv_tcp_open(&t->tcp, take_fd) < 0)
-                close(take_fd);
-        start_reading(t);
+        tcp = listener_wrap(pool->options.loop, take_fd);
+        if (tcp != NULL)
+                (void)create(pool, PURPOSE_ANSWER,
+                             connection_adopt(tcp, &(struct connection_events){0}),
+                             (const struct sockaddr *)peer);
 }
 
-static void on_connected(uv_connect_t *connect, int status)
+static int connect_to(struct pool *pool, enum purpose purpose, const struct sockaddr *address,
+                      struct stream **out)
 {
-        struct stream *t = connect->data;
+        struct connection *connection;
+        const int ret =
+            connection_open(pool->options.loop, &(struct connection_target){.address = address},
+                            &(struct connection_events){0}, &connection);
 
-        if (t->closing)
-                return;
-        if (status == 0)
-                status = t->purpose == PURPOSE_PUSH_PULL ? send_state(t, t->join)
-                                                         : send_message(t, &t->in);
-        if (status < 0) {
-                end(t, status, uv_strerror(status));
-                return;
-        }
-        t->in.len = 0;
-        start_reading(t);
-}
-
-static int connect_to(struct stream *t, const struct sockaddr *address)
-{
-        size_t length = address->sa_family == AF_INET6 ? sizeof(struct sockaddr_in6)
-                                                       : sizeof(struct sockaddr_in);
-        int ret;
-
-        memcpy(&t->peer, address, length);
-        t->pool->counters.streams_out++;
-        ret = uv_tcp_connect(&t->connect, &t->tcp, address, on_connected);
-        if (ret < 0) {
-                t->done = NULL; // the caller learns it from the return value
-                end(t, ret, "");
-        }
-        return ret;
+        pool->counters.streams_out++;
+        if (ret < 0)
+                return ret;
+        *out = create(pool, purpose, connection, address);
+        return *out != NULL ? 0 : -ENOMEM;
 }
 
 int pool_stream_push_pull(struct pool *pool, const struct sockaddr *address, bool join,
                           pool_joined_fn done, void *arg)
 {
-        struct stream *t = create(pool, PURPOSE_PUSH_PULL);
+        struct stream *t;
+        const int ret = connect_to(pool, PURPOSE_PUSH_PULL, address, &t);
 
-        if (t == NULL)
-                return -ENOMEM;
+        if (ret < 0)
+                return ret;
         t->join = join;
         t->done = done;
         t->done_arg = arg;
-        return connect_to(t, address);
+        return 0;
 }
 
 void pool_stream_ping(struct pool *pool, const struct swim_address *to, struct pack_slice ping,
                       uint32_t sequence)
 {
-        struct stream *t = create(pool, PURPOSE_PING);
         struct sockaddr_storage address;
+        struct stream *t;
 
-        if (t == NULL)
+        pool_address_to(to, &address);
+        if (connect_to(pool, PURPOSE_PING, (const struct sockaddr *)&address, &t) < 0)
                 return;
         t->sequence = sequence;
         byte_buffer_append(&t->in, ping.bytes, ping.length);
-        pool_address_to(to, &address);
-        (void)connect_to(t, (const struct sockaddr *)&address);
 }
 
 void pool_streams_close(struct pool *pool)

@@ -6,8 +6,6 @@
 #include <string.h>
 #include <sys/random.h>
 
-#include "control/wire/tls/stream.h"
-
 /* With more bytes of answers waiting no more calls are read. */
 #define BACKLOG_FULL ((size_t)16 << 20)
 /* The most bytes of answers on a connection without a yamux session, which has its own limit. */
@@ -15,25 +13,9 @@
 #define SETTLE_ROUNDS   4u
 #define TCP_KEEPALIVE_S 60u
 
-static void on_read(uv_stream_t *tcp, ssize_t count, const uv_buf_t *buf);
-
-static void on_alloc(uv_handle_t *tcp, size_t suggested, uv_buf_t *buf)
+void consul_connection_touch(struct consul_connection *link)
 {
-        struct consul_connection *link = tcp->data;
-
-        (void)suggested;
-        *buf = uv_buf_init((char *)link->rpc->chunk, CONSUL_CHUNK_SIZE);
-}
-
-static void set_reading(struct consul_connection *link, bool reads)
-{
-        if (link->is_closing || link->is_over || link->is_reading == reads)
-                return;
-        link->is_reading = reads;
-        if (!reads)
-                tls_stream_read_stop((uv_stream_t *)link->tcp);
-        else if (tls_stream_read_start((uv_stream_t *)link->tcp, on_alloc, on_read) < 0)
-                consul_connection_break(link, "");
+        connection_wake(link->connection);
 }
 
 void consul_connection_break(struct consul_connection *link, const char *why)
@@ -115,27 +97,27 @@ static bool wants_input(const struct consul_connection *link)
         return link->single != NULL && !link->single->is_held && !link->single->is_ended;
 }
 
-static void on_read(uv_stream_t *tcp, ssize_t count, const uv_buf_t *buf)
+static void on_received(void *arg, const uint8_t *bytes, size_t len)
 {
-        struct consul_connection *link = tcp->data;
+        struct consul_connection *link = arg;
 
-        if (count < 0) {
-                set_reading(link, false);
-                link->is_over = true;
-                if (count == UV_EOF && link->single != NULL)
-                        call_stream_take_end(link->single);
-                else
-                        consul_connection_break(link, "");
-                return;
-        }
-        if (count == 0)
-                return;
         if (link->yamux != NULL)
-                take_frames(link, (const uint8_t *)buf->base, (size_t)count);
+                take_frames(link, bytes, len);
         else if (link->single != NULL)
-                call_stream_take(link->single, (const uint8_t *)buf->base, (size_t)count);
-        set_reading(link, wants_input(link));
+                call_stream_take(link->single, bytes, len);
+        connection_pause(link->connection, !wants_input(link));
         consul_connection_touch(link);
+}
+
+static void on_ended(void *arg, int error, const char *text)
+{
+        struct consul_connection *link = arg;
+
+        (void)text;
+        if (error == UV_EOF && link->single != NULL)
+                call_stream_take_end(link->single);
+        else
+                consul_connection_break(link, "");
 }
 
 // Takes the input that had to wait for output to be taken.
@@ -172,15 +154,6 @@ static size_t take_output(void *arg, uint8_t *out, size_t size)
         return len;
 }
 
-static void on_written(void *arg, int status)
-{
-        struct consul_connection *link = arg;
-
-        if (status < 0 && status != UV_ECANCELED)
-                consul_connection_break(link, "");
-        consul_connection_touch(link);
-}
-
 // --- Streams and output that are due.
 
 static void settle_streams(struct consul_connection *link)
@@ -203,13 +176,15 @@ static bool is_settled(const struct consul_connection *link)
                (TAILQ_EMPTY(&link->held) || consul_connection_is_full(link));
 }
 
-void consul_connection_flush(struct consul_connection *link)
+// Settles streams and writes output. May close the connection.
+static void on_flush(void *arg)
 {
+        struct consul_connection *link = arg;
+
         for (unsigned i = 0; i < SETTLE_ROUNDS && link->broken == NULL; i++) {
                 settle_streams(link);
-                if (link->broken == NULL &&
-                    chunk_writer_flush(&link->writer, link->rpc->chunk, CONSUL_CHUNK_SIZE) < 0)
-                        consul_connection_break(link, "");
+                if (link->broken == NULL)
+                        connection_pull(link->connection, take_output);
                 if (link->broken == NULL)
                         take_stash(link);
                 if (is_settled(link))
@@ -219,14 +194,14 @@ void consul_connection_flush(struct consul_connection *link)
                 if (backlog(link) > BACKLOG_MAX)
                         consul_connection_break(link, "does not read its answers");
                 else if (link->single == NULL && backlog(link) == 0 &&
-                         !chunk_writer_is_busy(&link->writer))
+                         connection_backlog(link->connection) == 0)
                         consul_connection_break(link, "");
         }
         if (link->broken != NULL) {
                 consul_connection_close(link);
                 return;
         }
-        set_reading(link, wants_input(link));
+        connection_pause(link->connection, !wants_input(link));
         if (!is_settled(link))
                 consul_connection_touch(link);
 }
@@ -272,42 +247,34 @@ static int make_sides(struct consul_connection *link, bool is_multiplexed)
         return yamux_create(&options, uv_now(link->rpc->options.loop), &link->yamux);
 }
 
-static void on_closed(uv_handle_t *tcp)
+static void on_closed(void *arg)
 {
-        struct consul_connection *link = tcp->data;
+        struct consul_connection *link = arg;
         struct consul_rpc *rpc = link->rpc;
 
-        free(tcp);
         byte_buffer_fini(&link->stash);
         byte_buffer_fini(&link->single_out);
         free(link);
         consul_handle_closed(rpc);
 }
 
-static void free_tcp(uv_handle_t *tcp)
-{
-        free(tcp);
-}
-
 void consul_connection_start(struct consul_rpc *rpc, uv_tcp_t *take_tcp, const char *peer,
                              bool is_multiplexed)
 {
         struct consul_connection *link = calloc(1, sizeof(*link));
+        const struct connection_events events = {.arg = link,
+                                                 .received = on_received,
+                                                 .flush = on_flush,
+                                                 .ended = on_ended,
+                                                 .closed = on_closed};
         int length = sizeof(link->source);
 
         if (link == NULL) {
-                tls_stream_close((uv_handle_t *)take_tcp, free_tcp);
+                connection_close(connection_adopt(take_tcp, &(struct connection_events){0}));
                 return;
         }
         link->rpc = rpc;
-        link->tcp = take_tcp;
-        link->writer = (struct chunk_writer){
-            .stream = (uv_stream_t *)take_tcp,
-            .take = take_output,
-            .written = on_written,
-            .arg = link,
-        };
-        take_tcp->data = link;
+        link->connection = connection_adopt(take_tcp, &events);
         LIST_INIT(&link->streams);
         TAILQ_INIT(&link->held);
         TAILQ_INIT(&link->partial);
@@ -321,8 +288,6 @@ void consul_connection_start(struct consul_rpc *rpc, uv_tcp_t *take_tcp, const c
         uv_tcp_keepalive(take_tcp, 1, TCP_KEEPALIVE_S);
         if (make_sides(link, is_multiplexed) < 0)
                 consul_connection_break(link, "came when there was no memory");
-        else
-                set_reading(link, true);
 }
 
 void consul_connection_close(struct consul_connection *take_link)
@@ -335,15 +300,13 @@ void consul_connection_close(struct consul_connection *take_link)
         }
         // Send the GO_AWAY frame that says why.
         if (take_link->yamux != NULL)
-                chunk_writer_say_good_bye(&take_link->writer, rpc->chunk, CONSUL_CHUNK_SIZE);
-        set_reading(take_link, false);
+                connection_pull(take_link->connection, take_output);
+        connection_close(take_link->connection);
         take_link->is_closing = true;
-        consul_connection_untouch(take_link);
         LIST_REMOVE(take_link, entry);
         rpc->counters.connections_open--;
         while (!LIST_EMPTY(&take_link->streams))
                 call_stream_destroy(LIST_FIRST(&take_link->streams));
         yamux_destroy(take_link->yamux);
         take_link->yamux = NULL;
-        tls_stream_close((uv_handle_t *)take_link->tcp, on_closed);
 }

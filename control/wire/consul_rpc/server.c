@@ -56,46 +56,9 @@ void consul_handle_closed(struct consul_rpc *rpc)
                 return;
         rpc_methods_fini(&rpc->methods);
         byte_buffer_fini(&rpc->scratch);
-        free(rpc->chunk);
         free(rpc);
         if (closed != NULL)
                 closed(arg);
-}
-
-static void on_idle(uv_idle_t *idle)
-{
-        struct consul_rpc *rpc = idle->data;
-
-        // Links that are touched meanwhile wait for the next turn.
-        for (unsigned i = rpc->dirty_count; i > 0 && !TAILQ_EMPTY(&rpc->dirty); i--) {
-                struct consul_connection *link = TAILQ_FIRST(&rpc->dirty);
-
-                consul_connection_untouch(link);
-                consul_connection_flush(link);
-        }
-        if (TAILQ_EMPTY(&rpc->dirty))
-                uv_idle_stop(idle);
-}
-
-void consul_connection_touch(struct consul_connection *link)
-{
-        struct consul_rpc *rpc = link->rpc;
-
-        if (link->is_dirty || link->is_closing)
-                return;
-        link->is_dirty = true;
-        TAILQ_INSERT_TAIL(&rpc->dirty, link, dirty_entry);
-        rpc->dirty_count++;
-        uv_idle_start(&rpc->idle, on_idle);
-}
-
-void consul_connection_untouch(struct consul_connection *link)
-{
-        if (!link->is_dirty)
-                return;
-        link->is_dirty = false;
-        TAILQ_REMOVE(&link->rpc->dirty, link, dirty_entry);
-        link->rpc->dirty_count--;
 }
 
 static void on_tick(uv_timer_t *timer)
@@ -215,20 +178,13 @@ int consul_rpc_create(const struct consul_rpc_options *options, struct consul_rp
 
         if (rpc == NULL)
                 return -ENOMEM;
-        rpc->chunk = malloc(CONSUL_CHUNK_SIZE);
-        if (rpc->chunk == NULL) {
-                free(rpc);
-                return -ENOMEM;
-        }
         rpc->options = *options;
         set_defaults(&rpc->options);
         rpc->log_limit.interval_ms = LOG_INTERVAL_MS;
         LIST_INIT(&rpc->links);
-        TAILQ_INIT(&rpc->dirty);
         uv_timer_init(options->loop, &rpc->timer);
-        uv_idle_init(options->loop, &rpc->idle);
-        rpc->timer.data = rpc->idle.data = rpc;
-        rpc->handles_open = 2;
+        rpc->timer.data = rpc;
+        rpc->handles_open = 1;
         register_bytes(rpc, on_single, on_multiplexed);
         *out = rpc;
         return 0;
@@ -263,7 +219,6 @@ void consul_rpc_close(struct consul_rpc *take_rpc, void (*closed)(void *arg), vo
         while (!LIST_EMPTY(&take_rpc->links))
                 consul_connection_close(LIST_FIRST(&take_rpc->links));
         uv_close((uv_handle_t *)&take_rpc->timer, on_handle_closed);
-        uv_close((uv_handle_t *)&take_rpc->idle, on_handle_closed);
 }
 
 void consul_rpc_set_source_max(struct consul_rpc *rpc, unsigned per_source_max)

@@ -6,7 +6,7 @@
 #include "control/wire/consul_rpc/rpc_codec.h"
 #include "control/wire/consul_rpc/rpc_methods.h"
 #include "control/wire/consul_rpc/server.h"
-#include "control/wire/server_port/chunk_writer.h"
+#include "control/wire/socket/connection.h"
 #include "control/wire/yamux/yamux.h"
 #include "lictor/address.h"
 
@@ -17,7 +17,6 @@ LIST_HEAD(rpc_calls, rpc_call);
 LIST_HEAD(call_streams, call_stream);
 TAILQ_HEAD(call_stream_queue, call_stream);
 LIST_HEAD(consul_links, consul_connection);
-TAILQ_HEAD(consul_connection_queue, consul_connection);
 
 struct rpc_call {
         LIST_ENTRY(rpc_call) entry; /* of the stream's */
@@ -55,8 +54,7 @@ struct call_stream {
 struct consul_connection {
         struct consul_rpc *rpc;
         LIST_ENTRY(consul_connection) entry;
-        TAILQ_ENTRY(consul_connection) dirty_entry; /* while is_dirty */
-        uv_tcp_t *tcp;
+        struct connection *connection;
         struct yamux *yamux;        /* NULL: one stream of calls */
         struct call_stream *single; /* that one */
         struct byte_buffer single_out;
@@ -67,10 +65,6 @@ struct consul_connection {
         uint64_t first_tick_ms;
         size_t kept;              /* bytes of calls that are not whole, or held */
         struct byte_buffer stash; /* input that waits until output has been taken */
-        struct chunk_writer writer;
-        bool is_dirty;
-        bool is_reading;
-        bool is_over; /* no more input comes */
         bool is_closing;
         const char *broken; /* why it will be closed, "" without a complaint; NULL: open */
         struct sockaddr_storage source;
@@ -81,22 +75,16 @@ struct consul_rpc {
         struct consul_rpc_options options;
         struct rpc_methods methods;
         struct consul_links links;
-        struct consul_connection_queue dirty;
-        unsigned dirty_count;
         uv_timer_t timer;
-        uv_idle_t idle; /* while there are dirty links */
         struct consul_rpc_counters counters;
         struct log_limit log_limit;
         size_t kept; /* bytes of all connections */
         struct byte_buffer scratch;
-        uint8_t *chunk; /* CONSUL_CHUNK_SIZE, for reading and writing */
         bool is_closing;
-        unsigned handles_open; /* uv handles whose memory refers to this one */
+        unsigned handles_open; /* the timer and the connections, until they are closed */
         void (*closed)(void *arg);
         void *closed_arg;
 };
-
-#define CONSUL_CHUNK_SIZE 65536u
 
 /** Log a complaint, at most one line a while. */
 void consul_complain(struct consul_rpc *rpc, const char *source, const char *what);
@@ -110,10 +98,6 @@ void consul_connection_start(struct consul_rpc *rpc, uv_tcp_t *take_tcp, const c
                              bool is_multiplexed);
 /** Have a connection flushed before the loop waits. */
 void consul_connection_touch(struct consul_connection *link);
-/** Take a connection off the list of those to be flushed. */
-void consul_connection_untouch(struct consul_connection *link);
-/** Settle streams and write output. May close the connection. */
-void consul_connection_flush(struct consul_connection *link);
 /** Have a connection closed by its next flush. @why  see broken. */
 void consul_connection_break(struct consul_connection *link, const char *why);
 /** Cancel a connection's calls and close it. */

@@ -32,6 +32,8 @@ struct grpc_client {
         nghttp2_session *session;
         LIST_HEAD(grpc_streams, grpc_stream) streams;
         size_t stream_count;
+        void (*wake)(void *arg);
+        void *arg;
 };
 
 static void end_stream(struct grpc_stream *take_stream, const char *why)
@@ -52,6 +54,7 @@ void grpc_stream_cancel(struct grpc_stream *take_stream)
         take_stream->is_over = true;
         nghttp2_submit_rst_stream(take_stream->client->session, NGHTTP2_FLAG_NONE, take_stream->id,
                                   NGHTTP2_CANCEL);
+        take_stream->client->wake(take_stream->client->arg);
 }
 
 // --- Input.
@@ -121,6 +124,7 @@ static int on_close(nghttp2_session *session, int32_t id, uint32_t error, void *
 
 int grpc_client_receive(struct grpc_client *client, const uint8_t *bytes, size_t len)
 {
+        client->wake(client->arg);
         return nghttp2_session_mem_recv(client->session, bytes, len) < 0 ? -EPROTO : 0;
 }
 
@@ -140,6 +144,7 @@ int grpc_client_take_output(struct grpc_client *client, struct byte_buffer *out)
 void grpc_client_nudge(struct grpc_client *client)
 {
         nghttp2_submit_settings(client->session, NGHTTP2_FLAG_NONE, NULL, 0);
+        client->wake(client->arg);
 }
 
 static ssize_t read_request(nghttp2_session *session, int32_t id, uint8_t *out, size_t size,
@@ -211,12 +216,13 @@ struct grpc_stream *grpc_stream_open_with(struct grpc_client *client, const char
         grpc_frame_end(&stream->request, frame);
         LIST_INSERT_HEAD(&client->streams, stream, entry);
         client->stream_count++;
+        client->wake(client->arg);
         return stream;
 }
 
 // --- Life.
 
-struct grpc_client *grpc_client_create(void)
+struct grpc_client *grpc_client_create(void (*wake)(void *arg), void *arg)
 {
         static const nghttp2_settings_entry settings[] = {
             {NGHTTP2_SETTINGS_ENABLE_PUSH, 0}, {NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, WINDOW_SIZE}};
@@ -235,6 +241,8 @@ struct grpc_client *grpc_client_create(void)
                 free(client);
                 return NULL;
         }
+        client->wake = wake;
+        client->arg = arg;
         nghttp2_submit_settings(client->session, NGHTTP2_FLAG_NONE, settings, ARRAY_LEN(settings));
         nghttp2_session_set_local_window_size(client->session, NGHTTP2_FLAG_NONE, 0, WINDOW_SIZE);
         return client;

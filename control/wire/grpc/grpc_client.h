@@ -22,8 +22,11 @@ struct grpc_stream_events {
         void (*ended)(void *arg, int code, const char *text);
 };
 
-/** returns  NULL without memory or libnghttp2. */
-struct grpc_client *grpc_client_create(void);
+/**
+ * @wake    called when there may be output to take; it must not call the client.
+ * returns  NULL without memory or libnghttp2.
+ */
+struct grpc_client *grpc_client_create(void (*wake)(void *arg), void *arg);
 
 /** End all streams as unavailable, whose events must not open others. NULL is allowed. */
 void grpc_client_destroy(struct grpc_client *take_client, const char *why);

@@ -7,8 +7,7 @@
 #include <sys/queue.h>
 
 #include "control/wire/grpc/grpc_session.h"
-#include "control/wire/server_port/chunk_writer.h"
-#include "control/wire/tls/context.h"
+#include "control/wire/socket/connection.h"
 #include "lictor/address.h"
 
 #define CONNECTIONS_MAX 8192u
@@ -17,41 +16,30 @@
 #define PATIENCE_MS     60000u
 #define TICK_MS         1000u
 #define LOG_INTERVAL_MS 10000u
-#define CHUNK_SIZE      65536u
 #define TCP_KEEPALIVE_S 60u
 #define NO_MEMORY_TEXT  "came when there was no memory"
 
 // A connection.
 struct grpc_link {
-        struct grpc_server *server; // NULL once it is closing
+        struct grpc_server *server;
         LIST_ENTRY(grpc_link) entry;
-        TAILQ_ENTRY(grpc_link) dirty_entry; // while is_dirty
-        uv_tcp_t *tcp;
+        struct connection *connection;
         struct grpc_session *session;
-        struct chunk_writer writer;
         uint64_t since_ms;  // the beginning, or that of a write that waits
         const char *broken; // why it will be closed, "" without a complaint; NULL: open
-        bool is_dirty;
-        bool is_open; // it is read and written: any handshake is over
+        bool is_in_handshake;
         struct grpc_source *source;
         char source_text[ADDRESS_TEXT_MAX];
 };
-
-TAILQ_HEAD(grpc_links, grpc_link);
 
 struct grpc_server {
         struct grpc_server_options options;
         LIST_HEAD(grpc_link_list, grpc_link) links;
         struct grpc_sources sources;
-        struct grpc_links dirty;
-        unsigned dirty_count;
         uv_timer_t timer;
-        uv_idle_t idle; // while there are dirty links
         struct grpc_server_stats stats;
         struct log_limit log_limit;
-        uint8_t *chunk; // buffer for reading and writing
         uint64_t handshake_timeout_ms;
-        unsigned handles_open;
 };
 
 static void complain(struct grpc_server *server, const char *source, const char *what)
@@ -67,64 +55,15 @@ static void complain(struct grpc_server *server, const char *source, const char 
                  what, source, (unsigned long long)suppressed);
 }
 
-static void on_idle(uv_idle_t *idle);
-
-static void touch(struct grpc_link *link)
-{
-        struct grpc_server *server = link->server;
-
-        if (link->is_dirty || server == NULL)
-                return;
-        link->is_dirty = true;
-        TAILQ_INSERT_TAIL(&server->dirty, link, dirty_entry);
-        server->dirty_count++;
-        uv_idle_start(&server->idle, on_idle);
-}
-
-static void untouch(struct grpc_link *link)
-{
-        if (!link->is_dirty)
-                return;
-        link->is_dirty = false;
-        TAILQ_REMOVE(&link->server->dirty, link, dirty_entry);
-        link->server->dirty_count--;
-}
-
 // Closes a connection at the loop's next turn.
 static void break_link(struct grpc_link *link, const char *why)
 {
         if (link->broken == NULL)
                 link->broken = why;
-        touch(link);
+        connection_wake(link->connection);
 }
 
-// --- The end of a connection.
-
-static void on_closed(uv_handle_t *tcp)
-{
-        struct grpc_link *link = tcp->data;
-
-        free(link);
-        free(tcp);
-}
-
-static void close_link(struct grpc_link *take_link)
-{
-        struct grpc_server *server = take_link->server;
-
-        // Send the GOAWAY frame that says why.
-        if (take_link->is_open)
-                chunk_writer_say_good_bye(&take_link->writer, server->chunk, CHUNK_SIZE);
-        untouch(take_link);
-        LIST_REMOVE(take_link, entry);
-        server->stats.connections_open--;
-        grpc_session_destroy(take_link->session);
-        grpc_source_leave(take_link->source);
-        take_link->server = NULL;
-        tls_stream_close((uv_handle_t *)take_link->tcp, on_closed);
-}
-
-// --- Output.
+// --- Output, and the end of a connection.
 
 static size_t take_output(void *arg, uint8_t *out, size_t size)
 {
@@ -133,36 +72,35 @@ static size_t take_output(void *arg, uint8_t *out, size_t size)
         return grpc_session_take_output(link->session, out, size);
 }
 
-static void on_written(void *arg, int status)
+static bool is_writing(const struct grpc_link *link)
+{
+        return connection_backlog(link->connection) > 0;
+}
+
+static void close_link(struct grpc_link *take_link)
+{
+        // Send the GOAWAY frame that says why.
+        if (!take_link->is_in_handshake)
+                connection_pull(take_link->connection, take_output);
+        LIST_REMOVE(take_link, entry);
+        take_link->server->stats.connections_open--;
+        grpc_session_destroy(take_link->session);
+        grpc_source_leave(take_link->source);
+        connection_close(take_link->connection);
+}
+
+static void on_flush(void *arg)
 {
         struct grpc_link *link = arg;
-
-        if (link->server == NULL)
-                return;
-        if (status < 0)
-                break_link(link, "");
-        touch(link);
-}
-
-static void write_output(struct grpc_link *link)
-{
-        const bool was_busy = chunk_writer_is_busy(&link->writer);
-
-        if (chunk_writer_flush(&link->writer, link->server->chunk, CHUNK_SIZE) < 0)
-                break_link(link, "");
-        if (!was_busy && chunk_writer_is_busy(&link->writer))
-                link->since_ms = uv_now(link->server->options.loop);
-}
-
-static void flush_link(struct grpc_link *link)
-{
         struct grpc_server *server = link->server;
 
-        if (link->broken == NULL)
-                write_output(link);
-        if (link->broken == NULL && !chunk_writer_is_busy(&link->writer) &&
-            grpc_session_is_over(link->session))
-                break_link(link, "");
+        if (link->broken == NULL && !is_writing(link)) {
+                connection_pull(link->connection, take_output);
+                if (is_writing(link))
+                        link->since_ms = uv_now(server->options.loop);
+                else if (grpc_session_is_over(link->session))
+                        break_link(link, "");
+        }
         if (link->broken == NULL)
                 return;
         if (link->broken[0] != '\0') {
@@ -172,42 +110,31 @@ static void flush_link(struct grpc_link *link)
         close_link(link);
 }
 
-static void on_idle(uv_idle_t *idle)
-{
-        struct grpc_server *server = idle->data;
-
-        // Links that are touched meanwhile wait for the next turn.
-        for (unsigned i = server->dirty_count; i > 0 && !TAILQ_EMPTY(&server->dirty); i--) {
-                struct grpc_link *link = TAILQ_FIRST(&server->dirty);
-
-                untouch(link);
-                flush_link(link);
-        }
-        if (TAILQ_EMPTY(&server->dirty))
-                uv_idle_stop(idle);
-}
-
 // --- Input.
 
-static void on_alloc(uv_handle_t *tcp, size_t suggested, uv_buf_t *buf)
+static void on_secured(void *arg)
 {
-        struct grpc_link *link = tcp->data;
+        struct grpc_link *link = arg;
 
-        (void)suggested;
-        *buf = uv_buf_init((char *)link->server->chunk, CHUNK_SIZE);
+        link->is_in_handshake = false;
 }
 
-static void on_read(uv_stream_t *tcp, ssize_t count, const uv_buf_t *buf)
+static void on_received(void *arg, const uint8_t *bytes, size_t len)
 {
-        struct grpc_link *link = tcp->data;
+        struct grpc_link *link = arg;
 
-        grpc_session_set_time(link->session, uv_now(tcp->loop));
-        if (count < 0)
-                break_link(link, "");
-        else if (count > 0 && link->broken == NULL &&
-                 grpc_session_receive(link->session, (const uint8_t *)buf->base, (size_t)count) < 0)
+        grpc_session_set_time(link->session, uv_now(link->server->options.loop));
+        if (link->broken == NULL && grpc_session_receive(link->session, bytes, len) < 0)
                 break_link(link, "sent what is no gRPC");
-        touch(link);
+        connection_wake(link->connection);
+}
+
+static void on_ended(void *arg, int error, const char *text)
+{
+        struct grpc_link *link = arg;
+
+        (void)error, (void)text;
+        break_link(link, link->is_in_handshake ? "failed the TLS handshake" : "");
 }
 
 static const char *ask_limit(void *arg, const char *path)
@@ -230,7 +157,7 @@ static void on_tick(uv_timer_t *timer)
         {
                 if (now_ms - link->since_ms < server->options.patience_ms)
                         continue;
-                if (chunk_writer_is_busy(&link->writer))
+                if (is_writing(link))
                         break_link(link, "does not read");
                 else if (!grpc_session_has_begun(link->session))
                         break_link(link, "says nothing");
@@ -241,14 +168,11 @@ static void on_tick(uv_timer_t *timer)
 
 // --- New connections.
 
-static void free_handle(uv_handle_t *handle)
-{
-        free(handle);
-}
-
 static void on_wake(void *arg)
 {
-        touch(arg);
+        const struct grpc_link *link = arg;
+
+        connection_wake(link->connection);
 }
 
 // Give a link its source and session. returns  NULL, or why it is refused.
@@ -294,27 +218,29 @@ static struct grpc_link *add_link(struct grpc_server *server, uv_tcp_t *take_con
                                   const char *peer)
 {
         struct grpc_link *link = calloc(1, sizeof(*link));
-        const char *why = link != NULL ? admit(server, link, take_connection) : NO_MEMORY_TEXT;
+        const struct connection_events events = {.arg = link,
+                                                 .connected = on_secured,
+                                                 .received = on_received,
+                                                 .flush = on_flush,
+                                                 .ended = on_ended,
+                                                 .closed = free};
+        struct connection *connection = connection_adopt(take_connection, &events);
+        const char *why = NO_MEMORY_TEXT;
 
+        if (link != NULL) {
+                link->server = server;
+                link->connection = connection;
+                why = admit(server, link, take_connection);
+        }
         if (why != NULL) {
                 server->stats.refused++;
                 complain(server, peer, why);
                 grpc_source_leave(link != NULL ? link->source : NULL);
-                free(link);
-                tls_stream_close((uv_handle_t *)take_connection, free_handle);
+                connection_close(connection);
                 return NULL;
         }
-        link->server = server;
-        link->tcp = take_connection;
-        link->writer = (struct chunk_writer){
-            .stream = (uv_stream_t *)take_connection,
-            .take = take_output,
-            .written = on_written,
-            .arg = link,
-        };
         link->since_ms = uv_now(server->options.loop);
         snprintf(link->source_text, sizeof(link->source_text), "%s", peer);
-        take_connection->data = link;
         LIST_INSERT_HEAD(&server->links, link, entry);
         server->stats.connections++;
         server->stats.connections_open++;
@@ -325,46 +251,36 @@ static struct grpc_link *add_link(struct grpc_server *server, uv_tcp_t *take_con
         return link;
 }
 
-static void open_link(void *arg, const char *error)
-{
-        struct grpc_link *link = arg;
-
-        link->is_open = error == NULL;
-        if (error != NULL)
-                break_link(link, "failed the TLS handshake");
-        else if (tls_stream_read_start((uv_stream_t *)link->tcp, on_alloc, on_read) < 0)
-                break_link(link, "");
-        touch(link);
-}
-
 void grpc_server_accept(void *arg, uv_tcp_t *take_connection, const char *peer)
 {
         struct grpc_link *link = add_link(arg, take_connection, peer);
 
         if (link != NULL)
-                open_link(link, NULL);
+                connection_wake(link->connection);
 }
 
 void grpc_server_accept_tls(void *arg, uv_tcp_t *take_connection, const char *peer)
 {
         struct grpc_server *server = arg;
         struct grpc_link *link = add_link(server, take_connection, peer);
+        const char *why = NULL;
         struct tls_terms terms;
 
         if (link == NULL)
                 return;
-        if (!tls_context_terms(server->options.tls, TLS_GRPC, &terms)) {
-                break_link(link, "wants TLS, for which there is no certificate");
-                return;
-        }
+        link->is_in_handshake = true;
+        if (!tls_context_terms(server->options.tls, TLS_GRPC, &terms))
+                why = "wants TLS, for which there is no certificate";
+        else if (!terms.verifies &&
+                 tls_context_tolerate_grpc(server->options.tls, (uv_stream_t *)take_connection) < 0)
+                why = NO_MEMORY_TEXT;
         terms.timeout_ms = server->handshake_timeout_ms;
-        if (!terms.verifies &&
-            tls_context_tolerate_grpc(server->options.tls, (uv_stream_t *)link->tcp) < 0)
-                break_link(link, NO_MEMORY_TEXT);
-        else if (tls_stream_secure((uv_stream_t *)link->tcp,
-                                   tls_context_handshaker(server->options.tls), &terms, open_link,
-                                   link) < 0)
-                break_link(link, "was one handshake too many");
+        if (why == NULL &&
+            connection_secure(link->connection, tls_context_handshaker(server->options.tls),
+                              &terms) < 0)
+                why = "was one handshake too many";
+        if (why != NULL)
+                break_link(link, why);
 }
 
 // --- The server.
@@ -376,11 +292,6 @@ int grpc_server_create(const struct grpc_server_options *options, struct grpc_se
         if (server == NULL)
                 return -ENOMEM;
         server->options = *options;
-        server->chunk = malloc(CHUNK_SIZE);
-        if (server->chunk == NULL) {
-                free(server);
-                return -ENOMEM;
-        }
         if (options->connections_max == 0)
                 server->options.connections_max = CONNECTIONS_MAX;
         if (options->per_source_max == 0)
@@ -390,12 +301,8 @@ int grpc_server_create(const struct grpc_server_options *options, struct grpc_se
         server->log_limit.interval_ms = LOG_INTERVAL_MS;
         LIST_INIT(&server->links);
         LIST_INIT(&server->sources);
-        TAILQ_INIT(&server->dirty);
         uv_timer_init(options->loop, &server->timer);
-        uv_idle_init(options->loop, &server->idle);
         server->timer.data = server;
-        server->idle.data = server;
-        server->handles_open = 2;
         if (options->demux != NULL)
                 demux_register(options->demux, DEMUX_GRPC, grpc_server_accept, server);
         *out = server;
@@ -407,14 +314,9 @@ void grpc_server_stats(const struct grpc_server *server, struct grpc_server_stat
         *out = server->stats;
 }
 
-static void on_handle_closed(uv_handle_t *handle)
+static void on_handle_closed(uv_handle_t *timer)
 {
-        struct grpc_server *server = handle->data;
-
-        if (--server->handles_open > 0)
-                return;
-        free(server->chunk);
-        free(server);
+        free(timer->data);
 }
 
 void grpc_server_destroy(struct grpc_server *take_server)
@@ -430,7 +332,6 @@ void grpc_server_destroy(struct grpc_server *take_server)
                 close_link(link);
         }
         uv_close((uv_handle_t *)&take_server->timer, on_handle_closed);
-        uv_close((uv_handle_t *)&take_server->idle, on_handle_closed);
 }
 
 void grpc_server_set_source_max(struct grpc_server *server, unsigned per_source_max)

@@ -42,7 +42,8 @@ typedef void (*relay_server_fn)(void *arg, const char *address);
    the first byte, cancel also tells the server, and send returns a negative errno for kinds that
    the protocol does not have. Any bytes from the server are reported at least as a PONG. */
 struct relay_transport {
-        void *(*create)(uv_tcp_t *take_tcp, const struct relay_stream_events *events);
+        void *(*create)(struct connection *take_connection,
+                        const struct relay_stream_events *events);
         int (*send)(void *stream, enum relay_kind kind, uint64_t id, const void *bytes, size_t len);
         void (*cancel)(void *stream, uint64_t id);
         void (*close)(void *take_stream);
@@ -63,7 +64,7 @@ struct relay_options {
         struct relay *(*divert)(void *arg, const struct relay_question *question);
         struct tls_context *tls;  /* NULL: plain text */
         bool crosses_datacenters; /* else all servers must have this datacenter's certificates */
-        bool is_anonymous;        /* see dial_security */
+        bool is_anonymous;        /* see connection_security */
 };
 
 /** returns  NULL without memory. */

@@ -6,7 +6,6 @@
 #include "control/base/bytes/id_table.h"
 #include "control/base/bytes/timer_heap.h"
 #include "control/wire/relay/relay.h"
-#include "control/wire/tls/credentials.h"
 
 #define RELAY_TICK_MS 50u
 /* Calls are tried again after a random time, at first at most this part of hold_ms. */
@@ -52,15 +51,14 @@ struct relay_link {
         struct relay *relay;
         struct relay_link *next;
         char address[ROTATION_ADDRESS_MAX];
-        void *stream;             /* the transport's; NULL: not connected yet */
-        struct dial *connecting;  /* NULL: connected, or failed */
-        struct relay_calls calls; /* oldest first */
-        uint64_t active_ms;       /* of the last message received, or when it was made */
-        uint64_t used_ms;         /* when it last had a call */
+        void *stream;                  /* the transport's; NULL: not connected yet */
+        struct connection *connecting; /* NULL: connected, or failed */
+        struct relay_calls calls;      /* oldest first */
+        uint64_t active_ms;            /* of the last message received, or when it was made */
+        uint64_t used_ms;              /* when it last had a call */
         bool pinged;
-        bool is_unproven;          /* it has TLS, and no message has come yet */
-        char error[TLS_ERROR_MAX]; /* of its handshake */
-        char datacenter[];         /* that the server's certificate is checked for */
+        bool is_unproven;  /* it has TLS, and no message has come yet */
+        char datacenter[]; /* that the server's certificate is checked for */
 };
 
 struct relay {

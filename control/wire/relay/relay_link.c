@@ -27,7 +27,8 @@ static void drop(struct relay_link *take_link, const char *what, enum relay_erro
         *at = take_link->next;
         if (take_link->stream != NULL)
                 relay->options.transport->close(take_link->stream);
-        dial_cancel(take_link->connecting);
+        if (take_link->connecting != NULL)
+                connection_close(take_link->connecting);
         if (in_use && !relay->closing) {
                 relay_server_failed(relay, take_link->address);
                 if (relay->options.log != NULL &&
@@ -77,8 +78,10 @@ static int send_call(struct relay_link *link, struct relay_call *call)
         return ret;
 }
 
-static void open_link(struct relay_link *link, uv_tcp_t *take_tcp)
+static void on_connected(void *arg)
 {
+        struct relay_link *link = arg;
+        struct connection *connection = link->connecting;
         const struct relay_stream_events events = {.arg = link,
                                                    .message = on_message,
                                                    .ended = on_ended,
@@ -87,8 +90,10 @@ static void open_link(struct relay_link *link, uv_tcp_t *take_tcp)
         struct relay_call *call = TAILQ_FIRST(&link->calls);
         int ret = 0;
 
-        link->is_unproven = tls_stream_session((uv_stream_t *)take_tcp) != NULL;
-        link->stream = link->relay->options.transport->create(take_tcp, &events);
+        link->connecting = NULL;
+        link->active_ms = uv_now(link->relay->options.loop);
+        link->is_unproven = tls_stream_session((uv_stream_t *)connection_tcp(connection)) != NULL;
+        link->stream = link->relay->options.transport->create(connection, &events);
         if (link->stream == NULL)
                 ret = -ENOMEM;
         for (; ret == 0 && call != NULL; call = TAILQ_NEXT(call, entry))
@@ -97,16 +102,10 @@ static void open_link(struct relay_link *link, uv_tcp_t *take_tcp)
                 relay_link_drop(link, strerror(-ret));
 }
 
-static void on_connected(void *arg, uv_tcp_t *take_tcp, int error)
+static void on_not_connected(void *arg, int error, const char *text)
 {
-        struct relay_link *link = arg;
-
-        link->connecting = NULL;
-        link->active_ms = uv_now(link->relay->options.loop);
-        if (take_tcp != NULL)
-                open_link(link, take_tcp);
-        else
-                relay_link_drop(link, link->error[0] != '\0' ? link->error : uv_strerror(error));
+        (void)error;
+        relay_link_drop(arg, text);
 }
 
 static struct relay_link *find_link(struct relay *relay, const char *address,
@@ -125,8 +124,10 @@ static struct relay_link *make_link(struct relay *relay, const char *address,
 {
         const size_t size = strlen(datacenter) + 1;
         struct relay_link *link = calloc(1, sizeof(*link) + size);
-        struct dial_security security = {.tls = relay->options.tls,
-                                         .is_anonymous = relay->options.is_anonymous};
+        const struct connection_events events = {
+            .arg = link, .connected = on_connected, .ended = on_not_connected};
+        struct connection_security security = {.tls = relay->options.tls,
+                                               .is_anonymous = relay->options.is_anonymous};
 
         if (link == NULL)
                 return NULL;
@@ -135,9 +136,7 @@ static struct relay_link *make_link(struct relay *relay, const char *address,
         TAILQ_INIT(&link->calls);
         link->active_ms = link->used_ms = uv_now(relay->options.loop);
         security.datacenter = memcpy(link->datacenter, datacenter, size);
-        security.error = link->error;
-        link->connecting =
-            dial_start_secure(relay->options.loop, address, &security, on_connected, link);
+        link->connecting = dial_start(relay->options.loop, address, &security, &events);
         if (link->connecting == NULL) {
                 free(link);
                 return NULL;
@@ -185,9 +184,11 @@ void relay_hurry(struct relay *relay, const char *address, uint64_t within_ms)
 
 // --- The protocol between Lictor's agents.
 
-static void *create_own(uv_tcp_t *take_tcp, const struct relay_stream_events *events)
+static void *create_own(struct connection *take_connection,
+                        const struct relay_stream_events *events)
 {
-        struct relay_stream *stream = relay_stream_create(take_tcp, &relay_own_framing, events);
+        struct relay_stream *stream =
+            relay_stream_create(take_connection, &relay_own_framing, events);
 
         if (stream != NULL)
                 relay_stream_begin(stream);

@@ -6,7 +6,7 @@
 
 #include "control/base/bytes/id_table.h"
 #include "control/wire/relay/relay_stream.h"
-#include "control/wire/tls/stream.h"
+#include "control/wire/socket/connection.h"
 
 #define CONNECTION_MAX 16384u
 /* Unanswered calls of a connection, beyond which it is not read. */
@@ -14,11 +14,11 @@
 /* Bytes of answers queued for a connection, beyond which it is not read. */
 #define BACKLOG_MAX ((size_t)16 << 20)
 
-struct connection;
+struct relay_peer;
 
 struct relay_incoming {
         struct id_node node;
-        struct connection *connection;
+        struct relay_peer *connection;
         struct relay_incoming *next, **prev;
         void (*cancel)(void *arg);
         void *arg;
@@ -26,9 +26,9 @@ struct relay_incoming {
         void *more_arg;
 };
 
-struct connection {
+struct relay_peer {
         struct relay_server *server;
-        struct connection *next, **prev;
+        struct relay_peer *next, **prev;
         struct relay_stream *stream;
         struct id_table calls;
         struct relay_incoming *first;
@@ -38,7 +38,7 @@ struct connection {
 
 struct relay_server {
         struct relay_server_options options;
-        struct connection *connections;
+        struct relay_peer *connections;
         struct relay_server_stats stats;
         struct log_limit complaints;
         unsigned per_source_max;
@@ -63,7 +63,7 @@ static void cancel(struct relay_incoming *take_incoming)
                 callback(arg);
 }
 
-static void drop_connection(struct connection *take_connection)
+static void drop_connection(struct relay_peer *take_connection)
 {
         *take_connection->prev = take_connection->next;
         if (take_connection->next != NULL)
@@ -77,7 +77,7 @@ static void drop_connection(struct connection *take_connection)
         free(take_connection);
 }
 
-static void complain(struct connection *connection, const char *what)
+static void complain(struct relay_peer *connection, const char *what)
 {
         struct relay_server *server = connection->server;
         uint64_t suppressed;
@@ -89,7 +89,7 @@ static void complain(struct connection *connection, const char *what)
                          what, (unsigned long long)suppressed);
 }
 
-static void pause_if_full(struct connection *connection)
+static void pause_if_full(struct relay_peer *connection)
 {
         bool is_full = connection->calls.count >= CALL_MAX ||
                        relay_stream_backlog(connection->stream) > BACKLOG_MAX;
@@ -105,7 +105,7 @@ static void on_drained(void *arg)
         pause_if_full(arg);
 }
 
-static void begin_call(struct connection *connection, enum relay_kind kind, uint64_t id,
+static void begin_call(struct relay_peer *connection, enum relay_kind kind, uint64_t id,
                        const uint8_t *bytes, size_t len)
 {
         struct relay_incoming *incoming = calloc(1, sizeof(*incoming));
@@ -145,7 +145,7 @@ static bool take_more(struct relay_incoming *incoming, const uint8_t *bytes, siz
 static void on_message(void *arg, enum relay_kind kind, uint64_t id, const uint8_t *bytes,
                        size_t len)
 {
-        struct connection *connection = arg;
+        struct relay_peer *connection = arg;
         struct id_node *known = id_table_find(&connection->calls, id);
 
         switch (kind) {
@@ -188,16 +188,11 @@ static void on_message(void *arg, enum relay_kind kind, uint64_t id, const uint8
 
 static void on_ended(void *arg, const char *what)
 {
-        struct connection *connection = arg;
+        struct relay_peer *connection = arg;
 
         if (what[0] != '\0')
                 complain(connection, what);
         drop_connection(connection);
-}
-
-static void free_tcp(uv_handle_t *handle)
-{
-        free(handle);
 }
 
 void relay_server_set_source_max(struct relay_server *server, unsigned per_source_max)
@@ -217,7 +212,7 @@ static bool is_source_full(const struct relay_server *server, const char *peer)
 
         if (server->per_source_max == 0 || port == NULL)
                 return false;
-        for (const struct connection *other = server->connections; other != NULL;
+        for (const struct relay_peer *other = server->connections; other != NULL;
              other = other->next)
                 count += strncmp(other->peer, peer, (size_t)(port + 1 - peer)) == 0;
         return count >= server->per_source_max;
@@ -225,7 +220,8 @@ static bool is_source_full(const struct relay_server *server, const char *peer)
 
 void relay_server_accept(struct relay_server *server, uv_tcp_t *take_tcp, const char *peer)
 {
-        struct connection *connection = calloc(1, sizeof(*connection));
+        struct connection *accepted = connection_adopt(take_tcp, &(struct connection_events){0});
+        struct relay_peer *connection = calloc(1, sizeof(*connection));
         const struct relay_stream_events events = {.arg = connection,
                                                    .message = on_message,
                                                    .ended = on_ended,
@@ -237,13 +233,13 @@ void relay_server_accept(struct relay_server *server, uv_tcp_t *take_tcp, const 
             is_source_full(server, peer)) {
                 server->stats.refused++;
                 free(connection);
-                tls_stream_close((uv_handle_t *)take_tcp, free_tcp);
+                connection_close(accepted);
                 return;
         }
         id_table_init(&connection->calls);
         connection->server = server;
         snprintf(connection->peer, sizeof(connection->peer), "%s", peer);
-        connection->stream = relay_stream_create(take_tcp, server->options.framing, &events);
+        connection->stream = relay_stream_create(accepted, server->options.framing, &events);
         if (connection->stream == NULL) {
                 id_table_fini(&connection->calls);
                 free(connection);
@@ -274,7 +270,7 @@ void relay_incoming_on_more(struct relay_incoming *incoming,
 // A connection that breaks now is reported by on_ended.
 void relay_incoming_answer(struct relay_incoming *take_incoming, struct byte_buffer *take_bytes)
 {
-        struct connection *connection = take_incoming->connection;
+        struct relay_peer *connection = take_incoming->connection;
         uint64_t id = take_incoming->node.id;
 
         remove_incoming(take_incoming);

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "control/wire/relay/relay_assembly.h"
-#include "control/wire/tls/stream.h"
+#include "control/wire/socket/connection.h"
 
 #define INPUT_SIZE (2 * (RELAY_PIECE_MAX + RELAY_HEAD_SIZE))
 /* Bytes handed to the kernel at a time; queued messages beyond it take turns. */
@@ -24,29 +24,19 @@ struct outgoing {
 };
 
 struct relay_stream {
-        uv_tcp_t *tcp;
-        uv_prepare_t flush;
+        struct connection *connection;
         const struct relay_framing *framing;
         struct relay_stream_events events;
-        uint8_t *input; /* allocated only while it holds part of a frame */
-        size_t input_len;
-        struct relay_head head; /* of the frame being read */
-        size_t rest;            /* bytes of that frame still to come; 0: a head is next */
+        struct byte_buffer input; /* allocated only while it holds part of a frame */
+        struct relay_head head;   /* of the frame being read */
+        size_t rest;              /* bytes of that frame still to come; 0: a head is next */
         struct relay_assembly assembly;
         struct outgoing *first; /* the next to send a piece */
         struct outgoing **last;
         struct byte_buffer batch;
-        size_t in_flight, queued;
+        size_t queued;
         uint64_t highest_id; /* ever queued: a higher one need not be looked for */
-        unsigned handles_open;
         bool closing, ended, paused, parsing;
-        bool broken; /* reported at the loop's next turn, as a caller may be sending now */
-};
-
-struct write {
-        uv_write_t request;
-        uint8_t *bytes;
-        size_t len;
 };
 
 static void end(struct relay_stream *stream, const char *what)
@@ -54,7 +44,7 @@ static void end(struct relay_stream *stream, const char *what)
         if (stream->closing || stream->ended)
                 return;
         stream->ended = true;
-        tls_stream_read_stop((uv_stream_t *)stream->tcp);
+        connection_pause(stream->connection, true);
         stream->events.ended(stream->events.arg, what);
 }
 
@@ -114,9 +104,9 @@ static void parse(struct relay_stream *stream)
         if (stream->parsing)
                 return;
         stream->parsing = true;
-        while (used > 0 && at < stream->input_len && !stream->closing && !stream->ended &&
+        while (used > 0 && at < stream->input.len && !stream->closing && !stream->ended &&
                !stream->paused) {
-                used = take_frame(stream, stream->input + at, stream->input_len - at);
+                used = take_frame(stream, stream->input.bytes + at, stream->input.len - at);
                 if (used > 0)
                         at += (size_t)used;
         }
@@ -125,41 +115,26 @@ static void parse(struct relay_stream *stream)
                 end(stream, complaint((int)used));
         if (stream->closing)
                 return;
-        stream->input_len -= at;
-        if (stream->input_len > 0) {
-                memmove(stream->input, stream->input + at, stream->input_len);
-        } else {
-                // An idle connection holds no buffer.
-                free(stream->input);
-                stream->input = NULL;
-        }
+        stream->input.len -= at;
+        // An idle connection holds no buffer.
+        if (stream->input.len == 0)
+                byte_buffer_fini(&stream->input);
+        else if (at > 0)
+                memmove(stream->input.bytes, stream->input.bytes + at, stream->input.len);
 }
 
-static void on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *buf)
+static void on_received(void *arg, const uint8_t *bytes, size_t len)
 {
-        struct relay_stream *stream = handle->data;
+        struct relay_stream *stream = arg;
 
-        (void)suggested;
-        if (stream->input == NULL)
-                stream->input = malloc(INPUT_SIZE);
-        if (stream->input == NULL)
-                *buf = uv_buf_init(NULL, 0);
-        else
-                *buf = uv_buf_init((char *)stream->input + stream->input_len,
-                                   (unsigned)(INPUT_SIZE - stream->input_len));
-}
-
-static void on_read(uv_stream_t *tcp, ssize_t got, const uv_buf_t *buf)
-{
-        struct relay_stream *stream = tcp->data;
-
-        (void)buf;
-        if (got < 0) {
-                end(stream, "");
-                return;
-        }
-        stream->input_len += (size_t)got;
+        byte_buffer_append(&stream->input, bytes, len);
         parse(stream);
+}
+
+static void on_ended(void *arg, int error, const char *text)
+{
+        (void)error, (void)text;
+        end(arg, "");
 }
 
 void relay_stream_pause(struct relay_stream *stream, bool paused)
@@ -167,78 +142,25 @@ void relay_stream_pause(struct relay_stream *stream, bool paused)
         if (stream->closing || stream->ended || stream->paused == paused)
                 return;
         stream->paused = paused;
-        if (paused)
-                tls_stream_read_stop((uv_stream_t *)stream->tcp);
-        else if (tls_stream_read_start((uv_stream_t *)stream->tcp, on_alloc, on_read) < 0)
-                end(stream, "");
+        connection_pause(stream->connection, paused);
         // Messages read before the pause must not wait for more input.
-        else if (stream->input_len > 0)
+        if (!paused && stream->input.len > 0)
                 parse(stream);
 }
 
 // --- Writing.
 
-static void pump(struct relay_stream *stream);
-
-static void on_written(uv_write_t *request, int status)
+static size_t in_flight(const struct relay_stream *stream)
 {
-        struct relay_stream *stream = request->handle->data;
-        struct write *write = (struct write *)request;
-
-        stream->in_flight -= write->len;
-        free(write->bytes);
-        free(write);
-        if (status < 0 && status != UV_ECANCELED)
-                end(stream, "");
-        else
-                pump(stream);
-        if (stream->paused && !stream->closing && !stream->ended && stream->events.drained != NULL)
-                stream->events.drained(stream->events.arg);
-}
-
-static void on_flush(uv_prepare_t *prepare);
-
-static void break_off(struct relay_stream *stream)
-{
-        stream->broken = true;
-        uv_prepare_start(&stream->flush, on_flush);
+        return connection_backlog(stream->connection) + stream->batch.len;
 }
 
 // Hand the batch to the kernel.
 static void flush(struct relay_stream *stream)
 {
-        struct write *write;
-        uv_buf_t buf;
-
-        uv_prepare_stop(&stream->flush);
-        if (stream->batch.len == 0 || stream->closing || stream->ended || stream->broken)
-                return;
-        write = malloc(sizeof(*write));
-        if (write == NULL) {
-                break_off(stream);
-                return;
-        }
-        *write = (struct write){.bytes = stream->batch.bytes, .len = stream->batch.len};
-        stream->batch = (struct byte_buffer)BYTE_BUFFER_INIT;
-        stream->in_flight += write->len;
-        buf = uv_buf_init((char *)write->bytes, (unsigned)write->len);
-        if (tls_stream_write(&write->request, (uv_stream_t *)stream->tcp, &buf, 1, on_written) == 0)
-                return;
-        stream->in_flight -= write->len;
-        free(write->bytes);
-        free(write);
-        break_off(stream);
-}
-
-static void on_flush(uv_prepare_t *prepare)
-{
-        struct relay_stream *stream = prepare->data;
-
-        flush(stream);
-        if (stream->broken) {
-                uv_prepare_stop(prepare);
-                end(stream, "");
-        }
+        if (!stream->ended)
+                connection_write(stream->connection, stream->batch.bytes, stream->batch.len);
+        byte_buffer_fini(&stream->batch);
 }
 
 static void put_frame(struct relay_stream *stream, uint8_t kind, uint64_t id, bool last,
@@ -249,8 +171,7 @@ static void put_frame(struct relay_stream *stream, uint8_t kind, uint64_t id, bo
         stream->framing->put(&stream->batch, &head, bytes);
         if (stream->batch.len >= BATCH_SIZE)
                 flush(stream);
-        else if (!uv_is_active((uv_handle_t *)&stream->flush))
-                uv_prepare_start(&stream->flush, on_flush);
+        connection_wake(stream->connection);
 }
 
 static void append_outgoing(struct relay_stream *stream, struct outgoing *outgoing)
@@ -291,7 +212,7 @@ static void finish_outgoing(struct relay_stream *stream, struct outgoing *outgoi
 static void pump(struct relay_stream *stream)
 {
         while (!stream->closing && !stream->ended && stream->first != NULL &&
-               stream->in_flight + stream->batch.len < IN_FLIGHT_MAX) {
+               in_flight(stream) < IN_FLIGHT_MAX) {
                 struct outgoing *outgoing = take_first(stream);
                 size_t len = outgoing->len - outgoing->sent;
 
@@ -308,10 +229,20 @@ static void pump(struct relay_stream *stream)
         }
 }
 
+static void on_flush(void *arg)
+{
+        struct relay_stream *stream = arg;
+
+        pump(stream);
+        flush(stream);
+        if (stream->paused && !stream->ended && stream->events.drained != NULL)
+                stream->events.drained(stream->events.arg);
+}
+
 void relay_stream_begin(struct relay_stream *stream)
 {
         byte_buffer_append(&stream->batch, &stream->framing->first_byte, 1);
-        uv_prepare_start(&stream->flush, on_flush);
+        connection_wake(stream->connection);
 }
 
 static int enqueue(struct relay_stream *stream, enum relay_kind kind, uint64_t id,
@@ -344,7 +275,7 @@ static int enqueue(struct relay_stream *stream, enum relay_kind kind, uint64_t i
 static bool fits_at_once(const struct relay_stream *stream, size_t len)
 {
         return len <= stream->framing->piece_max && stream->first == NULL &&
-               stream->in_flight + stream->batch.len < IN_FLIGHT_MAX;
+               in_flight(stream) < IN_FLIGHT_MAX;
 }
 
 int relay_stream_send(struct relay_stream *stream, enum relay_kind kind, uint64_t id,
@@ -422,13 +353,15 @@ void relay_stream_cancel(struct relay_stream *stream, uint64_t id)
 
 size_t relay_stream_backlog(const struct relay_stream *stream)
 {
-        return stream->queued + stream->in_flight + stream->batch.len;
+        return stream->queued + in_flight(stream);
 }
 
 // --- Life.
 
-static void free_stream(struct relay_stream *stream)
+static void on_closed(void *arg)
 {
+        struct relay_stream *stream = arg;
+
         relay_assembly_fini(&stream->assembly);
         while (stream->first != NULL) {
                 struct outgoing *outgoing = take_first(stream);
@@ -442,43 +375,31 @@ static void free_stream(struct relay_stream *stream)
                 free_outgoing(outgoing);
         }
         byte_buffer_fini(&stream->batch);
-        free(stream->input);
+        byte_buffer_fini(&stream->input);
         free(stream);
 }
 
-static void on_closed(uv_handle_t *handle)
-{
-        struct relay_stream *stream = handle->data;
-
-        if (handle->type == UV_TCP)
-                free(handle);
-        if (stream != NULL && --stream->handles_open == 0)
-                free_stream(stream);
-}
-
-struct relay_stream *relay_stream_create(uv_tcp_t *take_tcp, const struct relay_framing *framing,
+struct relay_stream *relay_stream_create(struct connection *take_connection,
+                                         const struct relay_framing *framing,
                                          const struct relay_stream_events *events)
 {
         struct relay_stream *stream = calloc(1, sizeof(*stream));
+        const struct connection_events own = {.arg = stream,
+                                              .received = on_received,
+                                              .flush = on_flush,
+                                              .ended = on_ended,
+                                              .closed = on_closed};
 
-        take_tcp->data = stream;
         if (stream == NULL) {
-                tls_stream_close((uv_handle_t *)take_tcp, on_closed);
+                connection_close(take_connection);
                 return NULL;
         }
-        stream->tcp = take_tcp;
+        stream->connection = take_connection;
         stream->framing = framing;
         stream->events = *events;
         relay_assembly_init(&stream->assembly, events->message_max, events->partial_max);
         stream->last = &stream->first;
-        stream->handles_open = 2;
-        uv_prepare_init(take_tcp->loop, &stream->flush);
-        stream->flush.data = stream;
-        uv_tcp_nodelay(take_tcp, 1);
-        if (tls_stream_read_start((uv_stream_t *)take_tcp, on_alloc, on_read) < 0) {
-                relay_stream_close(stream);
-                return NULL;
-        }
+        connection_set_events(take_connection, &own);
         return stream;
 }
 
@@ -487,13 +408,7 @@ void relay_stream_close(struct relay_stream *take_stream)
         if (take_stream == NULL || take_stream->closing)
                 return;
         // The last messages still go out, as far as the kernel has room now.
-        if (take_stream->batch.len > 0 && !take_stream->ended) {
-                const uv_buf_t buf =
-                    uv_buf_init((char *)take_stream->batch.bytes, (unsigned)take_stream->batch.len);
-
-                tls_stream_try_write((uv_stream_t *)take_stream->tcp, &buf, 1);
-        }
+        flush(take_stream);
         take_stream->closing = true;
-        tls_stream_close((uv_handle_t *)take_stream->tcp, on_closed);
-        uv_close((uv_handle_t *)&take_stream->flush, on_closed);
+        connection_close(take_stream->connection);
 }

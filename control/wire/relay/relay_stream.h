@@ -12,6 +12,7 @@
 
 #include "control/wire/relay/relay_codec.h"
 
+struct connection;
 struct relay_stream;
 
 struct relay_stream_events {
@@ -30,11 +31,12 @@ struct relay_stream_events {
 
 /**
  * Send and receive messages on a connection; reading begins at the loop's next turn.
- * @take_tcp  connected, on a loop, from malloc; nothing reads it.
- * @framing   static.
+ * @take_connection  connected; its events are replaced.
+ * @framing          static.
  * returns  NULL without memory; the connection is closed then.
  */
-struct relay_stream *relay_stream_create(uv_tcp_t *take_tcp, const struct relay_framing *framing,
+struct relay_stream *relay_stream_create(struct connection *take_connection,
+                                         const struct relay_framing *framing,
                                          const struct relay_stream_events *events);
 
 /** Close the connection; no event comes any more, also when called from within one. */

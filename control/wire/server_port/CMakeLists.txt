@@ -1,1 +1,1 @@
-lictor_shell(ct_server_port SOURCES chunk_writer.c demux.c dial.c DEPENDS ct_log PkgConfig::UV)
+lictor_shell(ct_server_port SOURCES demux.c dial.c DEPENDS ct_log PkgConfig::UV)

@@ -2,21 +2,9 @@
 
 #include <errno.h>
 #include <stdbool.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-
-#include "control/wire/tls/stream.h"
-
-struct dial {
-        uv_connect_t request;
-        uv_tcp_t *tcp;
-        dial_done_fn done; /* NULL: given up */
-        void *arg;
-        struct dial_security security;
-        bool is_in_handshake;
-};
 
 // Like the routes, this belongs to the process: it has one agent, and no reload changes it.
 static struct {
@@ -81,50 +69,6 @@ void dial_bind(uv_tcp_t *tcp, const struct sockaddr *to)
                 bind_source(tcp, to);
 }
 
-static void free_tcp(uv_handle_t *handle)
-{
-        free(handle);
-}
-
-static void finish(struct dial *take_dial, int status)
-{
-        if (status < 0)
-                tls_stream_close((uv_handle_t *)take_dial->tcp, free_tcp);
-        take_dial->done(take_dial->arg, status < 0 ? NULL : take_dial->tcp, status);
-        free(take_dial);
-}
-
-static void on_secured(void *arg, const char *error)
-{
-        struct dial *dial = arg;
-
-        if (error != NULL && dial->security.error != NULL)
-                snprintf(dial->security.error, TLS_ERROR_MAX, "TLS handshake: %s", error);
-        finish(dial, error != NULL ? -EPROTO : 0);
-}
-
-static void on_connected(uv_connect_t *request, int status)
-{
-        struct dial *dial = request->data;
-        const struct dial_security *security = &dial->security;
-
-        // After dial_cancel() the connection is closed already.
-        if (dial->done == NULL) {
-                free(dial);
-                return;
-        }
-        uv_tcp_nodelay(dial->tcp, 1);
-        if (status == 0)
-                status = tls_context_connect(security->tls, request->handle, security->datacenter,
-                                             security->is_anonymous ? TLS_RPC_ANONYMOUS_BYTE
-                                                                    : TLS_RPC_BYTE,
-                                             on_secured, dial);
-        if (status > 0)
-                dial->is_in_handshake = true;
-        else
-                finish(dial, status);
-}
-
 int dial_address_parse(const char *text, struct sockaddr_storage *out)
 {
         const char *colon = strrchr(text, ':');
@@ -146,47 +90,20 @@ int dial_address_parse(const char *text, struct sockaddr_storage *out)
                          : uv_ip4_addr(host, (int)port, (struct sockaddr_in *)out);
 }
 
-struct dial *dial_start(uv_loop_t *loop, const char *address, dial_done_fn done, void *arg)
+struct connection *dial_start(uv_loop_t *loop, const char *address,
+                              const struct connection_security *security,
+                              const struct connection_events *events)
 {
-        return dial_start_secure(loop, address, &(struct dial_security){.tls = NULL}, done, arg);
-}
-
-struct dial *dial_start_secure(uv_loop_t *loop, const char *address,
-                               const struct dial_security *security, dial_done_fn done, void *arg)
-{
+        const bool is_wan = security->datacenter != NULL && *security->datacenter != '\0';
         struct sockaddr_storage to;
-        struct dial *dial;
+        const struct connection_target target = {
+            .address = (struct sockaddr *)&to,
+            .bind = (is_wan ? source.wan : source.lan) ? bind_source : NULL,
+            .security = *security};
+        struct connection *connection;
 
-        if (dial_address_parse(address, &to) < 0)
+        if (dial_address_parse(address, &to) < 0 ||
+            connection_open(loop, &target, events, &connection) < 0)
                 return NULL;
-        dial = calloc(1, sizeof(*dial));
-        if (dial == NULL)
-                return NULL;
-        *dial = (struct dial){.tcp = malloc(sizeof(*dial->tcp)), .done = done, .arg = arg};
-        dial->request.data = dial;
-        dial->security = *security;
-        if (dial->tcp == NULL || uv_tcp_init(loop, dial->tcp) < 0) {
-                free(dial->tcp);
-                free(dial);
-                return NULL;
-        }
-        if (security->datacenter != NULL && *security->datacenter != '\0' ? source.wan : source.lan)
-                bind_source(dial->tcp, (struct sockaddr *)&to);
-        if (uv_tcp_connect(&dial->request, dial->tcp, (struct sockaddr *)&to, on_connected) < 0) {
-                tls_stream_close((uv_handle_t *)dial->tcp, free_tcp);
-                free(dial);
-                return NULL;
-        }
-        return dial;
-}
-
-void dial_cancel(struct dial *take_dial)
-{
-        if (take_dial == NULL)
-                return;
-        take_dial->done = NULL;
-        tls_stream_close((uv_handle_t *)take_dial->tcp, free_tcp);
-        // Before the handshake, closing ends the attempt, whose callback frees the rest.
-        if (take_dial->is_in_handshake)
-                free(take_dial);
+        return connection;
 }

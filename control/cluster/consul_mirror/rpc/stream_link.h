@@ -21,7 +21,7 @@ struct stream_link *stream_link_open(uv_loop_t *loop, struct tls_context *tls, c
 /** Its client, which takes calls before it is connected; NULL once it is lost, and for NULL. */
 struct grpc_client *stream_link_client(const struct stream_link *link);
 
-/** End its streams, but not from their events. Freed in the loop's next turn. NULL is allowed. */
+/** End its streams and free it, but not from their events. NULL is allowed. */
 void stream_link_close(struct stream_link *take_link, const char *why);
 
 #endif

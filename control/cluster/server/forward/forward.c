@@ -57,9 +57,10 @@ static const struct relay_framing framing = {.first_byte = FORWARD_BYTE,
                                              .put = put_frame,
                                              .get_head = get_head};
 
-static void *create_stream(uv_tcp_t *take_tcp, const struct relay_stream_events *events)
+static void *create_stream(struct connection *take_connection,
+                           const struct relay_stream_events *events)
 {
-        struct relay_stream *stream = relay_stream_create(take_tcp, &framing, events);
+        struct relay_stream *stream = relay_stream_create(take_connection, &framing, events);
 
         if (stream != NULL)
                 relay_stream_begin(stream);
