@@ -365,7 +365,7 @@ static void on_proposed(void *arg, const struct fsm_result *result)
         struct outcome *outcome = arg;
 
         outcome->times++;
-        snprintf(outcome->error, sizeof(outcome->error), "%s", result->error.text);
+        snprintf(outcome->error, sizeof(outcome->error), "%.511s", result->error.text);
 }
 
 Test(client, a_registration_is_a_call_and_its_refusal_comes_back)
