@@ -6,6 +6,7 @@ lictor_shell(ct_cli
     commands.c
     completion.c
     completion_install.c
+    flag_store.c
     flags.c
     refuse.c
     version.c

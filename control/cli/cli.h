@@ -5,6 +5,7 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 #include <stdio.h>
 
 /** Run the program's arguments. returns  the exit status; 127 for no or an unknown command. */
@@ -24,8 +25,36 @@ struct flag {
          * returns  0, or a negative errno with *why set when the value is refused.
          */
         int (*set)(void *context, const struct flag *flag, const char *value, const char **why);
-        const char *target; /* for set */
+        const void *target; /* for set */
 };
+
+/**
+ * The last two members of a flag whose value is just stored in a member of the context. The
+ * member's type chooses the function; an int64_t takes nanoseconds from a FLAG_DURATION.
+ */
+// clang-format off
+#define FLAG_MEMBER(type, member)                                                                  \
+        _Generic(((type *)NULL)->member,                                                           \
+                 bool: flag_store_bool,                                                            \
+                 const char *: flag_store_text,                                                    \
+                 int: flag_store_int,                                                              \
+                 int64_t: flag_store_int64,                                                        \
+                 uint64_t: flag_store_uint64),                                                     \
+        &(const size_t){offsetof(type, member)}
+// clang-format on
+
+/** The same where the context is a command's struct options. */
+#define FLAG_OPTION(member) FLAG_MEMBER(struct options, member)
+
+/** Store a value at the offset that flag->target points to; as flag.set. */
+int flag_store_bool(void *context, const struct flag *flag, const char *value, const char **why);
+int flag_store_text(void *context, const struct flag *flag, const char *value, const char **why);
+int flag_store_int(void *context, const struct flag *flag, const char *value, const char **why);
+int flag_store_int64(void *context, const struct flag *flag, const char *value, const char **why);
+int flag_store_uint64(void *context, const struct flag *flag, const char *value, const char **why);
+
+/** Read an unsigned number in any of C's notations. returns  0, or -EINVAL with *why set. */
+int flag_parse_uint(const char *value, uint64_t *out, const char **why);
 
 struct flag_set {
         const char *usage; /* "Usage: lictor reload [options]" */

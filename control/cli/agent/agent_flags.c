@@ -37,34 +37,7 @@ static int add_fragment(void *context, const struct flag *flag, const char *valu
         return 0;
 }
 
-static int set_format(void *context, const struct flag *flag, const char *value, const char **why)
-{
-        struct agent_flags *flags = context;
-
-        (void)flag, (void)why;
-        flags->format = value;
-        return 0;
-}
-
-static int set_dev(void *context, const struct flag *flag, const char *value, const char **why)
-{
-        struct agent_flags *flags = context;
-
-        (void)flag, (void)why;
-        flags->dev_mode = strcmp(value, "true") == 0;
-        return 0;
-}
-
 // No setting: one that stayed in a file would hide the next damage.
-static int set_salvage(void *context, const struct flag *flag, const char *value, const char **why)
-{
-        struct agent_flags *flags = context;
-
-        (void)flag, (void)why;
-        flags->salvage_log = strcmp(value, "true") == 0;
-        return 0;
-}
-
 static json_t *to_json(const struct flag *flag, const char *value)
 {
         if (flag->kind == FLAG_BOOL)
@@ -185,13 +158,14 @@ static const struct flag flags[] = {
      "File of settings, .json or .hcl. Can be given several times; later ones win.", add_source,
      NULL},
     {"config-format", FLAG_STRING, "<format>",
-     "Read all files as this format, whatever their names: json or hcl.", set_format, NULL},
+     "Read all files as this format, whatever their names: json or hcl.",
+     FLAG_MEMBER(struct agent_flags, format)},
     SETTING("data-dir", STRING, "<path>", "Directory the agent keeps its state in.", "data_dir"),
     SETTING("datacenter", STRING, "<name>", "The agent's datacenter. The default is dc1.",
             "datacenter"),
     {"dev", FLAG_BOOL, "",
      "Start a server for development: alone, leader at once, on 127.0.0.1, nothing on disk.",
-     set_dev, NULL},
+     FLAG_MEMBER(struct agent_flags, dev_mode)},
     SETTING("disable-host-node-id", BOOL, "", "Make the node's ID at random. The default.",
             "disable_host_node_id"),
     SETTING("disable-keyring-file", BOOL, "", "Keep the gossip keyring out of data_dir.",
@@ -281,7 +255,7 @@ static const struct flag flags[] = {
      "Start a lone server whose Raft log is damaged with what lies before the damage, and say what "
      "is "
      "lost. The old files are kept.",
-     set_salvage, NULL},
+     FLAG_MEMBER(struct agent_flags, salvage_log)},
     SETTING("segment", STRING, "<name>", "Known, without effect.", "segment"),
     LIST("serf-lan-allowed-cidrs", "<network>",
          "Accept gossip from this network only. Can be given several times.",

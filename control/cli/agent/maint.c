@@ -15,33 +15,11 @@ struct options {
         const char *reason, *service;
 };
 
-static int set_option(void *context, const struct flag *flag, const char *value, const char **why)
-{
-        struct options *options = context;
-
-        (void)why;
-        switch (flag->target[0]) {
-        case 'e':
-                options->enable = strcmp(value, "true") == 0;
-                break;
-        case 'd':
-                options->disable = strcmp(value, "true") == 0;
-                break;
-        case 'r':
-                options->reason = value;
-                break;
-        default:
-                options->service = value;
-                break;
-        }
-        return 0;
-}
-
 static const struct flag flags[] = {
-    {"disable", FLAG_BOOL, "", "End maintenance.", set_option, "disable"},
-    {"enable", FLAG_BOOL, "", "Begin maintenance.", set_option, "enable"},
-    {"reason", FLAG_STRING, "<text>", "Why; shown in the check.", set_option, "reason"},
-    {"service", FLAG_STRING, "<id>", "One service of the agent only.", set_option, "service"},
+    {"disable", FLAG_BOOL, "", "End maintenance.", FLAG_OPTION(disable)},
+    {"enable", FLAG_BOOL, "", "Begin maintenance.", FLAG_OPTION(enable)},
+    {"reason", FLAG_STRING, "<text>", "Why; shown in the check.", FLAG_OPTION(reason)},
+    {"service", FLAG_STRING, "<id>", "One service of the agent only.", FLAG_OPTION(service)},
     CLIENT_FLAGS,
 };
 

@@ -14,22 +14,10 @@ struct options {
         bool json;
 };
 
-static int set_option(void *context, const struct flag *flag, const char *value, const char **why)
-{
-        struct options *options = context;
-
-        (void)why;
-        if (strcmp(flag->target, "log-json") == 0)
-                options->json = strcmp(value, "true") == 0;
-        else
-                options->level = value;
-        return 0;
-}
-
 static const struct flag flags[] = {
-    {"log-json", FLAG_BOOL, "", "Lines as JSON.", set_option, "log-json"},
+    {"log-json", FLAG_BOOL, "", "Lines as JSON.", FLAG_OPTION(json)},
     {"log-level", FLAG_STRING, "<level>", "From this level on: trace, debug, info, warn, err.",
-     set_option, "log-level"},
+     FLAG_OPTION(level)},
     CLIENT_FLAGS,
 };
 

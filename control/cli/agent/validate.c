@@ -16,29 +16,11 @@ struct options {
         const char *format;
 };
 
-static int set_quiet(void *context, const struct flag *flag, const char *value, const char **why)
-{
-        struct options *options = context;
-
-        (void)flag, (void)why;
-        options->quiet = strcmp(value, "true") == 0;
-        return 0;
-}
-
-static int set_format(void *context, const struct flag *flag, const char *value, const char **why)
-{
-        struct options *options = context;
-
-        (void)flag, (void)why;
-        options->format = value;
-        return 0;
-}
-
 static const struct flag flags[] = {
     {"config-format", FLAG_STRING, "<format>",
-     "Read all files as this format, whatever their names: json or hcl.", set_format, NULL},
-    {"quiet", FLAG_BOOL, "", "Print nothing; the exit status alone tells the result.", set_quiet,
-     NULL},
+     "Read all files as this format, whatever their names: json or hcl.", FLAG_OPTION(format)},
+    {"quiet", FLAG_BOOL, "", "Print nothing; the exit status alone tells the result.",
+     FLAG_OPTION(quiet)},
 };
 
 const struct flag_set validate_flag_set = {

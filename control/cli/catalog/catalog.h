@@ -7,7 +7,7 @@
 
 #include "control/cli/common/client_flags.h"
 
-/* Begins with a struct client_options, for client_flag_set(). */
+/* Begins with a struct client_options, for CLIENT_FLAGS. */
 struct catalog_options {
         struct client_options client;
         char *node_meta; /* "&node-meta=key%3Avalue" for each; owned */

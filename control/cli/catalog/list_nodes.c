@@ -11,40 +11,24 @@ struct options {
         const char *service, *filter, *near;
 };
 
-static int set_option(void *context, const struct flag *flag, const char *value, const char **why)
+static int set_meta(void *context, const struct flag *flag, const char *value, const char **why)
 {
         struct options *options = context;
 
-        switch (flag->target[0]) {
-        case 'd':
-                options->detailed = strcmp(value, "true") == 0;
-                break;
-        case 's':
-                options->service = value;
-                break;
-        case 'f':
-                options->filter = value;
-                break;
-        case 'm':
-                return catalog_set_meta(&options->catalog, value, why);
-        default:
-                options->near = value;
-                break;
-        }
-        return 0;
+        (void)flag;
+        return catalog_set_meta(&options->catalog, value, why);
 }
 
 static const struct flag flags[] = {
-    {"detailed", FLAG_BOOL, "", "Print whole IDs, tagged addresses and metadata, too.", set_option,
-     "detailed"},
-    {"filter", FLAG_STRING, "<expression>", "Print nodes only for which this holds.", set_option,
-     "filter"},
+    {"detailed", FLAG_BOOL, "", "Print whole IDs, tagged addresses and metadata, too.",
+     FLAG_OPTION(detailed)},
+    {"filter", FLAG_STRING, "<expression>", "Print nodes only for which this holds.",
+     FLAG_OPTION(filter)},
     {"near", FLAG_STRING, "<node>", "Order by distance from this node, _agent being the agent's.",
-     set_option, "near"},
+     FLAG_OPTION(near)},
     {"node-meta", FLAG_PAIR, "<key=value>",
-     "Print nodes with this metadata only. Can be given several times.", set_option, "meta"},
-    {"service", FLAG_STRING, "<name>", "Print nodes with this service only.", set_option,
-     "service"},
+     "Print nodes with this metadata only. Can be given several times.", set_meta, NULL},
+    {"service", FLAG_STRING, "<name>", "Print nodes with this service only.", FLAG_OPTION(service)},
     CLIENT_FLAGS,
 };
 

@@ -11,25 +11,20 @@ struct options {
         const char *node;
 };
 
-static int set_option(void *context, const struct flag *flag, const char *value, const char **why)
+static int set_meta(void *context, const struct flag *flag, const char *value, const char **why)
 {
         struct options *options = context;
 
-        if (flag->target[0] == 'm')
-                return catalog_set_meta(&options->catalog, value, why);
-        if (flag->target[0] == 't')
-                options->tags = strcmp(value, "true") == 0;
-        else
-                options->node = value;
-        return 0;
+        (void)flag;
+        return catalog_set_meta(&options->catalog, value, why);
 }
 
 static const struct flag flags[] = {
-    {"node", FLAG_STRING, "<name>", "Print the services of this node only.", set_option, "node"},
+    {"node", FLAG_STRING, "<name>", "Print the services of this node only.", FLAG_OPTION(node)},
     {"node-meta", FLAG_PAIR, "<key=value>",
-     "Print services of nodes with this metadata only. Can be given several times.", set_option,
-     "meta"},
-    {"tags", FLAG_BOOL, "", "Print the tags of each service, too.", set_option, "tags"},
+     "Print services of nodes with this metadata only. Can be given several times.", set_meta,
+     NULL},
+    {"tags", FLAG_BOOL, "", "Print the tags of each service, too.", FLAG_OPTION(tags)},
     CLIENT_FLAGS,
 };
 

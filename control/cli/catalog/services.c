@@ -57,7 +57,7 @@ static int set_option(void *context, const struct flag *flag, const char *value,
         struct options *options = context;
 
         options->any = true;
-        switch (flag->target[0]) {
+        switch (*(const char *)flag->target) {
         case 'i':
                 options->id = value;
                 break;

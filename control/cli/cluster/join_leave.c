@@ -9,17 +9,8 @@ struct options {
         bool wan, prune;
 };
 
-static int set_option(void *context, const struct flag *flag, const char *value, const char **why)
-{
-        struct options *options = context;
-
-        (void)why;
-        *(flag->target[0] == 'w' ? &options->wan : &options->prune) = strcmp(value, "true") == 0;
-        return 0;
-}
-
 static const struct flag join_flags[] = {
-    {"wan", FLAG_BOOL, "", "Join servers of another datacenter.", set_option, "wan"},
+    {"wan", FLAG_BOOL, "", "Join servers of another datacenter.", FLAG_OPTION(wan)},
     CLIENT_FLAGS,
 };
 
@@ -35,8 +26,8 @@ const struct flag_set join_flag_set = {
 };
 
 static const struct flag force_leave_flags[] = {
-    {"prune", FLAG_BOOL, "", "Forget the member altogether.", set_option, "prune"},
-    {"wan", FLAG_BOOL, "", "The member is a server of another datacenter.", set_option, "wan"},
+    {"prune", FLAG_BOOL, "", "Forget the member altogether.", FLAG_OPTION(prune)},
+    {"wan", FLAG_BOOL, "", "The member is a server of another datacenter.", FLAG_OPTION(wan)},
     CLIENT_FLAGS,
 };
 

@@ -15,51 +15,19 @@ struct options {
         long relay_factor;
 };
 
-static int set_option(void *context, const struct flag *flag, const char *value, const char **why)
-{
-        struct options *options = context;
-        bool on = strcmp(value, "true") == 0;
-
-        (void)why;
-        switch (flag->target[0]) {
-        case 'i':
-                options->install = value;
-                break;
-        case 'u':
-                options->use = value;
-                break;
-        case 'd':
-                options->remove = value;
-                break;
-        case 'l':
-                options->list = on;
-                break;
-        case 'p':
-                options->list_primary = on;
-                break;
-        case 'o':
-                options->local_only = on;
-                break;
-        default:
-                options->relay_factor = strtol(value, NULL, 10);
-                break;
-        }
-        return 0;
-}
-
 static const struct flag flags[] = {
-    {"install", FLAG_STRING, "<key>", "Let every member accept this key, too.", set_option,
-     "install"},
-    {"list", FLAG_BOOL, "", "Print the keys and how many members have each.", set_option, "list"},
-    {"list-primary", FLAG_BOOL, "", "The same for the keys that members encrypt with.", set_option,
-     "primary"},
-    {"local-only", FLAG_BOOL, "", "With -list: of this datacenter only.", set_option, "only"},
+    {"install", FLAG_STRING, "<key>", "Let every member accept this key, too.",
+     FLAG_OPTION(install)},
+    {"list", FLAG_BOOL, "", "Print the keys and how many members have each.", FLAG_OPTION(list)},
+    {"list-primary", FLAG_BOOL, "", "The same for the keys that members encrypt with.",
+     FLAG_OPTION(list_primary)},
+    {"local-only", FLAG_BOOL, "", "With -list: of this datacenter only.", FLAG_OPTION(local_only)},
     {"relay-factor", FLAG_INT, "<number>",
-     "Send answers by so many other members as well, at most 5.", set_option, "relay"},
+     "Send answers by so many other members as well, at most 5.", FLAG_OPTION(relay_factor)},
     {"remove", FLAG_STRING, "<key>", "Take this key from every member; not the primary one.",
-     set_option, "delete"},
-    {"use", FLAG_STRING, "<key>", "Make this key, installed before, the primary one.", set_option,
-     "use"},
+     FLAG_OPTION(remove)},
+    {"use", FLAG_STRING, "<key>", "Make this key, installed before, the primary one.",
+     FLAG_OPTION(use)},
     CLIENT_FLAGS,
 };
 

@@ -13,34 +13,17 @@ struct options {
         const char *status, *segment, *filter;
 };
 
-static int set_option(void *context, const struct flag *flag, const char *value, const char **why)
-{
-        struct options *options = context;
-        bool on = strcmp(value, "true") == 0;
-
-        (void)why;
-        if (strcmp(flag->target, "status") == 0)
-                options->status = value;
-        else if (strcmp(flag->target, "segment") == 0)
-                options->segment = value;
-        else if (strcmp(flag->target, "filter") == 0)
-                options->filter = value;
-        else
-                *(flag->target[0] == 'd' ? &options->detailed : &options->wan) = on;
-        return 0;
-}
-
 static const struct flag flags[] = {
-    {"detailed", FLAG_BOOL, "", "Print all tags of each member.", set_option, "detailed"},
+    {"detailed", FLAG_BOOL, "", "Print all tags of each member.", FLAG_OPTION(detailed)},
     {"filter", FLAG_STRING, "<expression>",
-     "Print the members that match, e.g. 'Tags.role == consul'.", set_option, "filter"},
+     "Print the members that match, e.g. 'Tags.role == consul'.", FLAG_OPTION(filter)},
     {"segment", FLAG_STRING, "<name>",
-     "Print members of this network segment only. Segments are Consul Enterprise's.", set_option,
-     "segment"},
+     "Print members of this network segment only. Segments are Consul Enterprise's.",
+     FLAG_OPTION(segment)},
     {"status", FLAG_STRING, "<regexp>", "Print members of a matching status only, e.g. alive.",
-     set_option, "status"},
+     FLAG_OPTION(status)},
     {"wan", FLAG_BOOL, "", "Print the servers of all datacenters, as a server knows them.",
-     set_option, "wan"},
+     FLAG_OPTION(wan)},
     CLIENT_FLAGS,
 };
 

@@ -13,16 +13,8 @@ struct options {
         bool wan;
 };
 
-static int set_wan(void *context, const struct flag *flag, const char *value, const char **why)
-{
-        (void)flag;
-        (void)why;
-        ((struct options *)context)->wan = strcmp(value, "true") == 0;
-        return 0;
-}
-
 static const struct flag flags[] = {
-    {"wan", FLAG_BOOL, "", "Names are of servers as NODE.DATACENTER.", set_wan, "wan"},
+    {"wan", FLAG_BOOL, "", "Names are of servers as NODE.DATACENTER.", FLAG_OPTION(wan)},
     CLIENT_FLAGS,
 };
 

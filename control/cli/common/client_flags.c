@@ -6,39 +6,6 @@
 #include <string.h>
 
 #include "control/base/text/uri.h"
-#include "lictor/bytes.h"
-
-int client_flag_set(void *context, const struct flag *flag, const char *value, const char **why)
-{
-        static const struct {
-                const char *name;
-                size_t offset;
-        } fields[] = {{"http-addr", offsetof(struct client_options, http_addr)},
-                      {"token", offsetof(struct client_options, token)},
-                      {"token-file", offsetof(struct client_options, token_file)},
-                      {"ca-file", offsetof(struct client_options, ca_file)},
-                      {"ca-path", offsetof(struct client_options, ca_path)},
-                      {"client-cert", offsetof(struct client_options, cert_file)},
-                      {"client-key", offsetof(struct client_options, key_file)},
-                      {"tls-server-name", offsetof(struct client_options, tls_server_name)},
-                      {"namespace", offsetof(struct client_options, namespace)},
-                      {"partition", offsetof(struct client_options, partition)},
-                      {"datacenter", offsetof(struct client_options, datacenter)}};
-        struct client_options *options = context;
-
-        *why = "unknown";
-        if (strcmp(flag->target, "stale") == 0) {
-                options->stale = strcmp(value, "true") == 0;
-                return 0;
-        }
-        for (size_t i = 0; i < ARRAY_LEN(fields); i++) {
-                if (strcmp(flag->target, fields[i].name) == 0) {
-                        *(const char **)(void *)((char *)options + fields[i].offset) = value;
-                        return 0;
-                }
-        }
-        return -EINVAL;
-}
 
 int client_judge(int result, const char *error, const char *what, bool absent,
                  struct client_reply *reply)

@@ -4,62 +4,44 @@
 #include "control/cli/cli.h"
 #include "control/cli/common/client.h"
 
-/**
- * Take one of CLIENT_FLAGS.
- * @context  begins with a struct client_options.
- * returns   0, or -EINVAL with *why set.
- */
-int client_flag_set(void *context, const struct flag *flag, const char *value, const char **why);
+/* A flag for a member of the struct client_options with which the command's context begins. */
+#define CLIENT_OPTION(member) FLAG_MEMBER(struct client_options, member)
 
 /* The flags of every command that asks an agent, for its table. */
 #define CLIENT_FLAGS                                                                               \
-        {"ca-file",       FLAG_STRING, "<path>", "CA certificate for HTTPS. Or CONSUL_CACERT.",    \
-         client_flag_set, "ca-file"},                                                              \
-            {"ca-path",       FLAG_STRING,                                                         \
-             "<path>",        "Folder of CA certificates for HTTPS. Or CONSUL_CAPATH.",            \
-             client_flag_set, "ca-path"},                                                          \
-            {"client-cert",   FLAG_STRING,                                                         \
-             "<path>",        "Own certificate for HTTPS. Or CONSUL_CLIENT_CERT.",                 \
-             client_flag_set, "client-cert"},                                                      \
-            {"client-key",    FLAG_STRING,                                                         \
-             "<path>",        "Own certificate's key for HTTPS. Or CONSUL_CLIENT_KEY.",            \
-             client_flag_set, "client-key"},                                                       \
-            {"datacenter",    FLAG_STRING,                                                         \
-             "<name>",        "Datacenter to ask; the agent's own unless given.",                  \
-             client_flag_set, "datacenter"},                                                       \
-            {"http-addr",                                                                          \
-             FLAG_STRING,                                                                          \
-             "<address>",                                                                          \
+        {"ca-file", FLAG_STRING, "<path>", "CA certificate for HTTPS. Or CONSUL_CACERT.",          \
+         CLIENT_OPTION(ca_file)},                                                                  \
+            {"ca-path", FLAG_STRING, "<path>",                                                     \
+             "Folder of CA certificates for HTTPS. Or CONSUL_CAPATH.", CLIENT_OPTION(ca_path)},    \
+            {"client-cert", FLAG_STRING, "<path>",                                                 \
+             "Own certificate for HTTPS. Or CONSUL_CLIENT_CERT.", CLIENT_OPTION(cert_file)},       \
+            {"client-key", FLAG_STRING, "<path>",                                                  \
+             "Own certificate's key for HTTPS. Or CONSUL_CLIENT_KEY.", CLIENT_OPTION(key_file)},   \
+            {"datacenter", FLAG_STRING, "<name>",                                                  \
+             "Datacenter to ask; the agent's own unless given.", CLIENT_OPTION(datacenter)},       \
+            {"http-addr", FLAG_STRING, "<address>",                                                \
              "The agent's HTTP address, host:port or unix:///path, optionally with a scheme; "     \
              "https:// or CONSUL_HTTP_SSL=true asks over TLS. Or LICTOR_HTTP_ADDR, "               \
              "CONSUL_HTTP_ADDR. Default: 127.0.0.1:8500. Every CONSUL_ variable has a LICTOR_ "    \
              "one that wins.",                                                                     \
-             client_flag_set,                                                                      \
-             "http-addr"},                                                                         \
-            {"namespace",                                                                          \
-             FLAG_STRING,                                                                          \
-             "<name>",                                                                             \
+             CLIENT_OPTION(http_addr)},                                                            \
+            {"namespace", FLAG_STRING, "<name>",                                                   \
              "Namespace of Consul Enterprise to ask for; Lictor has only \"default\". Or "         \
              "CONSUL_NAMESPACE.",                                                                  \
-             client_flag_set,                                                                      \
-             "namespace"},                                                                         \
-            {"partition",     FLAG_STRING,                                                         \
-             "<name>",        "Partition of Consul Enterprise. Or CONSUL_PARTITION.",              \
-             client_flag_set, "partition"},                                                        \
-            {"stale",         FLAG_BOOL, "", "Let any server answer, not only the leader.",        \
-             client_flag_set, "stale"},                                                            \
-            {"tls-server-name",                                                                    \
-             FLAG_STRING,                                                                          \
-             "<name>",                                                                             \
+             CLIENT_OPTION(namespace)},                                                            \
+            {"partition", FLAG_STRING, "<name>",                                                   \
+             "Partition of Consul Enterprise. Or CONSUL_PARTITION.", CLIENT_OPTION(partition)},    \
+            {"stale", FLAG_BOOL, "", "Let any server answer, not only the leader.",                \
+             CLIENT_OPTION(stale)},                                                                \
+            {"tls-server-name", FLAG_STRING, "<name>",                                             \
              "Name the agent's certificate has to bear. Or CONSUL_TLS_SERVER_NAME.",               \
-             client_flag_set,                                                                      \
-             "tls-server-name"},                                                                   \
-            {"token",         FLAG_STRING, "<value>", "ACL token to use. Or CONSUL_HTTP_TOKEN.",   \
-             client_flag_set, "token"},                                                            \
+             CLIENT_OPTION(tls_server_name)},                                                      \
+            {"token", FLAG_STRING, "<value>", "ACL token to use. Or CONSUL_HTTP_TOKEN.",           \
+             CLIENT_OPTION(token)},                                                                \
         {                                                                                          \
                 "token-file", FLAG_STRING, "<path>",                                               \
-                    "File with the ACL token to use. Or CONSUL_HTTP_TOKEN_FILE.", client_flag_set, \
-                    "token-file"                                                                   \
+                    "File with the ACL token to use. Or CONSUL_HTTP_TOKEN_FILE.",                  \
+                    CLIENT_OPTION(token_file)                                                      \
         }
 
 /**

@@ -15,18 +15,6 @@ struct options {
         bool forces;
 };
 
-static int set_option(void *context, const struct flag *flag, const char *value, const char **why)
-{
-        struct options *options = context;
-
-        (void)why;
-        if (flag->kind == FLAG_BOOL)
-                options->forces = strcmp(value, "true") == 0;
-        else
-                options->file = value;
-        return 0;
-}
-
 static const struct flag get_flags[] = {CLIENT_FLAGS};
 
 const struct flag_set connect_get_config_flag_set = {
@@ -38,11 +26,11 @@ const struct flag_set connect_get_config_flag_set = {
 
 static const struct flag set_flags[] = {
     {"config-file", FLAG_STRING, "<path>", "The configuration, as get-config prints it.",
-     set_option, NULL},
+     FLAG_OPTION(file)},
     {"force-without-cross-signing", FLAG_BOOL, "",
      "Rotate without the old root signing the new one. Connections fail until both ends know the "
      "new root.",
-     set_option, NULL},
+     FLAG_OPTION(forces)},
     CLIENT_FLAGS,
 };
 

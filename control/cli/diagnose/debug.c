@@ -49,25 +49,21 @@ struct capture {
         size_t file_count;
 };
 
-static int set_option(void *context, const struct flag *flag, const char *value, const char **why)
+static int set_archive(void *context, const struct flag *flag, const char *value, const char **why)
 {
         struct options *options = context;
 
-        (void)why;
-        switch (flag->target[0]) {
-        case 'a':
-                options->no_archive = strcmp(value, "true") != 0;
-                break;
-        case 'd':
-                return duration_parse(value, &options->duration_ns);
-        case 'i':
-                return duration_parse(value, &options->interval_ns);
-        case 's':
-                options->wants_past = *value != '\0';
-                break;
-        default:
-                options->output = value;
-        }
+        (void)flag, (void)why;
+        options->no_archive = strcmp(value, "true") != 0;
+        return 0;
+}
+
+static int set_since(void *context, const struct flag *flag, const char *value, const char **why)
+{
+        struct options *options = context;
+
+        (void)flag, (void)why;
+        options->wants_past = *value != '\0';
         return 0;
 }
 
@@ -93,21 +89,21 @@ static int set_capture(void *context, const struct flag *flag, const char *value
 static const struct flag flags[] = {
     {"archive", FLAG_BOOL, "",
      "Put what was captured into a .tar.gz; the default. -archive=false leaves a folder.",
-     set_option, "archive"},
+     set_archive, NULL},
     {"capture", FLAG_STRING, "<target>",
      "What to capture: metrics, logs, host, agent or members. May be given more than once; "
      "everything unless given. pprof is ignored, with a warning.",
      set_capture, "capture"},
     {"duration", FLAG_DURATION, "<duration>",
-     "How long to capture metrics and logs, 10s at least. Default: 5m.", set_option, "duration"},
+     "How long to capture metrics and logs, 10s at least. Default: 5m.", FLAG_OPTION(duration_ns)},
     {"interval", FLAG_DURATION, "<duration>",
-     "How often to capture metrics, 5s at least. Default: 30s.", set_option, "interval"},
+     "How often to capture metrics, 5s at least. Default: 30s.", FLAG_OPTION(interval_ns)},
     {"output", FLAG_STRING, "<path>",
      "The folder to write, and .tar.gz behind it the archive. Default: lictor-debug- and the time, "
      "where the command is run.",
-     set_option, "output"},
-    {"since", FLAG_STRING, "<duration>", "Not supported: Consul runs hcdiag for it.", set_option,
-     "since"},
+     FLAG_OPTION(output)},
+    {"since", FLAG_STRING, "<duration>", "Not supported: Consul runs hcdiag for it.", set_since,
+     NULL},
     CLIENT_FLAGS,
 };
 

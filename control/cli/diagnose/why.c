@@ -16,21 +16,13 @@ struct options {
         const char *client, *type;
 };
 
-static int set_text(void *context, const struct flag *flag, const char *value, const char **why)
-{
-        struct options *options = context;
-
-        (void)why;
-        *(strcmp(flag->name, "client") == 0 ? &options->client : &options->type) = value;
-        return 0;
-}
-
 static const struct flag flags[] = {
     OUTPUT_FLAGS,
     {"client", FLAG_STRING, "<address>",
-     "Ask as this IP address, for its view, subset and limits. Needs agent:read.", set_text, NULL},
+     "Ask as this IP address, for its view, subset and limits. Needs agent:read.",
+     FLAG_OPTION(client)},
     {"type", FLAG_STRING, "<type>", "The type of the question, such as AAAA or SRV. Default: A.",
-     set_text, NULL},
+     FLAG_OPTION(type)},
 };
 
 const struct flag_set why_flag_set = {

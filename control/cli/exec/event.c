@@ -13,33 +13,14 @@ struct options {
         const char *name, *node, *service, *tag;
 };
 
-static int set_option(void *context, const struct flag *flag, const char *value, const char **why)
-{
-        struct options *options = context;
-
-        (void)why;
-        switch (flag->target[1]) {
-        case 'a':
-                *(flag->target[0] == 'n' ? &options->name : &options->tag) = value;
-                break;
-        case 'o':
-                options->node = value;
-                break;
-        default:
-                options->service = value;
-                break;
-        }
-        return 0;
-}
-
 static const struct flag flags[] = {
-    {"name", FLAG_STRING, "<name>", "Name of the event.", set_option, "name"},
-    {"node", FLAG_STRING, "<regexp>", "Only agents whose node's name matches take it.", set_option,
-     "node"},
+    {"name", FLAG_STRING, "<name>", "Name of the event.", FLAG_OPTION(name)},
+    {"node", FLAG_STRING, "<regexp>", "Only agents whose node's name matches take it.",
+     FLAG_OPTION(node)},
     {"service", FLAG_STRING, "<regexp>", "Only agents with a service that matches take it.",
-     set_option, "service"},
-    {"tag", FLAG_STRING, "<regexp>", "With -service: its tags have to match, too.", set_option,
-     "tag"},
+     FLAG_OPTION(service)},
+    {"tag", FLAG_STRING, "<regexp>", "With -service: its tags have to match, too.",
+     FLAG_OPTION(tag)},
     CLIENT_FLAGS,
 };
 

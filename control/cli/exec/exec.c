@@ -4,7 +4,6 @@
 
 #include "control/base/json/json_read.h"
 #include "control/base/text/base64.h"
-#include "control/base/text/duration.h"
 #include "control/cli/common/client_flags.h"
 #include "control/cli/common/input.h"
 #include "control/cli/common/session.h"
@@ -18,54 +17,22 @@ struct options {
         int64_t wait_ns, replicate_ns;
 };
 
-static int set_option(void *context, const struct flag *flag, const char *value, const char **why)
-{
-        struct options *options = context;
-
-        (void)why;
-        switch (flag->target[0]) {
-        case 'n':
-                options->node = value;
-                break;
-        case 's':
-                options->service = value;
-                break;
-        case 't':
-                options->tag = value;
-                break;
-        case 'p':
-                options->prefix = value;
-                break;
-        case 'S':
-                options->shell = strcmp(value, "true") == 0;
-                break;
-        case 'v':
-                options->verbose = strcmp(value, "true") == 0;
-                break;
-        case 'w':
-                return duration_parse(value, &options->wait_ns);
-        default:
-                return duration_parse(value, &options->replicate_ns);
-        }
-        return 0;
-}
-
 static const struct flag flags[] = {
-    {"node", FLAG_STRING, "<regexp>", "Only on nodes whose name matches.", set_option, "node"},
-    {"prefix", FLAG_STRING, "<prefix>", "Where in the KV store; _rexec unless given.", set_option,
-     "prefix"},
-    {"service", FLAG_STRING, "<regexp>", "Only on nodes with a service that matches.", set_option,
-     "service"},
+    {"node", FLAG_STRING, "<regexp>", "Only on nodes whose name matches.", FLAG_OPTION(node)},
+    {"prefix", FLAG_STRING, "<prefix>", "Where in the KV store; _rexec unless given.",
+     FLAG_OPTION(prefix)},
+    {"service", FLAG_STRING, "<regexp>", "Only on nodes with a service that matches.",
+     FLAG_OPTION(service)},
     {"shell", FLAG_BOOL, "", "Run by a shell; the default. -shell=false runs it as it is.",
-     set_option, "Shell"},
-    {"tag", FLAG_STRING, "<regexp>", "With -service: its tags have to match, too.", set_option,
-     "tag"},
-    {"verbose", FLAG_BOOL, "", "Say who heard of it, too.", set_option, "verbose"},
+     FLAG_OPTION(shell)},
+    {"tag", FLAG_STRING, "<regexp>", "With -service: its tags have to match, too.",
+     FLAG_OPTION(tag)},
+    {"verbose", FLAG_BOOL, "", "Say who heard of it, too.", FLAG_OPTION(verbose)},
     {"wait", FLAG_DURATION, "<duration>", "End when nobody answered for so long. Default: 2s.",
-     set_option, "wait"},
+     FLAG_OPTION(wait_ns)},
     {"wait-repl", FLAG_DURATION, "<duration>",
-     "Give servers so long before nodes look for the command. Default: 200ms.", set_option,
-     "replicate"},
+     "Give servers so long before nodes look for the command. Default: 200ms.",
+     FLAG_OPTION(replicate_ns)},
     CLIENT_FLAGS,
 };
 

@@ -46,15 +46,6 @@ static int set_param(void *context, const struct flag *flag, const char *value, 
         return 0;
 }
 
-static int set_shell(void *context, const struct flag *flag, const char *value, const char **why)
-{
-        struct options *options = context;
-
-        (void)flag, (void)why;
-        options->shell = strcmp(value, "true") == 0;
-        return 0;
-}
-
 static const struct flag flags[] = {
     {"filter", FLAG_STRING, "<expression>",
      "What matches only, for -type=services, nodes, service and checks.", set_param, "filter"},
@@ -68,7 +59,7 @@ static const struct flag flags[] = {
     {"service", FLAG_STRING, "<name>",
      "Service to watch, for -type=service, checks and connect_leaf.", set_param, "service"},
     {"shell", FLAG_BOOL, "",
-     "Run the handler by a shell; the default. -shell=false runs it as it is.", set_shell, NULL},
+     "Run the handler by a shell; the default. -shell=false runs it as it is.", FLAG_OPTION(shell)},
     {"state", FLAG_STRING, "<state>", "Checks in this state only, for -type=checks.", set_param,
      "state"},
     {"tag", FLAG_STRING, "<tag>",

@@ -10,24 +10,20 @@ struct options {
         uint64_t modify_index;
 };
 
-static int set_option(void *context, const struct flag *flag, const char *value, const char **why)
+static int set_index(void *context, const struct flag *flag, const char *value, const char **why)
 {
         struct options *options = context;
-        bool on = strcmp(value, "true") == 0;
 
-        if (flag->target[0] == 'm') {
-                options->index_given = true;
-                return kv_set_number(value, &options->modify_index, why);
-        }
-        *(flag->target[0] == 'c' ? &options->cas : &options->recurse) = on;
-        return 0;
+        (void)flag;
+        options->index_given = true;
+        return flag_parse_uint(value, &options->modify_index, why);
 }
 
 static const struct flag flags[] = {
     {"cas", FLAG_BOOL, "", "Delete only when the key is still as -modify-index knows it.",
-     set_option, "cas"},
-    {"modify-index", FLAG_STRING, "<number>", "ModifyIndex for -cas.", set_option, "modify-index"},
-    {"recurse", FLAG_BOOL, "", "Delete all keys that begin with KEY.", set_option, "recurse"},
+     FLAG_OPTION(cas)},
+    {"modify-index", FLAG_STRING, "<number>", "ModifyIndex for -cas.", set_index, NULL},
+    {"recurse", FLAG_BOOL, "", "Delete all keys that begin with KEY.", FLAG_OPTION(recurse)},
     CLIENT_FLAGS,
 };
 

@@ -14,45 +14,18 @@ struct options {
         const char *separator;
 };
 
-static int set_option(void *context, const struct flag *flag, const char *value, const char **why)
-{
-        struct options *options = context;
-        bool on = strcmp(value, "true") == 0;
-
-        (void)why;
-        switch (flag->target[0]) {
-        case 'b':
-                options->base64 = on;
-                break;
-        case 'd':
-                options->detailed = on;
-                break;
-        case 'k':
-                options->keys = on;
-                break;
-        case 'r':
-                options->recurse = on;
-                break;
-        default:
-                options->separator = value;
-                break;
-        }
-        return 0;
-}
-
 static const struct flag flags[] = {
-    {"base64", FLAG_BOOL, "", "Print the value in base64, as the agent keeps it.", set_option,
-     "base64"},
-    {"detailed", FLAG_BOOL, "", "Print indexes, flags and session with the value.", set_option,
-     "detailed"},
+    {"base64", FLAG_BOOL, "", "Print the value in base64, as the agent keeps it.",
+     FLAG_OPTION(base64)},
+    {"detailed", FLAG_BOOL, "", "Print indexes, flags and session with the value.",
+     FLAG_OPTION(detailed)},
     {"keys", FLAG_BOOL, "",
-     "Print the names of keys that begin with KEY; with -recurse those of all levels.", set_option,
-     "keys"},
-    {"recurse", FLAG_BOOL, "", "Print all keys that begin with KEY, and their values.", set_option,
-     "recurse"},
+     "Print the names of keys that begin with KEY; with -recurse those of all levels.",
+     FLAG_OPTION(keys)},
+    {"recurse", FLAG_BOOL, "", "Print all keys that begin with KEY, and their values.",
+     FLAG_OPTION(recurse)},
     {"separator", FLAG_STRING, "<text>",
-     "With -keys: print names up to this text only. The default is \"/\".", set_option,
-     "separator"},
+     "With -keys: print names up to this text only. The default is \"/\".", FLAG_OPTION(separator)},
     CLIENT_FLAGS,
 };
 

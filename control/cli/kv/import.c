@@ -13,18 +13,8 @@ struct options {
         const char *prefix;
 };
 
-static int set_option(void *context, const struct flag *flag, const char *value, const char **why)
-{
-        struct options *options = context;
-
-        (void)flag;
-        (void)why;
-        options->prefix = value;
-        return 0;
-}
-
 static const struct flag flags[] = {
-    {"prefix", FLAG_STRING, "<key>", "Write the keys below this one.", set_option, "prefix"},
+    {"prefix", FLAG_STRING, "<key>", "Write the keys below this one.", FLAG_OPTION(prefix)},
     CLIENT_FLAGS,
 };
 

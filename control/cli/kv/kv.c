@@ -47,13 +47,3 @@ int kv_ask(const struct client_options *options, const struct client_call *call,
         free((char *)(uintptr_t)call->path);
         return status;
 }
-
-int kv_set_number(const char *value, uint64_t *out, const char **why)
-{
-        char *end;
-
-        errno = 0;
-        *out = strtoull(value, &end, 0);
-        *why = errno == ERANGE ? "value out of range" : "parse error";
-        return *value < '0' || *value > '9' || *end != '\0' || errno != 0 ? -EINVAL : 0;
-}

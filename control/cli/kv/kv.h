@@ -17,7 +17,4 @@ char *kv_path(const char *key, const char *query_format, ...) __attribute__((for
 int kv_ask(const struct client_options *options, const struct client_call *call, const char *what,
            struct client_reply *reply);
 
-/** Read an unsigned number in any of C's notations. returns 0, or -EINVAL with *why set. */
-int kv_set_number(const char *value, uint64_t *out, const char **why);
-
 #endif

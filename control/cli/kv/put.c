@@ -13,45 +13,17 @@ struct options {
         const char *session;
 };
 
-static int set_option(void *context, const struct flag *flag, const char *value, const char **why)
-{
-        struct options *options = context;
-        bool on = strcmp(value, "true") == 0;
-
-        switch (flag->target[0]) {
-        case 'a':
-                options->acquire = on;
-                return 0;
-        case 'r':
-                options->release = on;
-                return 0;
-        case 'b':
-                options->base64 = on;
-                return 0;
-        case 'c':
-                options->cas = on;
-                return 0;
-        case 'f':
-                return kv_set_number(value, &options->flags, why);
-        case 'm':
-                return kv_set_number(value, &options->modify_index, why);
-        default:
-                options->session = value;
-                return 0;
-        }
-}
-
 static const struct flag flags[] = {
-    {"acquire", FLAG_BOOL, "", "Take the lock on the key for -session.", set_option, "acquire"},
-    {"base64", FLAG_BOOL, "", "The value is written in base64.", set_option, "base64"},
+    {"acquire", FLAG_BOOL, "", "Take the lock on the key for -session.", FLAG_OPTION(acquire)},
+    {"base64", FLAG_BOOL, "", "The value is written in base64.", FLAG_OPTION(base64)},
     {"cas", FLAG_BOOL, "",
      "Write only when the key is still as -modify-index knows it; 0: when it is not there.",
-     set_option, "cas"},
-    {"flags", FLAG_STRING, "<number>", "A number kept with the key. The default is 0.", set_option,
-     "flags"},
-    {"modify-index", FLAG_STRING, "<number>", "ModifyIndex for -cas.", set_option, "modify-index"},
-    {"release", FLAG_BOOL, "", "Give the lock of -session on the key back.", set_option, "release"},
-    {"session", FLAG_STRING, "<id>", "Session for -acquire and -release.", set_option, "session"},
+     FLAG_OPTION(cas)},
+    {"flags", FLAG_STRING, "<number>", "A number kept with the key. The default is 0.",
+     FLAG_OPTION(flags)},
+    {"modify-index", FLAG_STRING, "<number>", "ModifyIndex for -cas.", FLAG_OPTION(modify_index)},
+    {"release", FLAG_BOOL, "", "Give the lock of -session on the key back.", FLAG_OPTION(release)},
+    {"session", FLAG_STRING, "<id>", "Session for -acquire and -release.", FLAG_OPTION(session)},
     CLIENT_FLAGS,
 };
 

@@ -5,7 +5,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "control/base/text/duration.h"
 #include "control/cli/common/child.h"
 #include "control/cli/common/client_flags.h"
 #include "control/cli/lock/lock.h"
@@ -23,58 +22,24 @@ struct options {
         int64_t try_ns;
 };
 
-static int set_option(void *context, const struct flag *flag, const char *value, const char **why)
-{
-        struct options *options = context;
-        bool on = strcmp(value, "true") == 0;
-
-        (void)why;
-        switch (flag->target[0]) {
-        case 'c':
-                options->child_exit_code = on;
-                break;
-        case 'p':
-                options->pass_stdin = on;
-                break;
-        case 's':
-                options->shell = on;
-                break;
-        case 'v':
-                options->verbose = on;
-                break;
-        case 'n':
-                options->name = value;
-                break;
-        case 'l':
-                options->limit = (int)strtol(value, NULL, 10);
-                break;
-        case 'm':
-                options->monitor_retry = (int)strtol(value, NULL, 10);
-                break;
-        default:
-                return duration_parse(value, &options->try_ns);
-        }
-        return 0;
-}
-
 static const struct flag flags[] = {
     {"child-exit-code", FLAG_BOOL, "", "Exit with 2 when the child fails; otherwise with 0.",
-     set_option, "child-exit-code"},
+     FLAG_OPTION(child_exit_code)},
     {"monitor-retry", FLAG_INT, "<number>",
      "How often to ask again, a second apart, when the agent cannot tell whether the lock is still "
      "held. The default is 3.",
-     set_option, "monitor-retry"},
+     FLAG_OPTION(monitor_retry)},
     {"n", FLAG_INT, "<number>",
-     "Holders at a time: with more than one it is a semaphore. The default is 1.", set_option,
-     "limit"},
-    {"name", FLAG_STRING, "<text>", "Name of the session.", set_option, "name"},
-    {"pass-stdin", FLAG_BOOL, "", "Let the child read standard input.", set_option, "pass-stdin"},
+     "Holders at a time: with more than one it is a semaphore. The default is 1.",
+     FLAG_OPTION(limit)},
+    {"name", FLAG_STRING, "<text>", "Name of the session.", FLAG_OPTION(name)},
+    {"pass-stdin", FLAG_BOOL, "", "Let the child read standard input.", FLAG_OPTION(pass_stdin)},
     {"shell", FLAG_BOOL, "",
-     "Run the child by a shell; the default. -shell=false runs it as it is.", set_option, "shell"},
-    {"timeout", FLAG_DURATION, "<duration>", "The same as -try.", set_option, "try"},
+     "Run the child by a shell; the default. -shell=false runs it as it is.", FLAG_OPTION(shell)},
+    {"timeout", FLAG_DURATION, "<duration>", "The same as -try.", FLAG_OPTION(try_ns)},
     {"try", FLAG_DURATION, "<duration>", "Give up when the lock cannot be had within this time.",
-     set_option, "try"},
-    {"verbose", FLAG_BOOL, "", "Say what is done.", set_option, "verbose"},
+     FLAG_OPTION(try_ns)},
+    {"verbose", FLAG_BOOL, "", "Say what is done.", FLAG_OPTION(verbose)},
     CLIENT_FLAGS,
 };
 

@@ -5,7 +5,6 @@
 
 #include "control/base/json/json_read.h"
 #include "control/cli/common/client_flags.h"
-#include "control/cli/kv/kv.h"
 #include "lictor/bytes.h"
 
 #define PATH "/v1/operator/autopilot/configuration"
@@ -25,7 +24,7 @@ static int set_option(void *context, const struct flag *flag, const char *value,
         if (flag->kind == FLAG_BOOL) {
                 json = json_boolean(strcmp(value, "true") == 0);
         } else if (strcmp(flag->value_name, "<number>") == 0) {
-                ret = kv_set_number(value, &number, why);
+                ret = flag_parse_uint(value, &number, why);
                 if (ret < 0)
                         return ret;
                 json = json_integer((json_int_t)number);

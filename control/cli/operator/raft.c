@@ -13,15 +13,6 @@ struct options {
         const char *id, *address;
 };
 
-static int set_option(void *context, const struct flag *flag, const char *value, const char **why)
-{
-        struct options *options = context;
-
-        (void)why;
-        *(flag->target[0] == 'i' ? &options->id : &options->address) = value;
-        return 0;
-}
-
 static const struct flag list_flags[] = {CLIENT_FLAGS};
 
 const struct flag_set operator_list_peers_flag_set = {
@@ -34,9 +25,9 @@ const struct flag_set operator_list_peers_flag_set = {
 };
 
 static const struct flag remove_flags[] = {
-    {"address", FLAG_STRING, "<address>", "Remove the server at this address and port.", set_option,
-     "address"},
-    {"id", FLAG_STRING, "<uuid>", "Remove the server with this ID.", set_option, "id"},
+    {"address", FLAG_STRING, "<address>", "Remove the server at this address and port.",
+     FLAG_OPTION(address)},
+    {"id", FLAG_STRING, "<uuid>", "Remove the server with this ID.", FLAG_OPTION(id)},
     CLIENT_FLAGS,
 };
 
@@ -51,7 +42,7 @@ const struct flag_set operator_remove_peer_flag_set = {
 };
 
 static const struct flag transfer_flags[] = {
-    {"id", FLAG_STRING, "<uuid>", "The server that is to lead.", set_option, "id"},
+    {"id", FLAG_STRING, "<uuid>", "The server that is to lead.", FLAG_OPTION(id)},
     CLIENT_FLAGS,
 };
 

@@ -24,22 +24,11 @@ struct report {
         bool all; // tables name datacenters and have totals
 };
 
-static int set_option(void *context, const struct flag *flag, const char *value, const char **why)
-{
-        struct options *options = context;
-        bool *option = *flag->name == 'a'   ? &options->all
-                       : *flag->name == 'b' ? &options->billable
-                                            : &options->connect;
-
-        (void)why;
-        *option = strcmp(value, "true") == 0;
-        return 0;
-}
-
 static const struct flag flags[] = {
-    {"all-datacenters", FLAG_BOOL, "", "Count in every datacenter.", set_option, NULL},
-    {"billable", FLAG_BOOL, "", "Print ordinary services and nodes only.", set_option, NULL},
-    {"connect", FLAG_BOOL, "", "Print the instances of the service mesh only.", set_option, NULL},
+    {"all-datacenters", FLAG_BOOL, "", "Count in every datacenter.", FLAG_OPTION(all)},
+    {"billable", FLAG_BOOL, "", "Print ordinary services and nodes only.", FLAG_OPTION(billable)},
+    {"connect", FLAG_BOOL, "", "Print the instances of the service mesh only.",
+     FLAG_OPTION(connect)},
     CLIENT_FLAGS,
 };
 

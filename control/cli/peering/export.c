@@ -9,26 +9,12 @@ struct options {
         const char *name, *peers, *partitions;
 };
 
-static int set_option(void *context, const struct flag *flag, const char *value, const char **why)
-{
-        struct options *options = context;
-
-        (void)why;
-        if (strcmp(flag->name, "name") == 0)
-                options->name = value;
-        else if (strcmp(flag->name, "consumer-peers") == 0)
-                options->peers = value;
-        else
-                options->partitions = value;
-        return 0;
-}
-
 static const struct flag flags[] = {
     {"consumer-partitions", FLAG_STRING, "<list>", "Partitions of Consul Enterprise; refused.",
-     set_option, NULL},
-    {"consumer-peers", FLAG_STRING, "<list>", "Peers, separated by commas. Required.", set_option,
-     NULL},
-    {"name", FLAG_STRING, "<name>", "The service to export. Required.", set_option, NULL},
+     FLAG_OPTION(partitions)},
+    {"consumer-peers", FLAG_STRING, "<list>", "Peers, separated by commas. Required.",
+     FLAG_OPTION(peers)},
+    {"name", FLAG_STRING, "<name>", "The service to export. Required.", FLAG_OPTION(name)},
     CLIENT_FLAGS,
 };
 

@@ -5,7 +5,6 @@
 
 #include "control/base/bytes/memory.h"
 #include "control/cli/cli.h"
-#include "control/cli/kv/kv.h"
 #include "control/cli/snapshot/file.h"
 #include "control/cluster/snapshot/state.h"
 #include "control/state/store/store.h"
@@ -17,34 +16,14 @@ struct options {
         bool details;
 };
 
-static int set_option(void *context, const struct flag *flag, const char *value, const char **why)
-{
-        struct options *options = context;
-
-        switch (flag->target[0]) {
-        case 'f':
-                options->format = value;
-                break;
-        case 'p':
-                options->filter = value;
-                break;
-        case 'd':
-                return kv_set_number(value, &options->depth, why);
-        default:
-                options->details = strcmp(value, "true") == 0;
-                break;
-        }
-        return 0;
-}
-
 static const struct flag flags[] = {
-    {"format", FLAG_STRING, "<pretty|json>", "Output format. The default is pretty.", set_option,
-     "format"},
+    {"format", FLAG_STRING, "<pretty|json>", "Output format. The default is pretty.",
+     FLAG_OPTION(format)},
     {"kvdepth", FLAG_STRING, "<number>",
-     "With -kvdetails: count by so many parts of the key. The default is 2.", set_option, "depth"},
-    {"kvdetails", FLAG_BOOL, "", "Count keys by what they begin with, too.", set_option, "kv"},
+     "With -kvdetails: count by so many parts of the key. The default is 2.", FLAG_OPTION(depth)},
+    {"kvdetails", FLAG_BOOL, "", "Count keys by what they begin with, too.", FLAG_OPTION(details)},
     {"kvfilter", FLAG_STRING, "<prefix>", "With -kvdetails: keys that begin with this only.",
-     set_option, "prefix"},
+     FLAG_OPTION(filter)},
 };
 
 const struct flag_set snapshot_inspect_flag_set = {

@@ -17,27 +17,14 @@ struct options {
         bool for_consul;
 };
 
-static int set_parts(void *context, const struct flag *flag, const char *value, const char **why)
-{
-        (void)flag, (void)why;
-        ((struct options *)context)->name_parts = value;
-        return 0;
-}
-
-static int set_consul(void *context, const struct flag *flag, const char *value, const char **why)
-{
-        (void)flag, (void)why;
-        ((struct options *)context)->for_consul = strcmp(value, "true") == 0;
-        return 0;
-}
-
 static const struct flag flags[] = {CLIENT_FLAGS};
 
 static const struct flag save_flags[] = {
     {"append-filename", FLAG_STRING, "<version,dc>",
-     "Put the leader's version, the datacenter or both before FILE's extension.", set_parts, NULL},
+     "Put the leader's version, the datacenter or both before FILE's extension.",
+     FLAG_OPTION(name_parts)},
     {"consul", FLAG_BOOL, "", "Write the format that Consul restores; Lictor does, too.",
-     set_consul, NULL},
+     FLAG_OPTION(for_consul)},
     CLIENT_FLAGS,
 };
 

@@ -13,46 +13,32 @@ struct options {
         bool constrain;
 };
 
-static int set_option(void *context, const struct flag *flag, const char *value, const char **why)
+static int add_constraint(void *context, const struct flag *flag, const char *value,
+                          const char **why)
 {
         struct options *options = context;
         struct tls_wanted *wanted = &options->wanted;
 
-        switch (flag->target[0]) {
-        case 'a':
-                *why = "too many of them";
-                // Two places are for the domain and localhost.
-                if (wanted->dns_name_count >= TLS_NAMES_MAX - 2)
-                        return -E2BIG;
-                wanted->dns_names[wanted->dns_name_count++] = value;
-                break;
-        case 'c':
-                options->name = value;
-                break;
-        case 'd':
-                wanted->days = strtol(value, NULL, 10);
-                break;
-        case 'n':
-                options->constrain = strcmp(value, "true") == 0;
-                break;
-        default:
-                options->domain = value;
-                break;
-        }
+        (void)flag;
+        *why = "too many of them";
+        // Two places are for the domain and localhost.
+        if (wanted->dns_name_count >= TLS_NAMES_MAX - 2)
+                return -E2BIG;
+        wanted->dns_names[wanted->dns_name_count++] = value;
         return 0;
 }
 
 static const struct flag flags[] = {
     {"additional-name-constraint", FLAG_STRING, "<domain>",
      "With -name-constraint: another domain it may sign for. Can be given several times.",
-     set_option, "additional"},
-    {"common-name", FLAG_STRING, "<name>", "Name of the authority.", set_option, "common-name"},
-    {"days", FLAG_INT, "<number>", "How long it is valid. The default is 1825.", set_option,
-     "days"},
-    {"domain", FLAG_STRING, "<domain>", "Domain of the cluster. The default is consul.", set_option,
-     "Domain"},
+     add_constraint, NULL},
+    {"common-name", FLAG_STRING, "<name>", "Name of the authority.", FLAG_OPTION(name)},
+    {"days", FLAG_INT, "<number>", "How long it is valid. The default is 1825.",
+     FLAG_OPTION(wanted.days)},
+    {"domain", FLAG_STRING, "<domain>", "Domain of the cluster. The default is consul.",
+     FLAG_OPTION(domain)},
     {"name-constraint", FLAG_BOOL, "",
-     "Let it sign for names in the domain and for localhost only.", set_option, "name-constraint"},
+     "Let it sign for names in the domain and for localhost only.", FLAG_OPTION(constrain)},
 };
 
 const struct flag_set tls_ca_create_flag_set = {

@@ -25,71 +25,47 @@ static int add(const char *list[], size_t *count, const char *value, const char 
         return 0;
 }
 
-static int set_text(void *context, const struct flag *flag, const char *value, const char **why)
+static int add_name(void *context, const struct flag *flag, const char *value, const char **why)
 {
         struct options *options = context;
-        struct tls_wanted *wanted = &options->wanted;
 
-        switch (flag->target[0]) {
-        case 'n':
-                return add(wanted->dns_names, &wanted->dns_name_count, value, why);
-        case 'i':
-                *why = "no IP address";
-                if (!tls_is_address(value))
-                        return -EINVAL;
-                return add(wanted->addresses, &wanted->address_count, value, why);
-        case 'a':
-                options->authority = value;
-                break;
-        case 'k':
-                options->key = value;
-                break;
-        case 'd':
-                options->datacenter = value;
-                break;
-        case 'o':
-                options->node = value;
-                break;
-        case 't':
-                wanted->days = strtol(value, NULL, 10);
-                break;
-        default:
-                options->domain = value;
-                break;
-        }
-        return 0;
+        (void)flag;
+        return add(options->wanted.dns_names, &options->wanted.dns_name_count, value, why);
 }
 
-static int set_kind(void *context, const struct flag *flag, const char *value, const char **why)
+static int add_address(void *context, const struct flag *flag, const char *value, const char **why)
 {
         struct options *options = context;
-        bool *const kinds[] = {&options->server, &options->client, &options->cli};
 
-        (void)why;
-        *kinds[flag->target[0] - '0'] = strcmp(value, "true") == 0;
-        return 0;
+        (void)flag;
+        *why = "no IP address";
+        if (!tls_is_address(value))
+                return -EINVAL;
+        return add(options->wanted.addresses, &options->wanted.address_count, value, why);
 }
 
 static const struct flag flags[] = {
     {"additional-dnsname", FLAG_STRING, "<name>", "Another name. Can be given several times.",
-     set_text, "name"},
+     add_name, NULL},
     {"additional-ipaddress", FLAG_STRING, "<address>",
-     "Another address; 127.0.0.1 is always there. Can be given several times.", set_text, "ip"},
+     "Another address; 127.0.0.1 is always there. Can be given several times.", add_address, NULL},
     {"ca", FLAG_STRING, "<path>",
      "The authority's certificate. The default is #DOMAIN#-agent-ca.pem, where #DOMAIN# stands for "
      "the domain.",
-     set_text, "authority"},
-    {"cli", FLAG_BOOL, "", "For people and their programs.", set_kind, "2"},
-    {"client", FLAG_BOOL, "", "For a client agent.", set_kind, "1"},
-    {"days", FLAG_INT, "<number>", "How long it is valid. The default is 365.", set_text, "time"},
-    {"dc", FLAG_STRING, "<name>", "Datacenter it is for. The default is dc1.", set_text, "dc"},
-    {"domain", FLAG_STRING, "<domain>", "Domain of the cluster. The default is consul.", set_text,
-     "Domain"},
+     FLAG_OPTION(authority)},
+    {"cli", FLAG_BOOL, "", "For people and their programs.", FLAG_OPTION(cli)},
+    {"client", FLAG_BOOL, "", "For a client agent.", FLAG_OPTION(client)},
+    {"days", FLAG_INT, "<number>", "How long it is valid. The default is 365.",
+     FLAG_OPTION(wanted.days)},
+    {"dc", FLAG_STRING, "<name>", "Datacenter it is for. The default is dc1.",
+     FLAG_OPTION(datacenter)},
+    {"domain", FLAG_STRING, "<domain>", "Domain of the cluster. The default is consul.",
+     FLAG_OPTION(domain)},
     {"key", FLAG_STRING, "<path>", "The authority's key. The default is #DOMAIN#-agent-ca-key.pem.",
-     set_text, "key"},
-    {"node", FLAG_STRING, "<name>", "With -server: the name of the one server it is for.", set_text,
-     "onode"},
-    {"server", FLAG_BOOL, "", "For a server.", set_kind, "0"},
+     FLAG_OPTION(key)},
+    {"node", FLAG_STRING, "<name>", "With -server: the name of the one server it is for.",
+     FLAG_OPTION(node)},
+    {"server", FLAG_BOOL, "", "For a server.", FLAG_OPTION(server)},
 };
 
 const struct flag_set tls_cert_create_flag_set = {

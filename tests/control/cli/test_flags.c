@@ -132,3 +132,37 @@ Test(flags, help_and_version_end_with_0, .init = redirect)
         }
         cr_expect_eq(cli_run(3, agent), 0);
 }
+
+struct options {
+        const char *text;
+        bool off, on;
+        int count;
+        int64_t days, wait_ns;
+        uint64_t index;
+};
+
+static const struct flag stored[] = {
+    {"text", FLAG_STRING, "", "", FLAG_OPTION(text)},
+    {"off", FLAG_BOOL, "", "", FLAG_OPTION(off)},
+    {"on", FLAG_BOOL, "", "", FLAG_OPTION(on)},
+    {"count", FLAG_INT, "", "", FLAG_OPTION(count)},
+    {"days", FLAG_INT, "", "", FLAG_OPTION(days)},
+    {"wait", FLAG_DURATION, "", "", FLAG_OPTION(wait_ns)},
+    {"index", FLAG_STRING, "", "", FLAG_OPTION(index)},
+};
+
+Test(flags, a_value_is_stored_by_the_type_of_its_member, .init = redirect)
+{
+        const struct flag_set set = {"", "", stored, ARRAY_LEN(stored)};
+        char text[] = "-on -off=false -text=a -wait=1m -days=7 -count=-2 -index=0x10 -index=-1";
+        struct options o = {.off = true};
+        char *argv[8];
+        int rest;
+
+        cr_assert_eq(split(text, argv, 8), 8);
+        cr_assert_eq(flags_parse(&set, 7, argv, &o, &rest), FLAGS_OK);
+        cr_expect_str_eq(o.text, "a");
+        cr_expect(o.on && !o.off && o.count == -2 && o.days == 7 && o.index == 16);
+        cr_expect_eq(o.wait_ns, 60000000000);
+        cr_expect_eq(flags_parse(&set, 8, argv, &o, &rest), FLAGS_BAD);
+}
