@@ -20,7 +20,7 @@ static struct sockaddr_un file = {.sun_family = AF_UNIX};
 static char folder[] = "/tmp/lictor-listener-XXXXXX";
 static struct sockaddr_storage last_peer;
 static unsigned accepted, refused;
-static bool closes_on_accept;
+static enum { GOES_ON, STOPS, CLOSES } on_accepting;
 
 static void on_accept(void *arg, int take_fd, const struct sockaddr_storage *peer)
 {
@@ -30,7 +30,9 @@ static void on_accept(void *arg, int take_fd, const struct sockaddr_storage *pee
         last_peer = *peer;
         accepted++;
         close(take_fd);
-        if (closes_on_accept)
+        if (on_accepting == STOPS)
+                listener_stop(list);
+        if (on_accepting == CLOSES)
                 listener_close(&list);
 }
 
@@ -124,14 +126,17 @@ Test(listener, a_stale_socket_is_replaced_with_the_mode_asked_for)
         cr_expect_eq(info.st_mode & 0777, 0604);
 }
 
-Test(listener, a_callback_may_close_the_list_in_a_burst)
+Test(listener, a_callback_may_stop_or_close_the_list_in_a_burst)
 {
-        cr_assert_eq(listener_open(&list, &options, &any_port), 0);
-        for (unsigned i = 0; i < 3; i++)
-                close(connect_to(listener_address(list, 0)));
-        closes_on_accept = true;
-        uv_run(&loop, UV_RUN_DEFAULT);
-        cr_expect_eq(accepted, 1);
+        for (on_accepting = STOPS; on_accepting <= CLOSES; on_accepting++) {
+                accepted = 0;
+                cr_assert_eq(listener_open(&list, &options, &any_port), 0);
+                for (unsigned i = 0; i < 3; i++)
+                        close(connect_to(listener_address(list, 0)));
+                uv_run(&loop, UV_RUN_DEFAULT);
+                cr_expect_eq(accepted, 1);
+                listener_close(&list);
+        }
 }
 
 static void pass_on(void *arg, const char *name, const struct fd_store_item *item)
