@@ -65,6 +65,7 @@ foreach(module
   cluster/server
   cluster/snapshot
   cluster/subscribe
+  agent
   agent/doctor
   agent/lb_health
   agent/limits

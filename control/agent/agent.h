@@ -11,6 +11,7 @@
 #include <stdint.h>
 #include <uv.h>
 
+#include "control/agent/task/scheduler.h"
 #include "control/base/log/log.h"
 #include "control/config/config.h"
 #include "control/local/services/local_catalog.h"
@@ -83,6 +84,9 @@ struct agent_control {
         int (*gather_metrics)(const struct agent *agent, struct metric **out, size_t *count);
 };
 
+/* Changes that have met a conflict go one by one, in a queue for each family of calls (call.h). */
+enum call_queue { CALL_QUEUE_ACL, CALL_QUEUE_MESH, CALL_QUEUE_COUNT };
+
 struct agent {
         const struct agent_control *control;
         uv_loop_t loop;
@@ -134,8 +138,9 @@ struct agent {
         struct watches *watches;         /* `watches` of the configuration */
         struct remote_exec *remote_exec;
         struct health_answers *health_answers;
-        struct mesh_call *mesh_last_writer; /* of changes of config entries that go one by one */
-        bool mesh_bootstrapping;            /* config_entries.bootstrap is yet to be applied */
+        struct task_scheduler scheduler;
+        struct call *last_queued_calls[CALL_QUEUE_COUNT];
+        bool mesh_bootstrapping; /* config_entries.bootstrap is yet to be applied */
 
         char node_id[37];  /* UUID text */
         uint64_t start_ms; /* uv_now at start */

@@ -165,7 +165,7 @@ static void tell_node(const struct reading *reading, const struct consul_node *f
         free(checks);
 }
 
-static void on_node(void *arg, const char *error, struct pack_slice body)
+static void on_node(void *arg, const struct error *error, struct pack_slice body)
 {
         static const struct consul_node nobody = {.node = {.name = NULL}};
         struct reading *reading = arg;

@@ -13,7 +13,7 @@
 // The first enrollment precedes the agent's parts, because auto_config changes the settings that
 // they start with. It has the loop to itself, with the few parts that it needs.
 
-static void on_ended(void *arg, const char *error, json_t *enrollment)
+static void on_ended(void *arg, const struct error *error, json_t *enrollment)
 {
         struct agent *agent = arg;
 
@@ -50,6 +50,7 @@ static int ask_servers(struct agent *agent, char *error, size_t error_size)
                     on_failed;
                 uv_run(&agent->loop, UV_RUN_DEFAULT);
         }
+        task_cancel_all(&agent->scheduler);
         connect_destroy(agent->connect);
         hosts_destroy(agent->hosts);
         acl_resolver_stop(agent->acl_resolver);

@@ -113,6 +113,7 @@ static void stop_requests(struct agent *agent)
         if (agent->api != NULL)
                 api_destroy(agent->api);
         agent->api = NULL;
+        task_cancel_all(&agent->scheduler);
         connect_destroy(agent->connect);
         dns_max_stale_stop(agent->dns_max_stale);
         agent->dns_max_stale = NULL;
@@ -149,6 +150,7 @@ static void stop_registry(struct agent *agent)
         agent->leader = NULL;
         datacenters_stop(agent->datacenters);
         acl_resolver_stop(agent->acl_resolver);
+        task_cancel_all(&agent->scheduler);
         rpc_client_stop(agent);
         if (agent->server != NULL)
                 server_close(agent->server, on_server_closed, agent);

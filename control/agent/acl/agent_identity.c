@@ -63,7 +63,7 @@ static void drop_unused_tokens(struct agent_identity *own)
         }
 }
 
-static void on_query_rights(void *arg, const char *error)
+static void on_query_rights(void *arg, const struct error *error)
 {
         const struct agent_identity *own = arg;
 
@@ -121,7 +121,7 @@ bool agent_identity_is_copy_refused(const struct agent *agent)
                agent->agent_identity->dns.is_refused;
 }
 
-static void on_dns_rights(void *arg, const char *error)
+static void on_dns_rights(void *arg, const struct error *error)
 {
         struct agent_identity *own = arg;
         const struct agent *agent = own->agent;
@@ -132,17 +132,17 @@ static void on_dns_rights(void *arg, const char *error)
                                              .arg = own};
 
         // A flood of invented tokens must not switch DNS off.
-        if (acl_is_busy(error))
+        if (error != NULL && error_is_rate_limit(error))
                 return;
         if (error != NULL && agent->started)
                 log_warn(agent->log, "agent.dns",
-                         "DNS fails until its token resolves: error=\"%s\"", error);
+                         "DNS fails until its token resolves: error=\"%s\"", error->text);
         publisher_set_acl(agent->publisher, &rights);
         own->on_dns_identity(agent);
 }
 
 // The agent token may come into being, or get its rights, after the node was refused.
-static void on_node_rights(void *arg, const char *error)
+static void on_node_rights(void *arg, const struct error *error)
 {
         const struct agent_identity *own = arg;
 

@@ -3,6 +3,7 @@
 
 #include "control/agent/acl/resolver_internal.h"
 #include "control/agent/consul_servers.h"
+#include "control/agent/task/remote_watch.h"
 #include "lictor/siphash.h"
 
 #define ENTRIES_MAX    8192
@@ -26,11 +27,12 @@ struct cached_token {
         struct id_node node;
         TAILQ_ENTRY(cached_token) use;
         struct acl_resolver_waits waits;
-        struct grant_fetch fetch;
+        struct acl_resolver *resolver;
+        struct task *fetch;            // NULL unless one is under way
         struct acl_identity *identity; // NULL if there is none to fall back on
         json_t *digests;               // of the IDs that it depends on
         json_int_t change_index;       // of the last change that its grant has
-        const char *error;             // instead, for those who have waited
+        const struct error *error;     // instead, for those who have waited
         uint64_t fresh_until_ms;       // loop time; 0 once listeners know that it is stale
         uint64_t expiry_ms;            // Unix time; 0: never
         uint64_t asked_ns;
@@ -62,7 +64,7 @@ static void drop(struct token_cache *cache, struct cached_token *take_token)
 {
         id_table_remove(&cache->table, &take_token->node);
         TAILQ_REMOVE(&cache->by_use, take_token, use);
-        grant_fetch_cancel(&take_token->fetch);
+        task_cancel(take_token->fetch);
         acl_identity_release(take_token->identity);
         json_decref(take_token->digests);
         free(take_token);
@@ -113,47 +115,48 @@ static void outdate(struct acl_resolver *resolver, const json_t *changes)
         }
 }
 
-static void watch_changes(uv_timer_t *timer);
-
-static void on_changes(void *arg, json_t *answer, const char *error)
+static void on_changes(struct task *task)
 {
-        struct acl_resolver *resolver = arg;
-        struct token_cache *cache = &resolver->cache;
+        struct acl_resolver *resolver = task->agent->acl_resolver;
+        const json_t *answer = task->result, *before = task_var(task, "Seen");
         json_int_t index = json_schema_int(answer, "Index"),
-                   seen = json_schema_int(cache->seen, "Index");
+                   seen = json_schema_int(before, "Index");
 
-        cache->watch = NULL;
-        if (error != NULL) {
-                uv_timer_start(&cache->pause, watch_changes,
-                               strstr(error, "can't find method") != NULL ? UNWATCHED_MS : DOWN_MS,
-                               0);
-                return;
-        }
         if (index < seen || strcmp(json_text(answer, "SourceDatacenter"),
-                                   json_text(cache->seen, "SourceDatacenter")) != 0)
+                                   json_text(before, "SourceDatacenter")) != 0)
                 outdate(resolver, NULL);
         else if (index > seen)
                 outdate(resolver, json_object_get(answer, "Changes"));
-        json_decref(cache->seen);
-        cache->seen = json_incref(answer);
-        uv_timer_start(&cache->pause, watch_changes, WATCH_PAUSE_MS, 0);
+        task_keep(task, "Seen");
+        remote_watch_again(task, index);
 }
 
-static void watch_changes(uv_timer_t *timer)
+// The index of the answer Seen holds after failures too, for the changes since then are wanted.
+static void watch_changes(struct task *task)
 {
-        struct acl_resolver *resolver = timer->data;
-        struct token_cache *cache = &resolver->cache;
+        const json_t *seen = task_var(task, "Seen");
 
-        if (cache->watch != NULL || uv_is_active((uv_handle_t *)timer) ||
-            tokens_are_stored(resolver) || consul_servers_in_use(resolver->agent->consul_servers))
-                return;
-        cache->watch = acl_call_start(
-            resolver, "ACL.Changes",
-            json_pack("{sIsIsssb}", "MinQueryIndex", json_schema_int(cache->seen, "Index"),
-                      "MaxQueryTime", WATCH_WAIT_NS, "SourceDatacenter",
-                      json_text(cache->seen, "SourceDatacenter"), "AllowStale", true),
-            on_changes, resolver);
+        if (json_object_del(task->vars, "Unsupported") == 0)
+                remote_watch_postpone(task, UNWATCHED_MS);
+        else if (tokens_are_stored(task->agent->acl_resolver) ||
+                 consul_servers_in_use(task->agent->consul_servers))
+                remote_watch_postpone(task, TICK_MS);
+        else
+                acl_await(task, acl_method_find("ACL.Changes"),
+                          json_pack("{sIsIsssb}", "MinQueryIndex", json_schema_int(seen, "Index"),
+                                    "MaxQueryTime", WATCH_WAIT_NS, "SourceDatacenter",
+                                    json_text(seen, "SourceDatacenter"), "AllowStale", true),
+                          on_changes);
 }
+
+static void on_watch_failed(struct task *task)
+{
+        if (task->error.code == ERROR_NO_METHOD)
+                json_object_set_new(task->vars, "Unsupported", json_true());
+}
+
+static const struct remote_watch changes_watch = {watch_changes, on_watch_failed, WATCH_PAUSE_MS,
+                                                  WATCH_PAUSE_MS, DOWN_MS};
 
 static void on_tick(uv_timer_t *timer)
 {
@@ -171,7 +174,7 @@ static void on_tick(uv_timer_t *timer)
                         token->fresh_until_ms = 0;
                         acl_resolver_notify(resolver);
                 }
-                if (token->fetch.call == NULL &&
+                if (token->fetch == NULL &&
                     ((is_stale && is_useless) || cache->table.count > ENTRIES_MAX)) {
                         if (!is_stale)
                                 acl_resolver_notify(resolver);
@@ -211,30 +214,33 @@ static void take_grant(struct acl_resolver *resolver, struct cached_token *token
                 json_decref(ids);
         }
         token->fresh_until_ms = uv_now(&resolver->agent->loop) + (token->is_overtaken ? 0 : ttl_ms);
-        watch_changes(&resolver->cache.pause);
+        if (resolver->cache.watch == NULL && !tokens_are_stored(resolver) &&
+            !consul_servers_in_use(resolver->agent->consul_servers))
+                resolver->cache.watch =
+                    remote_watch_start(resolver->agent, &changes_watch, json_object(), NULL);
 }
 
 // A refusal is an answer: a caller who could provoke one must not get the down policy by it.
 static void take_failure(struct acl_resolver *resolver, struct cached_token *token,
-                         const char *error)
+                         const struct error *error)
 {
         bool extends = token->identity != NULL && resolver->config->down_policy > ACL_DOWN_DENY;
 
         token->fresh_until_ms = uv_now(&resolver->agent->loop) + DOWN_MS;
-        if (acl_is_refusal(error)) {
+        if (error_is_acl_refusal(error)) {
                 set_identity(token, NULL);
         } else if (tokens_are_stored(resolver)) {
                 set_identity(token, NULL);
-                token->error = NO_LEADER_TEXT;
-        } else if (resolver->model == NULL && strstr(error, ACL_DISABLED_TEXT) != NULL) {
+                token->error = error_of(ERROR_NO_LEADER);
+        } else if (resolver->model == NULL && error->code == ERROR_ACL_DISABLED) {
                 // ACLs are being rolled out, and this client's servers do not have them yet.
                 set_identity(token, acl_identity_hold(resolver->unrestricted));
-        } else if (!extends && strstr(error, "rate limit") != NULL) {
+        } else if (!extends && error_is_rate_limit(error)) {
                 set_identity(token, NULL);
-                token->error = ACL_BUSY_TEXT;
+                token->error = error_of(ERROR_ACL_BUSY);
         } else if (!extends || token->identity == resolver->unrestricted) {
                 log_debug(resolver->agent->log, "agent.acl", "Error resolving token: error=\"%s\"",
-                          error);
+                          error->text);
                 set_identity(token, acl_identity_hold(resolver->while_down));
         }
 }
@@ -244,7 +250,7 @@ static void deliver(struct cached_token *token)
         struct acl_resolver_wait *wait;
 
         token->is_delivering = true;
-        while (token->fetch.call == NULL && (wait = TAILQ_FIRST(&token->waits)) != NULL) {
+        while (token->fetch == NULL && (wait = TAILQ_FIRST(&token->waits)) != NULL) {
                 TAILQ_REMOVE(&token->waits, wait, entry);
                 wait->done(wait->arg, token->identity,
                            token->identity == NULL ? token->error : NULL);
@@ -262,12 +268,13 @@ static bool is_own(const struct acl_resolver *resolver, const char *secret)
         return strcmp(secret, ACL_ANONYMOUS_SECRET) == 0;
 }
 
-static void on_fetched(void *arg, json_t *grant, const char *error)
+static void on_fetched(void *arg, const struct error *error, json_t *grant)
 {
         struct cached_token *token = arg;
-        struct acl_resolver *resolver = token->fetch.resolver;
+        struct acl_resolver *resolver = token->resolver;
         struct acl_identity *before = acl_identity_hold(token->identity);
 
+        token->fetch = NULL;
         resolver->cache.fetch_count--;
         token_times_add(&resolver->resolve_times, token->asked_ns);
         token->error = acl_resolver_not_found(resolver);
@@ -283,25 +290,27 @@ static void on_fetched(void *arg, json_t *grant, const char *error)
         acl_identity_release(before);
         deliver(token);
         // One of the agent's own stays until the tick, whose notice has its users try again.
-        if (token->fetch.call == NULL && token->identity == NULL &&
-            !is_own(resolver, token->secret))
+        if (token->fetch == NULL && token->identity == NULL && !is_own(resolver, token->secret))
                 drop(&resolver->cache, token);
 }
 
 static bool begin_fetch(struct token_cache *cache, struct cached_token *token)
 {
-        if (token->fetch.call == NULL && cache->fetch_count < FETCHES_MAX &&
-            grant_fetch_start(&token->fetch)) {
+        if (token->fetch == NULL && cache->fetch_count < FETCHES_MAX) {
+                token->fetch =
+                    task_start(token->resolver->agent, grant_fetch,
+                               json_pack("{so}", "Secret", json_string_nocheck(token->secret)),
+                               on_fetched, token);
                 token->is_overtaken = false;
                 cache->fetch_count++;
                 cache->misses++;
                 token->asked_ns = uv_hrtime();
         }
-        return token->fetch.call != NULL;
+        return token->fetch != NULL;
 }
 
 const struct acl_identity *token_cache_get(struct acl_resolver *resolver, const char *secret,
-                                           const char **error)
+                                           const struct error **error)
 {
         struct cached_token *token = find(resolver, secret);
 
@@ -339,8 +348,7 @@ static struct cached_token *find_or_add(struct acl_resolver *resolver, const cha
                 return NULL;
         memcpy(token->secret, secret, size);
         token->node.id = hash_of(resolver, secret);
-        token->fetch = (struct grant_fetch){
-            .resolver = resolver, .secret = token->secret, .done = on_fetched, .arg = token};
+        token->resolver = resolver;
         TAILQ_INIT(&token->waits);
         id_table_add(&cache->table, &token->node);
         TAILQ_INSERT_TAIL(&cache->by_use, token, use);
@@ -380,26 +388,25 @@ void token_cache_init(struct acl_resolver *resolver)
         id_table_init(&cache->table);
         TAILQ_INIT(&cache->by_use);
         uv_timer_init(&resolver->agent->loop, &cache->tick);
-        uv_timer_init(&resolver->agent->loop, &cache->pause);
-        cache->tick.data = cache->pause.data = resolver;
+        cache->tick.data = resolver;
 }
 
 void token_cache_stop(struct acl_resolver *resolver)
 {
+        static const struct error stopping = {.text = "this agent is stopping"};
         struct token_cache *cache = &resolver->cache;
 
         for (struct cached_token *token = TAILQ_FIRST(&cache->by_use), *next; token != NULL;
              token = next) {
                 next = TAILQ_NEXT(token, use);
-                grant_fetch_cancel(&token->fetch);
+                task_cancel(token->fetch);
+                token->fetch = NULL;
                 set_identity(token, NULL);
-                token->error = "this agent is stopping";
+                token->error = &stopping;
                 deliver(token);
                 drop(cache, token);
         }
         id_table_fini(&cache->table);
-        acl_call_cancel(cache->watch);
-        json_decref(cache->seen);
+        task_cancel(cache->watch);
         uv_close((uv_handle_t *)&cache->tick, NULL);
-        uv_close((uv_handle_t *)&cache->pause, NULL);
 }

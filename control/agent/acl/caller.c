@@ -5,19 +5,15 @@
 
 #include "control/base/bytes/memory.h"
 
-#define BUSY_TEXT "rate limit"
-
-bool acl_is_busy(const char *error)
-{
-        return error != NULL && strstr(error, BUSY_TEXT) != NULL;
-}
+static const struct error busy = {.text = "rate limit exceeded: too many tokens are being resolved",
+                                  .code = ERROR_ACL_BUSY};
 
 char *acl_copy_secret(const char *secret)
 {
         return memcpy(memory_get(strlen(secret) + 1), secret, strlen(secret) + 1);
 }
 
-static void on_resolved(void *arg, const struct acl_identity *identity, const char *error)
+static void on_resolved(void *arg, const struct acl_identity *identity, const struct error *error)
 {
         struct acl_lookup *lookup = arg;
 
@@ -29,7 +25,7 @@ void acl_lookup_begin(struct acl_lookup *lookup, const struct agent *agent, cons
                       acl_resolved_fn done, void *arg)
 {
         const struct acl_identity *identity;
-        const char *error = NULL;
+        const struct error *error = NULL;
 
         acl_lookup_cancel(lookup);
         *lookup = (struct acl_lookup){.done = done, .arg = arg};
@@ -44,8 +40,7 @@ void acl_lookup_begin(struct acl_lookup *lookup, const struct agent *agent, cons
         }
         lookup->wait = acl_resolve_later(agent->acl_resolver, secret, on_resolved, lookup);
         if (lookup->wait == NULL)
-                on_resolved(lookup, NULL,
-                            BUSY_TEXT " exceeded: too many tokens are being resolved");
+                on_resolved(lookup, NULL, &busy);
 }
 
 void acl_lookup_cancel(struct acl_lookup *lookup)
@@ -55,16 +50,17 @@ void acl_lookup_cancel(struct acl_lookup *lookup)
         lookup->wait = NULL;
 }
 
-static void on_held_resolved(void *arg, const struct acl_identity *identity, const char *error)
+static void on_held_resolved(void *arg, const struct acl_identity *identity,
+                             const struct error *error)
 {
         struct acl_hold *hold = arg;
         struct acl_identity *former = hold->identity;
 
-        hold->is_refused = error != NULL && acl_is_refusal(error);
+        hold->is_refused = error != NULL && error_is_acl_refusal(error);
         if (hold->has_reported && (former == acl_nobody()) == (identity == acl_nobody()) &&
             acl_same_rights(former, identity))
                 return;
-        hold->has_reported = !acl_is_busy(error);
+        hold->has_reported = error == NULL || !error_is_rate_limit(error);
         hold->identity = acl_identity_hold(identity);
         hold->changed(hold->arg, error);
         acl_identity_release(former);
@@ -78,7 +74,7 @@ static void resolve_held(void *arg)
 }
 
 void acl_hold_begin(struct acl_hold *hold, const struct agent *agent, const char *secret,
-                    void (*changed)(void *arg, const char *error), void *arg)
+                    void (*changed)(void *arg, const struct error *error), void *arg)
 {
         *hold = (struct acl_hold){.identity = acl_identity_hold(acl_nobody()),
                                   .agent = agent,

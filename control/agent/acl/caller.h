@@ -9,9 +9,6 @@
 #include "control/agent/consul_servers.h"
 #include "control/state/acl/identity.h"
 
-/** Whether a token was not resolved for lack of capacity, which says nothing about the token. */
-bool acl_is_busy(const char *error);
-
 static inline bool acl_enforced(const struct agent *agent)
 {
         return acl_resolver_enabled(agent->acl_resolver);
@@ -63,7 +60,7 @@ struct acl_hold {
         bool is_refused;               // the secret is known to be no token
         const struct agent *agent;
         char *secret;
-        void (*changed)(void *arg, const char *error);
+        void (*changed)(void *arg, const struct error *error);
         void *arg;
         bool has_reported;
         struct acl_lookup lookup;
@@ -75,7 +72,7 @@ struct acl_hold {
  *           @error is NULL while the secret resolves. It may end the hold.
  */
 void acl_hold_begin(struct acl_hold *hold, const struct agent *agent, const char *secret,
-                    void (*changed)(void *arg, const char *error), void *arg);
+                    void (*changed)(void *arg, const struct error *error), void *arg);
 /** Resolve the secret again, unless that is under way. */
 void acl_hold_refresh(struct acl_hold *hold);
 void acl_hold_end(struct acl_hold *hold);

@@ -38,12 +38,12 @@ static void finish(void *take_proposal, const struct fsm_result *result)
         free(proposal);
 }
 
-static void refuse(struct proposal *take_proposal, const char *text)
+static void refuse(struct proposal *take_proposal, const struct error *error)
 {
         struct fsm_result result;
 
         fsm_result_init(&result);
-        error_format(&result.error, "%s", text);
+        result.error = *error;
         finish(take_proposal, &result);
 }
 
@@ -54,18 +54,20 @@ static bool is_of_anti_entropy(const struct command *command)
 }
 
 // The command is encoded anew, so that the log gets exactly what was checked.
-static void on_proposer_known(void *arg, const struct acl_identity *identity, const char *error)
+static void on_proposer_known(void *arg, const struct acl_identity *identity,
+                              const struct error *error)
 {
         struct proposal *proposal = arg;
+        static const struct error unreadable = {.text = "a command that cannot be read"};
         uint8_t *bytes = proposal->bytes;
         struct arena arena = ARENA_INIT;
         struct command command;
 
         proposal->bytes = NULL;
         if (error == NULL && command_decode(bytes, proposal->len, &arena, &command) < 0)
-                error = "a command that cannot be read";
+                error = &unreadable;
         if (error == NULL && !is_of_anti_entropy(&command) && !acl_is_management(identity))
-                error = ACL_NEEDS_MANAGEMENT_TEXT;
+                error = &acl_needs_management;
         if (error != NULL)
                 refuse(proposal, error);
         else
@@ -80,7 +82,7 @@ static void on_readable(void *arg, const char *error)
         struct proposal *proposal = arg;
 
         if (error != NULL)
-                refuse(proposal, error);
+                refuse(proposal, error_receive(&(struct error){0}, error, strlen(error)));
         else
                 acl_lookup_begin(&proposal->lookup, proposal->agent, proposal->secret,
                                  on_proposer_known, proposal);
@@ -174,7 +176,8 @@ static void on_node_read(void *take_reading, int error, const struct local_catal
         free(reading);
 }
 
-static void on_reader_known(void *arg, const struct acl_identity *identity, const char *error)
+static void on_reader_known(void *arg, const struct acl_identity *identity,
+                            const struct error *error)
 {
         struct reading *reading = arg;
 

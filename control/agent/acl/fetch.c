@@ -6,95 +6,68 @@
 
 #define ATTEMPTS_MAX 3
 
-static void on_answer(void *arg, json_t *answer, const char *error);
+static void on_answer(struct task *task);
 
-static bool ask(struct grant_fetch *fetch, const char *method, json_t *take_args)
+static void ask(struct task *task, const char *method, json_t *take_args)
 {
-        json_object_set_new(take_args, "Token", json_string_nocheck(fetch->secret));
+        json_object_set(take_args, "Token", task_var(task, "Secret"));
         json_object_set_new(take_args, "AllowStale", json_true());
-        fetch->call = acl_call_start(fetch->resolver, method, take_args, on_answer, fetch);
-        return fetch->call != NULL;
-}
-
-static bool ask_token(struct grant_fetch *fetch)
-{
-        grant_fetch_cancel(fetch);
-        fetch->attempts++;
-        return ask(fetch, "ACL.TokenRead",
-                   json_pack("{sosssb}", "TokenID", json_string_nocheck(fetch->secret),
-                             "TokenIDType", "secret", "Grant", true));
-}
-
-static void finish(struct grant_fetch *fetch, const char *error)
-{
-        json_t *grant = fetch->grant;
-
-        fetch->grant = NULL;
-        fetch->done(fetch->arg, error == NULL ? grant : NULL, error);
-        json_decref(grant);
+        acl_await(task, acl_method_find(method), take_args, on_answer);
 }
 
 // Asks for what the grant lacks. returns  false when it has all of the kind.
-static bool ask_linked(struct grant_fetch *fetch, enum acl_kind kind, const char *method)
+static bool ask_linked(struct task *task, enum acl_kind kind, const char *method)
 {
-        json_t *ids;
+        json_t *grant = task_var(task, "Grant"), *ids;
 
-        if (json_object_get(fetch->grant, acl_kinds[kind].many) != NULL)
+        if (json_object_get(grant, acl_kinds[kind].many) != NULL)
                 return false;
-        json_object_set_new(fetch->grant, acl_kinds[kind].many, json_null());
-        ids = acl_grant_links(fetch->grant, kind);
+        json_object_set_new(grant, acl_kinds[kind].many, json_null());
+        ids = acl_grant_links(grant, kind);
         if (json_array_size(ids) == 0) {
                 json_decref(ids);
                 return false;
         }
-        if (!ask(fetch, method, json_pack("{so}", acl_kinds[kind].ids_arg, ids)))
-                finish(fetch, ACL_BUSY_TEXT);
+        ask(task, method, json_pack("{so}", acl_kinds[kind].ids_arg, ids));
         return true;
 }
 
-static bool is_valid_here(const struct grant_fetch *fetch)
+static bool is_valid_in(const json_t *grant, const char *datacenter)
 {
-        const json_t *token = json_object_get(fetch->grant, "Token");
+        const json_t *token = json_object_get(grant, "Token");
 
         return json_is_object(token) &&
                (!json_schema_bool(token, "Local") ||
-                text_equal_fold(json_text(fetch->grant, "SourceDatacenter"),
-                                fetch->resolver->compiler.datacenter));
+                text_equal_fold(json_text(grant, "SourceDatacenter"), datacenter));
 }
 
-static void on_answer(void *arg, json_t *answer, const char *error)
+static void on_answer(struct task *task)
 {
-        struct grant_fetch *fetch = arg;
+        json_t *grant = task_var(task, "Grant");
 
-        fetch->call = NULL;
-        if (error != NULL) {
-                // A link is refused when the token has changed between two calls.
-                if (strstr(error, ACL_DENIED_TEXT) == NULL || fetch->attempts == ATTEMPTS_MAX ||
-                    !ask_token(fetch))
-                        finish(fetch, error);
-                return;
-        }
-        if (fetch->grant == NULL)
-                fetch->grant = json_incref(answer);
+        json_object_update(grant, task->result);
+        if (!is_valid_in(grant, task->agent->config->datacenter))
+                task_fail_with(task, error_of(ERROR_ACL_NOT_FOUND));
+        else if (!ask_linked(task, ACL_ROLES, "ACL.RoleResolve") &&
+                 !ask_linked(task, ACL_POLICIES, "ACL.PolicyResolve"))
+                task_finish(task, json_incref(grant));
+}
+
+// A link is refused when the token has changed between two calls.
+static void on_refused(struct task *task)
+{
+        if (task->error.code == ERROR_ACL_DENIED && task_int(task, "Attempts") < ATTEMPTS_MAX)
+                grant_fetch(task);
         else
-                json_object_update(fetch->grant, answer);
-        if (!is_valid_here(fetch))
-                finish(fetch, ACL_NOT_FOUND_TEXT);
-        else if (!ask_linked(fetch, ACL_ROLES, "ACL.RoleResolve") &&
-                 !ask_linked(fetch, ACL_POLICIES, "ACL.PolicyResolve"))
-                finish(fetch, NULL);
+                task_return(task);
 }
 
-bool grant_fetch_start(struct grant_fetch *fetch)
+void grant_fetch(struct task *task)
 {
-        fetch->attempts = 0;
-        return ask_token(fetch);
-}
-
-void grant_fetch_cancel(struct grant_fetch *fetch)
-{
-        acl_call_cancel(fetch->call);
-        json_decref(fetch->grant);
-        fetch->call = NULL;
-        fetch->grant = NULL;
+        task->on_error = on_refused;
+        json_object_update_new(
+            task->vars, json_pack("{sIs{}}", "Attempts", task_int(task, "Attempts") + 1, "Grant"));
+        ask(task, "ACL.TokenRead",
+            json_pack("{sOsssb}", "TokenID", task_var(task, "Secret"), "TokenIDType", "secret",
+                      "Grant", true));
 }

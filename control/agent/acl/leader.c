@@ -11,7 +11,7 @@ static void on_due(uv_timer_t *timer)
         acl_leader_wake(timer->data);
 }
 
-static void on_done(void *arg, json_t *answer, const char *error)
+static void on_done(void *arg, const struct error *error, json_t *answer)
 {
         struct acl_resolver *resolver = arg;
 
@@ -19,7 +19,7 @@ static void on_done(void *arg, json_t *answer, const char *error)
         resolver->is_initialized |= answer != NULL;
         if (error != NULL)
                 log_warn(resolver->agent->log, "agent.server",
-                         "failed to initialize ACLs or to reap tokens: error=\"%s\"", error);
+                         "failed to initialize ACLs or to reap tokens: error=\"%s\"", error->text);
         uv_timer_start(&resolver->duty_timer, on_due, RETRY_MS, 0);
 }
 
@@ -43,14 +43,14 @@ static void lead(struct acl_resolver *resolver, bool has_expired)
                 // A restored snapshot may come from a cluster without ACLs.
                 resolver->is_initialized = false;
                 resolver->initialized_restores = store_restore_count(resolver->agent->store);
-                resolver->duty = acl_call_method(
-                    resolver, &acl_initialize,
-                    json_pack("{ss}", "Secret",
-                              json_text(resolver->config->tokens, CONFIG_INITIAL_TOKEN)),
-                    on_done, resolver);
+                resolver->duty =
+                    acl_call(resolver->agent, &acl_initialize,
+                             json_pack("{ss}", "Secret",
+                                       json_text(resolver->config->tokens, CONFIG_INITIAL_TOKEN)),
+                             on_done, resolver);
         } else if (has_expired) {
                 resolver->duty =
-                    acl_call_method(resolver, &acl_reap, json_object(), on_done, resolver);
+                    acl_call(resolver->agent, &acl_reap, json_object(), on_done, resolver);
         }
 }
 
@@ -70,7 +70,7 @@ void acl_leader_wake(struct acl_resolver *resolver)
         }
         if (resolver->leads && resolver->duty == NULL)
                 lead(resolver, has_expired);
-        if (resolver->streams[0].restores != store_restore_count(resolver->agent->store))
+        if (resolver->replicated_restores != store_restore_count(resolver->agent->store))
                 replication_restart(resolver);
         if (first != NULL) {
                 sleep_ms = has_expired ? RETRY_MS : first->at_ms - now_ms;
@@ -85,7 +85,7 @@ void acl_resolver_set_leading(struct acl_resolver *resolver, bool leading)
                 return;
         resolver->leads = leading;
         resolver->is_initialized = false;
-        acl_call_cancel(resolver->duty);
+        task_cancel(resolver->duty);
         resolver->duty = NULL;
         replication_restart(resolver);
         acl_leader_wake(resolver);

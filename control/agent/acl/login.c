@@ -103,15 +103,15 @@ void login_cancel(struct login *take_login)
                 drop_if_unwanted(fetcher);
 }
 
-static void finish(struct login *login, const char *error)
+static void finish(struct login *login, const struct error *error)
 {
         json_t *fields = login->bearer != NULL ? login->attempt.fields : json_true();
 
         if (error == NULL && fields == NULL)
-                error = "out of memory";
+                error = error_of(ERROR_OTHER);
         end_fetch(login, NULL);
         if (login->done != NULL)
-                login->done(login->arg, error == NULL ? fields : NULL, error);
+                login->done(login->arg, error, error == NULL ? fields : NULL);
         login_cancel(login);
 }
 
@@ -119,7 +119,7 @@ static void on_fetch_failed(uv_timer_t *timer)
 {
         struct login *login = timer->data;
 
-        finish(login, login->attempt.error.text);
+        finish(login, &login->attempt.error);
 }
 
 static void step_in_pool(uv_work_t *work)
@@ -164,7 +164,7 @@ static void on_reply(void *arg, const struct http_call_response *answer)
                      json_pack("{siso}", "Status", (int)answer->status, "Body",
                                json_string_nocheck(answer->status != 0 ? answer->body
                                                                        : answer->error))) < 0)
-                finish(login, "out of memory");
+                finish(login, error_of(ERROR_OTHER));
         else
                 take_step(login);
 }
@@ -189,7 +189,7 @@ static void send_request(uv_timer_t *timer)
              http_client_create(&resolver->agent->loop, resolver->agent->hosts,
                                 &resolver->http_client) < 0) ||
             http_call_begin(resolver->http_client, &spec, &login->ask) < 0)
-                finish(login, "the auth method's request cannot be sent");
+                finish(login, ERROR_SAYING("the auth method's request cannot be sent"));
 }
 
 static void keep_key_set(const struct login *login)
@@ -257,7 +257,7 @@ static void seek_keys(uv_timer_t *timer)
                 begin_fetch(login, json_array_size(login->attempt.replies) > 1 &&
                                        uv_now(timer->loop) < login->until_ms);
         else if (login->keys_ns != 0 && doubtful_count >= DOUBTFUL_MAX)
-                finish(login, ACL_BUSY_TEXT);
+                finish(login, error_of(ERROR_ACL_BUSY));
         else
                 login->awaited = fetcher;
 }
@@ -290,7 +290,7 @@ static void on_stepped(uv_work_t *work, int status)
                 if (login->is_fetching && login->attempt.has_keys)
                         keep_key_set(login);
                 end_fetch(login, login->attempt.has_keys ? NULL : &login->attempt.error);
-                finish(login, login->step == AUTH_ACCEPTED ? NULL : login->attempt.error.text);
+                finish(login, login->step == AUTH_ACCEPTED ? NULL : &login->attempt.error);
         }
 }
 

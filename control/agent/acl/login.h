@@ -10,11 +10,12 @@
 
 #include <jansson.h>
 
+struct error;
 struct login;
 struct acl_resolver;
 
 /** Exactly one of @fields and @error is NULL; both are borrowed until return. */
-typedef void (*login_done_fn)(void *arg, json_t *fields, const char *error);
+typedef void (*login_done_fn)(void *arg, const struct error *error, json_t *fields);
 
 /**
  * Verify a bearer token; this works with ACLs off, too.

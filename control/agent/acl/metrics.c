@@ -72,7 +72,7 @@ void acl_resolver_report(const struct acl_resolver *resolver,
                         continue;
                 add(arg,
                     NUMBER(METRIC_GAUGE, replicated[i].status, "1 if the last round succeeded.",
-                           stream->index != 0 && stream->failures == 0));
+                           stream->index != 0 && !stream->has_failed));
                 add(arg, NUMBER(METRIC_GAUGE, replicated[i].index,
                                 "The primary's index last copied.", stream->index));
         }

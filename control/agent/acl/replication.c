@@ -1,16 +1,15 @@
 // The leader of a secondary datacenter copies policies, roles and global tokens. A round waits for
 // the primary's list to change, deletes what it lacks, and fetches what has a new modify index.
-
-#include <stdio.h>
+// The variable Versions maps IDs to modify indexes, as Listed at that index; Pending has the IDs
+// that are yet to be copied.
 
 #include "control/agent/acl/resolver_internal.h"
-#include "control/agent/rpc_client.h"
+#include "control/agent/task/remote_watch.h"
 #include "control/base/text/timestamp.h"
 #include "lictor/bytes.h"
 
 #define PAUSE_MS      50
-#define BACKOFF_MS    UINT64_C(500) // doubled up to BACKOFF_STEPS times
-#define BACKOFF_STEPS 4
+#define RETRY_MAX_MS  8000
 #define FIRST_COPY_MS 10000
 
 static const struct {
@@ -22,8 +21,7 @@ static const struct {
     [ACL_ROLES] = {"ACL.RoleList", "ACL.RoleBatchRead", 64},
 };
 
-static void begin_round(uv_timer_t *timer);
-static void on_stored(void *arg, json_t *answer, const char *error);
+static void on_stored(struct task *task);
 
 static bool knows_primary(const struct acl_resolver *resolver)
 {
@@ -41,153 +39,127 @@ bool replication_is_awaited(struct acl_resolver *resolver)
         return now_ms < resolver->awaited_until_ms;
 }
 
-static void reset(struct replica_stream *stream)
+static void ask_primary(struct task *task, const char *method, json_t *take_args, task_step_fn next)
 {
-        acl_call_cancel(stream->call);
-        json_decref(stream->versions);
-        json_decref(stream->pending);
-        stream->call = NULL;
-        stream->versions = stream->pending = NULL;
-        stream->listed_index = 0;
-        uv_timer_stop(&stream->timer);
+        const struct agent *agent = task->agent;
+
+        json_object_update_new(take_args,
+                               json_pack("{ssss}", "Datacenter", agent->config->primary_datacenter,
+                                         "Token", agent->acl_resolver->own[OWN_TOKEN_REPLICATION]));
+        acl_await(task, acl_method_find(method), take_args, next);
 }
 
-// Ends a call. returns  whether the round goes on.
-static bool succeeded(struct replica_stream *stream, const char *error)
+static void store(struct task *task, const char *member, json_t *value)
 {
-        struct acl_resolver *resolver = stream->resolver;
+        const struct replica_stream *stream = task->data;
 
-        stream->call = NULL;
-        if (error == NULL)
-                return true;
-        clock_gettime(CLOCK_REALTIME, &resolver->failed_at);
-        snprintf(resolver->replication_error.text, sizeof(resolver->replication_error.text), "%s",
-                 error);
-        log_warn(resolver->agent->log, "agent.server.replication.acl",
-                 "ACL replication error (will retry if still leader): kind=%s error=\"%s\"",
-                 acl_kinds[stream->kind].noun, error);
-        reset(stream);
-        uv_timer_start(&stream->timer, begin_round,
-                       knows_primary(resolver) ? BACKOFF_MS << stream->failures : PAUSE_MS, 0);
-        stream->failures += stream->failures < BACKOFF_STEPS;
-        return false;
+        acl_await(task, &acl_replicate, json_pack("{sisO*}", "Kind", stream->kind, member, value),
+                  on_stored);
 }
 
-static void ask_primary(struct replica_stream *stream, const char *method, json_t *take_args,
-                        acl_done_fn done)
+static void on_read(struct task *task)
 {
-        struct acl_resolver *resolver = stream->resolver;
+        const struct replica_stream *stream = task->data;
 
-        json_object_update_new(take_args, json_pack("{ssss}", "Datacenter",
-                                                    resolver->agent->config->primary_datacenter,
-                                                    "Token", resolver->own[OWN_TOKEN_REPLICATION]));
-        stream->call = acl_call_start(resolver, method, take_args, done, stream);
-        if (stream->call == NULL)
-                succeeded(stream, "out of memory");
-}
-
-static void store(struct replica_stream *stream, const char *member, json_t *value)
-{
-        stream->call = acl_call_method(stream->resolver, &acl_replicate,
-                                       json_pack("{sisO*}", "Kind", stream->kind, member, value),
-                                       on_stored, stream);
-        if (stream->call == NULL)
-                succeeded(stream, "out of memory");
-}
-
-static void on_read(void *arg, json_t *answer, const char *error)
-{
-        struct replica_stream *stream = arg;
-
-        if (succeeded(stream, error))
-                store(stream, "Set", json_object_get(answer, acl_kinds[stream->kind].many));
+        store(task, "Set", json_object_get(task->result, acl_kinds[stream->kind].many));
 }
 
 // From the list's end: the anonymous token, which is its first, marks the copy as complete.
-static void on_stored(void *arg, json_t *answer, const char *error)
+static void on_stored(struct task *task)
 {
-        struct replica_stream *stream = arg;
-        size_t left = json_array_size(stream->pending);
-        json_t *ids;
+        struct replica_stream *stream = task->data;
+        json_t *pending = task_var(task, "Pending"), *ids;
+        size_t left = json_array_size(pending);
 
-        (void)answer;
-        if (!succeeded(stream, error))
-                return;
         if (left == 0) {
-                stream->index = stream->listed_index;
-                stream->failures = 0;
-                clock_gettime(CLOCK_REALTIME, &stream->resolver->replicated_at);
-                uv_timer_start(&stream->timer, begin_round, PAUSE_MS, 0);
+                stream->index = (uint64_t)task_int(task, "Listed");
+                stream->has_failed = false;
+                clock_gettime(CLOCK_REALTIME, &task->agent->acl_resolver->replicated_at);
+                remote_watch_again(task, task_int(task, "Listed"));
                 return;
         }
         ids = json_array();
         for (size_t i = 0; i < calls[stream->kind].batch && left > 0; i++) {
-                json_array_append(ids, json_array_get(stream->pending, --left));
-                json_array_remove(stream->pending, left);
+                json_array_append(ids, json_array_get(pending, --left));
+                json_array_remove(pending, left);
         }
-        ask_primary(stream, calls[stream->kind].read,
+        ask_primary(task, calls[stream->kind].read,
                     json_pack("{so}", acl_kinds[stream->kind].ids_arg, ids), on_read);
 }
 
-static void on_listed(void *arg, json_t *answer, const char *error)
+static void on_listed(struct task *task)
 {
-        struct replica_stream *stream = arg;
-        const struct acl_kind_info *info = &acl_kinds[stream->kind];
-        uint64_t index = (uint64_t)json_schema_int(answer, "Index");
+        const struct acl_kind_info *info = &acl_kinds[((struct replica_stream *)task->data)->kind];
+        const json_int_t index = json_schema_int(task->result, "Index");
+        // An index that went back belongs to a restored state, in which any object may differ.
+        const json_t *before = index >= task_int(task, "Index") ? task_var(task, "Versions") : NULL;
+        json_t *versions = json_object(), *pending = json_array();
         const json_t *item;
-        json_t *before;
         size_t i;
 
-        if (!succeeded(stream, error))
-                return;
-        // An index that went back belongs to a restored state, in which any object may differ.
-        before = index >= stream->listed_index ? json_incref(stream->versions) : NULL;
-        reset(stream);
-        stream->listed_index = index;
-        stream->versions = json_object();
-        stream->pending = json_array();
-        json_array_foreach(json_object_get(answer, info->many), i, item)
+        json_array_foreach(json_object_get(task->result, info->many), i, item)
         {
                 json_t *version = json_object_get(item, "ModifyIndex");
                 const char *id = json_text(item, info->id);
 
-                json_object_set(stream->versions, id, version);
+                json_object_set(versions, id, version);
                 if (!json_equal(version, json_object_get(before, id)))
-                        json_array_append_new(stream->pending, json_string(id));
+                        json_array_append_new(pending, json_string(id));
         }
-        json_decref(before);
-        store(stream, "Keep", stream->versions);
+        if (json_object_update_new(task->vars, json_pack("{sIsoso}", "Listed", index, "Versions",
+                                                         versions, "Pending", pending)) < 0)
+                task_resume(task, NULL, NULL);
+        else
+                store(task, "Keep", versions);
 }
 
-static void begin_round(uv_timer_t *timer)
+static void begin_round(struct task *task)
 {
-        struct replica_stream *stream = timer->data;
-        const struct replica_stream *all = stream->resolver->streams;
+        const struct acl_resolver *resolver = task->agent->acl_resolver;
+        const struct replica_stream *stream = task->data, *all = resolver->streams;
         // Tokens without their policies and roles would have the wrong rights.
         bool is_early = stream->kind == ACL_TOKENS &&
                         (all[ACL_POLICIES].index == 0 || all[ACL_ROLES].index == 0);
 
-        if (is_early || (stream->failures > 0 && !knows_primary(stream->resolver)))
-                uv_timer_start(timer, begin_round, PAUSE_MS, 0);
+        if (is_early || (stream->has_failed && !knows_primary(resolver)))
+                remote_watch_postpone(task, PAUSE_MS);
         else
-                ask_primary(stream, calls[stream->kind].list,
-                            json_pack("{sIsbsb}", "MinQueryIndex", (json_int_t)stream->listed_index,
+                ask_primary(task, calls[stream->kind].list,
+                            json_pack("{sIsbsb}", "MinQueryIndex", task_int(task, "Index"),
                                       "IncludeGlobal", true, "Brief", true),
                             on_listed);
 }
 
+static void on_failed(struct task *task)
+{
+        struct acl_resolver *resolver = task->agent->acl_resolver;
+        struct replica_stream *stream = task->data;
+
+        stream->has_failed = true;
+        json_object_del(task->vars, "Versions");
+        clock_gettime(CLOCK_REALTIME, &resolver->failed_at);
+        resolver->replication_error = task->error;
+        log_warn(task->agent->log, "agent.server.replication.acl",
+                 "ACL replication error (will retry if still leader): kind=%s error=\"%s\"",
+                 acl_kinds[stream->kind].noun, task->error.text);
+}
+
 void replication_restart(struct acl_resolver *resolver)
 {
-        for (size_t i = 0; i < ARRAY_LEN(resolver->streams); i++) {
-                struct replica_stream *stream = &resolver->streams[i];
+        static const struct remote_watch watch = {begin_round, on_failed, PAUSE_MS, PAUSE_MS,
+                                                  RETRY_MAX_MS};
 
-                reset(stream);
-                stream->failures = 0;
-                stream->restores = store_restore_count(resolver->agent->store);
+        resolver->replicated_restores = store_restore_count(resolver->agent->store);
+        for (enum acl_kind kind = 0; kind < ARRAY_LEN(resolver->streams); kind++) {
+                struct replica_stream *stream = &resolver->streams[kind];
+
+                task_cancel(stream->watch);
+                *stream = (struct replica_stream){.kind = kind, .index = stream->index};
                 if (resolver->leads && !resolver->in_primary &&
                     *resolver->own[OWN_TOKEN_REPLICATION] != '\0' &&
-                    (stream->kind != ACL_TOKENS || resolver->config->replicates_tokens))
-                        uv_timer_start(&stream->timer, begin_round, 0, 0);
+                    (kind != ACL_TOKENS || resolver->config->replicates_tokens))
+                        stream->watch =
+                            remote_watch_start(resolver->agent, &watch, json_object(), stream);
         }
 }
 

@@ -5,7 +5,6 @@
 #include "control/agent/acl/resolver_internal.h"
 #include "control/base/bytes/ascii.h"
 #include "control/base/text/strconv.h"
-#include "lictor/bytes.h"
 
 // Longer secrets are unknown without a question to the servers.
 #define SECRET_MAX 1024
@@ -91,14 +90,18 @@ bool tokens_may_be_local(const struct acl_resolver *resolver)
                                         *resolver->own[OWN_TOKEN_REPLICATION] != '\0');
 }
 
-const char *acl_resolver_not_found(const struct acl_resolver *resolver)
+const struct error *acl_resolver_not_found(const struct acl_resolver *resolver)
 {
+        static const struct error too_early = {
+            .text = "ACL system must be bootstrapped before making any requests that require "
+                    "authorization: " ERROR_ACL_NOT_FOUND_TEXT,
+            .code = ERROR_ACL_NOT_FOUND};
+
         if (resolver->model != NULL && resolver->in_primary &&
             store_document_get(resolver->agent->store, ACL_BOOTSTRAP_MARK, ACL_BOOTSTRAP_MARK) ==
                 NULL)
-                return "ACL system must be bootstrapped before making any requests that require "
-                       "authorization: " ACL_NOT_FOUND_TEXT;
-        return ACL_NOT_FOUND_TEXT;
+                return &too_early;
+        return error_of(ERROR_ACL_NOT_FOUND);
 }
 
 // A follower may not have applied a new token yet.
@@ -109,7 +112,7 @@ static bool may_lag(const struct server *server)
 }
 
 static const struct acl_identity *resolve_unstored(struct acl_resolver *resolver,
-                                                   const char *secret, const char **error)
+                                                   const char *secret, const struct error **error)
 {
         bool is_complete = tokens_are_stored(resolver);
 
@@ -117,7 +120,7 @@ static const struct acl_identity *resolve_unstored(struct acl_resolver *resolver
                 return resolver->anonymous;
         if (strcmp(secret, "allow") == 0 || strcmp(secret, "deny") == 0 ||
             strcmp(secret, "manage") == 0)
-                *error = ACL_ROOT_TEXT;
+                *error = error_of(ERROR_ACL_ROOT);
         else if (strnlen(secret, SECRET_MAX + 1) > SECRET_MAX || resolver->is_stopped ||
                  (is_complete && !may_lag(resolver->agent->server) &&
                   !token_is_due(resolver, secret)))
@@ -128,7 +131,7 @@ static const struct acl_identity *resolve_unstored(struct acl_resolver *resolver
 }
 
 static const struct acl_identity *resolve(struct acl_resolver *resolver, const char *secret,
-                                          const char **error)
+                                          const struct error **error)
 {
         struct acl_entry *token;
 
@@ -141,12 +144,12 @@ static const struct acl_identity *resolve(struct acl_resolver *resolver, const c
                 return resolve_unstored(resolver, secret, error);
         if (token->expiry.at_ms == 0 || !acl_has_expired(token, acl_resolver_unix_ms()))
                 return acl_identity_of(&resolver->compiler, resolver->model, token);
-        *error = ACL_NOT_FOUND_TEXT;
+        *error = error_of(ERROR_ACL_NOT_FOUND);
         return NULL;
 }
 
 const struct acl_identity *acl_resolve(struct acl_resolver *resolver, const char *secret,
-                                       const char **error)
+                                       const struct error **error)
 {
         const struct acl_identity *identity;
         uint64_t start_ns;
@@ -231,18 +234,9 @@ int acl_resolver_create(struct agent *agent, char *error, size_t error_size)
             *agent->config->primary_datacenter == '\0' ||
             text_equal_fold(agent->config->datacenter, agent->config->primary_datacenter);
         resolver->key_sets = json_object();
-        TAILQ_INIT(&resolver->calls);
-        TAILQ_INIT(&resolver->in_turn);
         uv_timer_init(&agent->loop, &resolver->notice);
         uv_timer_init(&agent->loop, &resolver->duty_timer);
         resolver->notice.data = resolver->duty_timer.data = resolver;
-        for (enum acl_kind kind = 0; kind < ARRAY_LEN(resolver->streams); kind++) {
-                struct replica_stream *stream = &resolver->streams[kind];
-
-                *stream = (struct replica_stream){.resolver = resolver, .kind = kind};
-                uv_timer_init(&agent->loop, &stream->timer);
-                stream->timer.data = stream;
-        }
         make_identities(resolver);
         token_cache_init(resolver);
         if (resolver->config->enabled && agent->config->server)
@@ -258,13 +252,9 @@ void acl_resolver_stop(struct acl_resolver *resolver)
         acl_resolver_set_leading(resolver, false);
         resolver->is_stopped = true;
         token_cache_stop(resolver);
-        while (!TAILQ_EMPTY(&resolver->calls))
-                acl_call_finish(TAILQ_FIRST(&resolver->calls), NULL, "this agent is stopping");
         http_client_destroy(resolver->http_client);
         uv_close((uv_handle_t *)&resolver->notice, NULL);
         uv_close((uv_handle_t *)&resolver->duty_timer, NULL);
-        for (size_t i = 0; i < ARRAY_LEN(resolver->streams); i++)
-                uv_close((uv_handle_t *)&resolver->streams[i].timer, NULL);
 }
 
 void acl_resolver_destroy(struct acl_resolver *take_resolver)

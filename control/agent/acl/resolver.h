@@ -24,8 +24,6 @@ struct agent;
 struct acl_resolver;
 struct acl_resolver_wait;
 
-#define ACL_ROOT_TEXT "Cannot resolve root ACL"
-
 /** Make agent->acl_resolver, after the store. returns  0, or a negative errno and a line in @error.
  */
 int acl_resolver_create(struct agent *agent, char *error, size_t error_size);
@@ -42,18 +40,19 @@ bool acl_resolver_default_allows(const struct acl_resolver *resolver);
 /**
  * Resolve a secret without waiting. With ACLs off every secret has all rights.
  * @secret   "": the anonymous token. The caller substitutes the default token.
- * @error    set with a result of NULL: a static text for status 403, or NULL when servers have to
+ * @error    set with a result of NULL: a static one for status 403, or NULL when servers have to
  *           be asked by acl_resolve_later().
  * returns   borrowed until control returns to the loop; hold it to keep it longer.
  */
 const struct acl_identity *acl_resolve(struct acl_resolver *resolver, const char *secret,
-                                       const char **error);
+                                       const struct error **error);
 
 /**
  * Exactly one of @identity and @error is NULL; both are borrowed until return. During the call
  * acl_resolve() gives the same result at once.
  */
-typedef void (*acl_resolved_fn)(void *arg, const struct acl_identity *identity, const char *error);
+typedef void (*acl_resolved_fn)(void *arg, const struct acl_identity *identity,
+                                const struct error *error);
 
 /**
  * Resolve a secret by asking servers.

@@ -6,14 +6,13 @@
 
 #include "control/agent/acl/call.h"
 #include "control/agent/acl/resolver.h"
-#include "control/agent/agent.h"
+#include "control/agent/call.h"
 #include "control/base/json/json_text.h"
 #include "control/cluster/server/server.h"
 #include "control/state/acl/methods/grant.h"
 #include "control/state/acl/methods/request.h"
 #include "raft/node/quantiles.h"
 
-TAILQ_HEAD(acl_calls, acl_call);
 TAILQ_HEAD(cached_tokens, cached_token);
 LIST_HEAD(acl_resolver_listeners, acl_resolver_listener);
 LIST_HEAD(logins, login);
@@ -26,21 +25,16 @@ struct token_cache {
         struct cached_tokens by_use; // least recently used first
         size_t fetch_count;
         uint64_t hits, misses;
-        uv_timer_t tick, pause;
-        struct acl_call *watch; // for changes
-        json_t *seen;           // its last answer
+        uv_timer_t tick;
+        struct task *watch; // for changes
 };
 
 // The replication of one kind from the primary datacenter.
 struct replica_stream {
-        struct acl_resolver *resolver;
         enum acl_kind kind;
-        uv_timer_t timer;
-        struct acl_call *call;
-        json_t *versions; // ID to modify index, as last listed
-        json_t *pending;  // IDs that are yet to be copied
-        uint64_t index, listed_index, restores;
-        unsigned failures;
+        struct task *watch;
+        uint64_t index;  // of the last list that was copied whole
+        bool has_failed; // in the last round
 };
 
 struct acl_resolver {
@@ -59,8 +53,6 @@ struct acl_resolver {
         struct token_saving *saving;      // the first is under way
 
         struct token_cache cache;
-        struct acl_calls calls;
-        struct acl_calls in_turn; // changes that have collided; only the first runs
 
         struct http_client *http_client; // for logins; made when first needed
         json_t *key_sets;
@@ -70,10 +62,11 @@ struct acl_resolver {
         bool leads, is_initialized;
         uint64_t initialized_restores; // the store's count at that time
         uv_timer_t duty_timer;
-        struct acl_call *duty;
+        struct task *duty;
         uint64_t expired_until_ms; // listeners know of expiries until then
         struct replica_stream streams[ACL_ROLES + 1];
-        uint64_t awaited_until_ms; // loop time; 0 until a secret has waited for the first copy
+        uint64_t replicated_restores; // the store's count when they began
+        uint64_t awaited_until_ms;    // loop time; 0 until a secret has waited for the first copy
         struct timespec replicated_at, failed_at;
         struct error replication_error;
 
@@ -81,24 +74,12 @@ struct acl_resolver {
 };
 
 struct acl_call {
+        struct call call;
         struct acl_resolver *resolver;
         const struct acl_method *method;
-        json_t *args, *input, *input_for;
-        json_t *answer;   // of the change being proposed; NULL for a part of one
-        acl_done_fn done; // NULL once it has ended
-        void *arg;
-        TAILQ_ENTRY(acl_call) entry, turn;
-        uv_timer_t timer;
-        struct acl_resolver_listener listener; // while it blocks
-        struct acl_resolver_wait *wait;
-        struct consul_client_call *remote;
-        struct login *login;
-        uv_work_t work; // reads the reset file
-        uint64_t reset_index;
+        json_t *input, *input_for;
+        json_t *answer;     // of the change being proposed; NULL for a part of one
         uint64_t served_ns; // when this server began to serve it, or 0
-        unsigned collisions;
-        bool is_held; // by an operation that cannot be cancelled
-        bool is_in_turn, has_waited;
 };
 
 // --- resolver.c
@@ -109,7 +90,7 @@ bool tokens_are_stored(const struct acl_resolver *resolver);
 // Whether local tokens can be made here.
 bool tokens_may_be_local(const struct acl_resolver *resolver);
 // The error for an unknown secret.
-const char *acl_resolver_not_found(const struct acl_resolver *resolver);
+const struct error *acl_resolver_not_found(const struct acl_resolver *resolver);
 
 // --- agent_tokens.c. returns  0, or a negative errno and a line in @error.
 int acl_agent_tokens_load(struct acl_resolver *resolver, char *error, size_t error_size);
@@ -119,35 +100,17 @@ void token_cache_init(struct acl_resolver *resolver);
 void token_cache_stop(struct acl_resolver *resolver);
 // As acl_resolve().
 const struct acl_identity *token_cache_get(struct acl_resolver *resolver, const char *secret,
-                                           const char **error);
+                                           const struct error **error);
 
-// --- fetch.c: asks servers for a secret's grant, which is the answer.
-struct grant_fetch {
-        struct acl_resolver *resolver;
-        const char *secret;
-        acl_done_fn done;
-        void *arg;
-        struct acl_call *call; // NULL unless it is under way
-        json_t *grant;
-        unsigned attempts;
-};
+// --- fetch.c: a task that asks servers for the grant of the variable Secret, which is its result.
+void grant_fetch(struct task *task);
 
-// returns  false without memory, and `done` is not called.
-bool grant_fetch_start(struct grant_fetch *fetch);
-void grant_fetch_cancel(struct grant_fetch *fetch);
+// --- call.c: sends a call to the servers of a datacenter, or to the leader.
+void acl_call_forward(struct task *task, const char *datacenter);
+void acl_call_forward_to_leader(struct task *task);
 
-// --- call.c
-void acl_call_finish(struct acl_call *take_call, json_t *answer, const char *error);
-// Ends a hold. returns  false if the call has ended meanwhile.
-bool acl_call_resume(struct acl_call *call);
-// Sends the call to the servers of a datacenter.
-void acl_call_forward(struct acl_call *call, const char *datacenter);
-void acl_call_forward_to_leader(struct acl_call *call);
-// Runs the call again after its change was refused, when the changes before it have ended.
-void acl_call_retry(struct acl_call *call);
-
-// --- serve.c: runs a call on this server, once the store is fresh enough.
-void acl_call_serve(struct acl_call *call);
+// --- serve.c: runs a call's method on this server.
+void acl_call_run(struct task *task);
 
 // --- leader.c: looks what is due, after a change.
 void acl_leader_wake(struct acl_resolver *resolver);

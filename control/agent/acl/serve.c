@@ -1,5 +1,4 @@
-// A call on the server that answers it. Whatever it has waited for, it goes on in run(), which
-// checks its token again.
+// An ACL method on the server that answers it, and the inputs that methods ask for.
 
 #include <limits.h>
 #include <stdio.h>
@@ -8,279 +7,194 @@
 #include "control/agent/acl/login.h"
 #include "control/agent/acl/resolver_internal.h"
 #include "control/agent/limits/request_limits.h"
-#include "control/config/query_time.h"
 
-#define NS_PER_MS   1000000
 #define WAIT_DUE_MS 5000 // for the initial management token
 
-static void run(void *arg);
+// --- Inputs.
 
-// --- What methods ask for.
-
-static void run_with(struct acl_call *call, json_t *take_input)
+static void run_with_result(struct task *task)
 {
+        struct acl_call *call = task->data;
+
         json_decref(call->input);
-        call->input = take_input;
-        if (take_input != NULL)
-                acl_call_serve(call);
-        else
-                acl_call_finish(call, NULL, NULL);
+        call->input = json_incref(task->result);
+        call_serve(task);
 }
 
-// The file is removed when its number is the one in call->reset_index, which it replaces.
-static void read_reset_file(uv_work_t *work)
+// In a thread. The file is removed when its number is the Wanted one.
+static json_t *read_reset_file(json_t *vars, struct error *error)
 {
-        struct acl_call *call = work->data;
-        const char *folder = call->resolver->agent->config->data_dir;
-        uint64_t wanted = call->reset_index;
+        const char *folder = json_text(vars, "Folder");
         char path[PATH_MAX], text[64];
+        json_int_t index = 0;
         FILE *file;
 
+        (void)error;
         snprintf(path, sizeof(path), "%s/acl-bootstrap-reset", *folder != '\0' ? folder : ".");
         file = fopen(path, "re");
-        call->reset_index =
-            file != NULL && fgets(text, sizeof(text), file) != NULL ? strtoull(text, NULL, 10) : 0;
+        if (file != NULL && fgets(text, sizeof(text), file) != NULL)
+                index = (json_int_t)strtoull(text, NULL, 10);
         if (file != NULL)
                 fclose(file);
-        if (call->reset_index == wanted)
+        if (index == json_integer_value(json_object_get(vars, "Wanted")))
                 unlink(path);
+        return json_integer(index);
 }
 
-static void on_reset_file(uv_work_t *work, int status)
+static void take_reset_file(struct task *task)
 {
-        struct acl_call *call = work->data;
-
-        (void)status;
-        if (acl_call_resume(call))
-                run_with(call, json_integer((json_int_t)call->reset_index));
+        task_work(task, read_reset_file, task_return);
 }
 
-static void on_verified(void *arg, json_t *fields, const char *error)
+// The file is the leader's, who may have been unknown when the call was routed.
+static void await_reset_index(struct task *task)
 {
-        struct acl_call *call = arg;
-        struct error text;
+        const struct agent *agent = task->agent;
+        const struct document_record *mark =
+            store_document_get(agent->store, ACL_BOOTSTRAP_MARK, ACL_BOOTSTRAP_MARK);
 
-        call->login = NULL;
-        if (error == NULL) {
-                run_with(call, json_incref(fields));
-                return;
-        }
-        snprintf(text.text, sizeof(text.text), "%s%s",
-                 call->method->kind == ACL_AUTH_METHODS ? "Invalid Auth Method: " : "", error);
-        acl_call_finish(call, NULL, text.text);
+        if (server_leads(agent->server))
+                task_run(task, take_reset_file,
+                         json_pack("{sosI}", "Folder", json_string_nocheck(agent->config->data_dir),
+                                   "Wanted", (json_int_t)mark->head.modify_index),
+                         run_with_result);
+        else
+                acl_call_forward_to_leader(task);
 }
 
-static void verify(struct acl_call *call, json_t *method, const char *bearer)
+static void on_verified(void *arg, const struct error *error, json_t *fields)
 {
+        struct task *task = arg;
+        const struct acl_call *call = task->data;
+
+        if (error != NULL)
+                error_wrap(&task->error, error, "%s",
+                           call->method->kind == ACL_AUTH_METHODS ? "Invalid Auth Method: " : "");
+        task_resume(task, &task->error, json_incref(fields));
+}
+
+static void abandon_login(struct task *task)
+{
+        login_cancel(task->awaited);
+}
+
+static void verify(struct task *task, json_t *method, const char *bearer)
+{
+        struct acl_call *call = task->data;
+
         json_decref(call->input_for);
         call->input_for = json_incref(method);
-        call->login = login_start(call->resolver, method, bearer, on_verified, call);
-        if (call->login == NULL)
-                acl_call_finish(call, NULL, ACL_BUSY_TEXT);
+        task->awaited = login_start(call->resolver, method, bearer, on_verified, task);
+        if (task->awaited != NULL)
+                task_suspend(task, abandon_login, run_with_result);
+        else
+                task_fail_with(task, error_of(ERROR_ACL_BUSY));
 }
 
 // --- Changes.
 
-static void on_next_part(uv_timer_t *timer)
+static void finish_change(struct task *task)
 {
-        acl_call_serve(timer->data);
+        task_finish(task, json_incref(((struct acl_call *)task->data)->answer));
 }
 
-// The store of a follower has the change, so that its next request sees it.
-static void on_visible(void *arg, const char *error)
+static void on_applied(struct task *task)
 {
-        struct acl_call *call = arg;
+        const json_int_t index = json_integer_value(task->result);
+        json_t *answer = ((struct acl_call *)task->data)->answer;
 
-        (void)error;
-        if (acl_call_resume(call))
-                acl_call_finish(call, call->answer, NULL);
-}
-
-static void on_applied(void *arg, const struct fsm_result *result)
-{
-        struct acl_call *call = arg;
-        const struct agent *agent = call->resolver->agent;
-
-        if (!acl_call_resume(call))
-                return;
-        if (!fsm_result_ok(result)) {
-                acl_call_finish(call, NULL, result->error.text);
-        } else if (result->refused) {
-                acl_call_retry(call);
-        } else if (call->answer == NULL) {
-                uv_timer_start(&call->timer, on_next_part, 1, 0);
-        } else {
-                if (json_schema_int(call->answer, "CreateIndex") == 0)
-                        json_integer_set(json_object_get(call->answer, "CreateIndex"),
-                                         (json_int_t)result->index);
-                json_integer_set(json_object_get(call->answer, "ModifyIndex"),
-                                 (json_int_t)result->index);
-                call->is_held = true;
-                if (store_applied_index(agent->store) >= result->index)
-                        on_visible(call, NULL);
-                else
-                        server_read(agent->server, SERVER_READ_DEFAULT, on_visible, call);
-        }
-}
-
-static void propose(struct acl_call *call, const struct acl_request *request, json_t *answer)
-{
-        struct command command = {.type = COMMAND_DOCUMENTS,
-                                  .documents = {request->ops, (uint32_t)request->op_count}};
-
-        // A change that overtook those in turn might make them collide for ever.
-        if (!call->is_in_turn && !TAILQ_EMPTY(&call->resolver->in_turn)) {
-                acl_call_retry(call);
+        if (answer == NULL) {
+                task_sleep(task, 1, 0, call_serve);
                 return;
         }
+        if (json_schema_int(answer, "CreateIndex") == 0)
+                json_integer_set(json_object_get(answer, "CreateIndex"), index);
+        json_integer_set(json_object_get(answer, "ModifyIndex"), index);
+        // A follower waits for the change, so that its next request sees it.
+        task->on_error = finish_change;
+        if (store_applied_index(task->agent->store) >= (uint64_t)index)
+                finish_change(task);
+        else
+                task_catch_up(task, finish_change);
+}
+
+// @answer  NULL for a part of a change.
+static void propose(struct task *task, const struct acl_request *request, json_t *answer)
+{
+        struct acl_call *call = task->data;
+
         json_decref(call->answer);
         call->answer = json_incref(answer);
-        call->is_held = true;
-        propose_command(request_limits_proposer(call->resolver->agent), &command, on_applied, call);
+        call_propose(task, request_limits_proposer(task->agent), request->ops,
+                     (uint32_t)request->op_count, on_applied);
 }
 
 // --- Running.
 
-static void answer_now(struct acl_call *call, const struct acl_request *request)
-{
-        struct server_contact contact;
-
-        server_contact(call->resolver->agent->server, &contact);
-        if (!json_schema_bool(call->args, "AllowStale"))
-                contact.last_contact_ms = 0;
-        if (call->method->reads)
-                json_object_update_new(request->answer,
-                                       json_pack("{sIsbsI}", "Index",
-                                                 (json_int_t)acl_request_index(request),
-                                                 "KnownLeader", contact.known_leader, "LastContact",
-                                                 (json_int_t)contact.last_contact_ms * NS_PER_MS));
-        acl_call_finish(call, request->answer, NULL);
-}
-
-static void carry_out(struct acl_call *call, const struct acl_request *request,
+static void carry_out(struct task *task, const struct acl_request *request,
                       enum acl_outcome outcome)
 {
-        struct agent *agent = call->resolver->agent;
-
         switch (outcome) {
         case ACL_DONE:
                 if (request->op_count > 0)
-                        propose(call, request, request->answer);
+                        propose(task, request, request->answer);
+                else if (request->method->reads)
+                        call_answer(task, request->answer, acl_request_index(request));
                 else
-                        answer_now(call, request);
+                        task_finish(task, json_incref(request->answer));
                 break;
         case ACL_PARTLY_DONE:
-                propose(call, request, NULL);
+                propose(task, request, NULL);
                 break;
         case ACL_FAILED:
-                acl_call_finish(call, NULL, request->error.text);
+                task_fail_with(task, &request->error);
                 break;
         case ACL_AT_PRIMARY:
-                acl_call_forward(call, agent->config->primary_datacenter);
+                acl_call_forward(task, task->agent->config->primary_datacenter);
                 break;
         case ACL_NEEDS_RESET_INDEX:
-                // The file is the leader's, who may have been unknown when the call was routed.
-                if (!server_leads(agent->server)) {
-                        acl_call_forward_to_leader(call);
-                        break;
-                }
-                call->is_held = true;
-                call->reset_index =
-                    store_document_get(agent->store, ACL_BOOTSTRAP_MARK, ACL_BOOTSTRAP_MARK)
-                        ->head.modify_index;
-                uv_queue_work(&agent->loop, &call->work, read_reset_file, on_reset_file);
+                await_reset_index(task);
                 break;
         case ACL_NEEDS_STATUS:
-                run_with(call, replication_status(call->resolver));
+                task->next = run_with_result;
+                task_resume(task, NULL, replication_status(task->agent->acl_resolver));
                 break;
         case ACL_NEEDS_PROBE:
-                verify(call, request->answer, NULL);
+                verify(task, request->answer, NULL);
                 break;
         case ACL_NEEDS_FIELDS:
-                verify(call, request->answer,
-                       json_text(json_object_get(call->args, "Auth"), "BearerToken"));
+                verify(task, request->answer, json_text(task_var(task, "Auth"), "BearerToken"));
                 break;
         }
 }
 
-static void on_resolved(void *arg, const struct acl_identity *identity, const char *error)
+// returns  how long a call may wait for a change; 0: it is answered.
+static uint64_t wait_ms_of(const struct task *task, const struct acl_request *request)
 {
-        struct acl_call *call = arg;
+        const char *source = task_text(task, "SourceDatacenter"); // of the caller's index
 
-        call->wait = NULL;
-        if (identity != NULL)
-                run(call);
-        else
-                acl_call_finish(call, NULL, error);
+        if (!request->method->reads || call_has_waited(task))
+                return 0;
+        if (acl_request_lacks_token(request))
+                return token_is_due(task->agent->acl_resolver, task_text(task, "TokenID"))
+                           ? WAIT_DUE_MS
+                           : 0;
+        if ((*source != '\0' && strcmp(source, request->datacenter) != 0) ||
+            acl_request_index(request) > (uint64_t)task_int(task, "MinQueryIndex"))
+                return 0;
+        return call_wait_ms(task);
 }
 
-// returns  false when the call has ended, or waits for its token.
-static bool admit(struct acl_call *call, struct acl_request *request)
+void acl_call_run(struct task *task)
 {
-        const struct acl_method *method = call->method;
-        const char *secret = json_text(call->args, "Token"), *error;
-
-        request->identity = acl_nobody();
-        if ((method->right == ACL_UNSET && !method->needs_identity) ||
-            acl_reads_by_secret(method, call->args))
-                return true;
-        request->identity = acl_resolve(call->resolver, secret, &error);
-        if (request->identity != NULL) {
-                if (method->right == ACL_UNSET ||
-                    acl_require(request->identity, ACL_ACL, method->right, NULL, &request->error))
-                        return true;
-                error = request->error.text;
-        }
-        if (error == NULL)
-                call->wait = acl_resolve_later(call->resolver, secret, on_resolved, call);
-        if (call->wait == NULL)
-                acl_call_finish(call, NULL, error != NULL ? error : ACL_BUSY_TEXT);
-        return false;
-}
-
-static void on_time_over(uv_timer_t *timer)
-{
-        struct acl_call *call = timer->data;
-
-        call->has_waited = true;
-        run(call);
-}
-
-// returns  whether the call waits for a change.
-static bool block(struct acl_call *call, const struct acl_request *request)
-{
-        const char *source = json_text(call->args, "SourceDatacenter"); // of the caller's index
-        json_int_t wait_ns = json_schema_int(call->args, "MaxQueryTime");
-        uint64_t wait_ms = query_time_ms(call->resolver->agent->config, wait_ns);
-
-        if (!call->method->reads || call->has_waited)
-                return false;
-        if (acl_request_lacks_token(request)) {
-                if (!token_is_due(call->resolver, json_text(call->args, "TokenID")))
-                        return false;
-                wait_ms = WAIT_DUE_MS;
-        } else if ((*source != '\0' && strcmp(source, request->datacenter) != 0) ||
-                   acl_request_index(request) >
-                       (uint64_t)json_schema_int(call->args, "MinQueryIndex")) {
-                return false;
-        }
-        if (call->listener.changed == NULL) {
-                call->listener.changed = run;
-                acl_resolver_listen(call->resolver, &call->listener);
-                uv_timer_start(&call->timer, on_time_over, wait_ms, 0);
-        }
-        return true;
-}
-
-static void run(void *arg)
-{
-        struct acl_call *call = arg;
+        struct acl_call *call = task->data;
         const struct acl_resolver *resolver = call->resolver;
         struct acl_request request = {
             .method = call->method,
             .model = resolver->model,
             .store = resolver->agent->store,
-            .args = call->args,
+            .args = task->vars,
+            .identity = call->call.needs_token ? call->call.identity : acl_nobody(),
             .input = call->input,
             .input_for = call->input_for,
             .node = resolver->agent->config->node_name,
@@ -291,49 +205,23 @@ static void run(void *arg)
             .has_local_tokens = tokens_may_be_local(resolver),
         };
         uint8_t random[2][16];
+        uint64_t wait_ms;
 
-        clock_gettime(CLOCK_REALTIME, &request.now);
-        if (call->wait != NULL || !admit(call, &request) || block(call, &request))
-                return;
-        if (getentropy(random, sizeof(random)) < 0) {
-                acl_call_finish(call, NULL, "no random numbers");
+        if (call->call.needs_token && call->method->right != ACL_UNSET &&
+            !acl_require(request.identity, ACL_ACL, call->method->right, NULL, &request.error)) {
+                task_fail_with(task, &request.error);
                 return;
         }
-        uuid_make(random[0], request.fresh_ids[0]);
-        uuid_make(random[1], request.fresh_ids[1]);
-        carry_out(call, &request, call->method->run(&request));
-        acl_request_fini(&request);
-}
-
-static void on_readable(void *arg, const char *error)
-{
-        struct acl_call *call = arg;
-
-        if (!acl_call_resume(call))
-                return;
-        if (error == NULL || (call->method->reads && json_schema_bool(call->args, "Grant") &&
-                              server_has_caught_up(call->resolver->agent->server)))
-                run(call);
-        else
-                acl_call_finish(call, NULL, error);
-}
-
-// The caller caches the token, so allow a stale read only when there is no leader.
-static enum server_consistency call_consistency(const struct acl_call *call)
-{
-        struct query_options options = {
-            .consistent = json_schema_bool(call->args, "RequireConsistent"),
-            .max_stale_ns = json_schema_int(call->args, "MaxStaleDuration")};
-        struct server_contact contact;
-
-        server_contact(call->resolver->agent->server, &contact);
-        options.stale = call->method->reads && json_schema_bool(call->args, "AllowStale") &&
-                        !(json_schema_bool(call->args, "Grant") && contact.known_leader);
-        return consistency_of(&options, contact.last_contact_ms);
-}
-
-void acl_call_serve(struct acl_call *call)
-{
-        call->is_held = true;
-        server_read(call->resolver->agent->server, call_consistency(call), on_readable, call);
+        clock_gettime(CLOCK_REALTIME, &request.now);
+        wait_ms = wait_ms_of(task, &request);
+        if (wait_ms > 0) {
+                call_block(task, wait_ms, 0);
+        } else if (getentropy(random, sizeof(random)) < 0) {
+                task_fail(task, "no random numbers");
+        } else {
+                uuid_make(random[0], request.fresh_ids[0]);
+                uuid_make(random[1], request.fresh_ids[1]);
+                carry_out(task, &request, call->method->run(&request));
+                acl_request_fini(&request);
+        }
 }

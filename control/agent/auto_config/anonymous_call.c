@@ -38,7 +38,8 @@ static void hang_up(struct task *task)
 
 static void end(struct task *task, const char *error, json_t *take_answer)
 {
-        task_resume(task, error, take_answer);
+        task_resume(task, error != NULL ? error_receive(&task->error, error, strlen(error)) : NULL,
+                    take_answer);
         hang_up(task);
 }
 

@@ -157,7 +157,7 @@ static void on_found(void *arg, const struct host_answer *answer)
                 json_array_append_new(task_var(task, "Addresses"),
                                       json_string(config_address_text(&address, text)));
         }
-        task_resume(task, "no such host", answer->count > 0 ? json_null() : NULL);
+        task_resume(task, ERROR_SAYING("no such host"), answer->count > 0 ? json_null() : NULL);
 }
 
 static void abandon_lookup(struct task *task)
@@ -179,7 +179,7 @@ static void look_up(struct task *task, const char *server, task_step_fn next)
                                            auto_config_configures(config) ? port : usual, LOOKUP_MS,
                                            on_found, task);
         if (task->awaited == NULL)
-                task_resume(task, "not a host name or an IP address", NULL);
+                task_resume(task, ERROR_SAYING("not a host name or an IP address"), NULL);
 }
 
 // --- The task.
@@ -194,7 +194,7 @@ static void on_answer(struct task *task)
         size_t i;
 
         if (leaf == NULL && !configures) {
-                task_resume(task, "the server's certificate cannot be read", NULL);
+                task_resume(task, ERROR_SAYING("the server's certificate cannot be read"), NULL);
                 return;
         }
         authorities = json_string("");

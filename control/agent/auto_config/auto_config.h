@@ -13,7 +13,7 @@
  * context  the control thread.
  */
 
-#include "control/agent/connect/task.h"
+#include "control/agent/task/task.h"
 
 /** Whether this client has auto_config, rather than auto_encrypt. */
 bool auto_config_configures(const struct config *config);

@@ -96,16 +96,6 @@ static void return_settings(struct task *task)
         json_decref(settings);
 }
 
-static void on_token(void *arg, json_t *token, const char *error)
-{
-        task_resume(arg, error, json_incref(token));
-}
-
-static void abandon_token(struct task *task)
-{
-        acl_call_cancel(task->awaited);
-}
-
 void auto_config_settings(struct task *task)
 {
         const struct config *config = task->agent->config;
@@ -115,13 +105,9 @@ void auto_config_settings(struct task *task)
                 return_settings(task);
                 return;
         }
-        task_suspend(task, abandon_token, return_settings);
-        task->awaited = acl_call_method(
-            task->agent->acl_resolver, &acl_issue,
-            json_pack("{s{ss++ sb s[{ssss}]}}", "ACLToken", "Description",
-                      "Auto Config Token for Node \"", node, "\"", "Local", true, "NodeIdentities",
-                      "NodeName", node, "Datacenter", config->datacenter),
-            on_token, task);
-        if (task->awaited == NULL)
-                task_resume(task, NULL, NULL);
+        acl_await(task, &acl_issue,
+                  json_pack("{s{ss++ sb s[{ssss}]}}", "ACLToken", "Description",
+                            "Auto Config Token for Node \"", node, "\"", "Local", true,
+                            "NodeIdentities", "NodeName", node, "Datacenter", config->datacenter),
+                  return_settings);
 }

@@ -1,6 +1,7 @@
 #include <time.h>
 
 #include "control/agent/auto_config/auto_config_internal.h"
+#include "control/agent/connect/connect.h"
 
 // Up to four minutes, far longer than after a failure: each enrollment may leave a token behind.
 #define PAUSE_MS        UINT64_C(1000)
@@ -60,7 +61,7 @@ static void on_signed(struct task *task)
         json_t *leaf = leaf_create(task->result, task_var(task, "Key"), enrolled(task, "Roots"));
 
         if (json_object_set_new(task_var(task, "Enrollment"), "Leaf", leaf) < 0)
-                task_resume(task, "the server's certificate cannot be read", NULL);
+                task_resume(task, ERROR_SAYING("the server's certificate cannot be read"), NULL);
         else
                 on_new_leaf(task);
 }
@@ -69,11 +70,11 @@ static void on_requested(struct task *task)
 {
         const struct agent *agent = task->agent;
 
-        task_call(task, "ConnectCA.Sign",
-                  json_pack("{ss ss sO}", "Datacenter", agent->config->datacenter, "Token",
-                            acl_agent_token(agent->acl_resolver, OWN_TOKEN_AGENT), "CSR",
-                            task->result),
-                  on_signed);
+        connect_call(task, "ConnectCA.Sign",
+                     json_pack("{ss ss sO}", "Datacenter", agent->config->datacenter, "Token",
+                               acl_agent_token(agent->acl_resolver, OWN_TOKEN_AGENT), "CSR",
+                               task->result),
+                     on_signed);
 }
 
 static void on_woken(struct task *task)

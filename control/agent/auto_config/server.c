@@ -100,18 +100,21 @@ static void on_claims(struct task *task)
                 task_fail(task, "Segments and partitions are a Consul Enterprise feature");
         else if (assert_claims(task->agent->config, task_var(task, "Method"), task->result, node,
                                &error) != 1)
-                task_fail(task, ACL_DENIED_TEXT ": Failed JWT claim assertion");
+                task_fail_with(task, &(const struct error){.text = ERROR_ACL_DENIED_TEXT
+                                                           ": Failed JWT claim assertion",
+                                                           .code = ERROR_ACL_DENIED});
         else
                 task_finish(task, json_null());
 }
 
-static void on_login(void *arg, json_t *fields, const char *error)
+static void on_login(void *arg, const struct error *error, json_t *fields)
 {
         struct error refusal;
 
-        error_format(&refusal, ACL_DENIED_TEXT ": Failed JWT authorization: %s",
-                     error != NULL ? error : "");
-        task_resume(arg, refusal.text, json_incref(fields));
+        error_raise(&refusal, ERROR_ACL_DENIED,
+                    ERROR_ACL_DENIED_TEXT ": Failed JWT authorization: %s",
+                    error != NULL ? error->text : "");
+        task_resume(arg, &refusal, json_incref(fields));
 }
 
 static void abandon_login(struct task *task)
@@ -128,5 +131,5 @@ void auto_config_verify(struct task *task)
                 task->awaited = login_start(task->agent->acl_resolver, task_var(task, "Method"),
                                             task_text(task, "JWT"), on_login, task);
         if (task->awaited == NULL)
-                task_resume(task, CONNECT_LIMITED_TEXT, NULL);
+                task_resume(task, error_of(ERROR_CA_RATE), NULL);
 }

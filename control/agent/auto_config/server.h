@@ -7,7 +7,7 @@
  * context  the control thread; auto_config_check() any.
  */
 
-#include "control/agent/connect/task.h"
+#include "control/agent/task/task.h"
 
 /** Validate auto_config.authorization.static. returns  0, or -EINVAL and a line in @error. */
 int auto_config_check(const struct config *config, char *error, size_t error_size);

@@ -5,6 +5,5 @@ lictor_shell(ct_connect
     cache.c
     connect.c
     leaves.c
-    task.c
-    task_waits.c
+    ca_call.c
   DEPENDS PkgConfig::JANSSON PkgConfig::UV PkgConfig::URCU PkgConfig::CURL)

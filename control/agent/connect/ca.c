@@ -140,12 +140,12 @@ static void on_transformed(struct task *task)
         if (request == NULL)
                 store_state(task);
         else
-                task_call(task, "ConnectCA.SignIntermediate",
-                          json_pack("{ss ss sO}", "Datacenter", agent->config->primary_datacenter,
-                                    "Token",
-                                    acl_agent_token(agent->acl_resolver, OWN_TOKEN_REPLICATION),
-                                    "CSR", request),
-                          on_intermediate);
+                connect_call(task, "ConnectCA.SignIntermediate",
+                             json_pack("{ss ss sO}", "Datacenter",
+                                       agent->config->primary_datacenter, "Token",
+                                       acl_agent_token(agent->acl_resolver, OWN_TOKEN_REPLICATION),
+                                       "CSR", request),
+                             on_intermediate);
 }
 
 static json_t *transform(json_t *vars, struct error *error)
@@ -193,28 +193,28 @@ static void begin_update(struct task *task)
         else if (ret == 0 && before == NULL)
                 ret = configure_first(config->merged, task_var(task, "State"), &error);
         if (ret < 0)
-                task_fail(task, "%s", error.text);
+                task_fail_with(task, &error);
         else if (agent_ca_is_primary(task->agent))
                 task_work(task, transform, on_transformed);
         else
-                task_call(task, "ConnectCA.Roots",
-                          json_pack("{ss}", "Datacenter", config->primary_datacenter),
-                          on_primary_roots);
+                connect_call(task, "ConnectCA.Roots",
+                             json_pack("{ss}", "Datacenter", config->primary_datacenter),
+                             on_primary_roots);
 }
 
 static void end_update(struct task *task)
 {
-        task->connect->updating = NULL;
+        task->agent->connect->updating = NULL;
 }
 
 // One at a time, so that many first uses do not generate a key each.
 void agent_ca_update(struct task *task)
 {
-        if (task->connect->updating != NULL) {
+        if (task->agent->connect->updating != NULL) {
                 task_sleep(task, UPDATE_POLL_MS, UPDATE_POLL_MS, agent_ca_update);
                 return;
         }
-        task->connect->updating = task;
+        task->agent->connect->updating = task;
         task->cleanup = end_update;
         task_catch_up(task, begin_update);
 }

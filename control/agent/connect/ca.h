@@ -9,7 +9,7 @@
  * context  the control thread.
  */
 
-#include "control/agent/connect/task.h"
+#include "control/agent/task/task.h"
 #include "control/cluster/ca/ca_state.h"
 
 struct acl_identity;

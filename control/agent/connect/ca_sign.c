@@ -52,12 +52,12 @@ static json_t *sign_leaf(json_t *vars, struct error *error)
 
 static void end_turn(struct task *task)
 {
-        task->connect->signing--;
+        task->agent->connect->signing--;
 }
 
 static void take_turn(struct task *task)
 {
-        task->connect->signing++;
+        task->agent->connect->signing++;
         task->cleanup = end_turn;
         task_work(task, sign_leaf, on_signed);
 }
@@ -65,13 +65,13 @@ static void take_turn(struct task *task)
 static void await_rate(struct task *task, double per_s)
 {
         double now_ms = (double)uv_now(&task->agent->loop), interval_ms = 1000 / per_s;
-        double *next_ms = &task->connect->next_signature_ms;
+        double *next_ms = &task->agent->connect->next_signature_ms;
 
         // A time further ahead stems from a lower rate that was configured before.
         if (*next_ms < now_ms || *next_ms > now_ms + TURN_WAIT_MS + interval_ms)
                 *next_ms = now_ms;
         if (*next_ms > now_ms + TURN_WAIT_MS) {
-                task_fail(task, CONNECT_LIMITED_TEXT);
+                task_fail_with(task, error_of(ERROR_CA_RATE));
                 return;
         }
         task_sleep(task, (uint64_t)(*next_ms - now_ms), 0, take_turn);
@@ -86,16 +86,16 @@ static void await_turn(struct task *task)
         json_object_set_new(task->vars, "Waited", json_integer(waited_ms + TURN_POLL_MS));
         if (ca_settings_read(json_object_get(task_var(task, "State"), "Config"), &settings,
                              &task->error) < 0)
-                task_fail(task, "%s", task->error.text);
+                task_fail_with(task, &task->error);
         else if (settings.requests_per_s > 0)
                 await_rate(task, settings.requests_per_s);
         else if (settings.concurrent_requests <= 0 ||
-                 task->connect->signing < settings.concurrent_requests)
+                 task->agent->connect->signing < settings.concurrent_requests)
                 take_turn(task);
         else if (waited_ms < TURN_WAIT_MS)
                 task_sleep(task, TURN_POLL_MS, 0, await_turn);
         else
-                task_fail(task, CONNECT_LIMITED_TEXT);
+                task_fail_with(task, error_of(ERROR_CA_RATE));
 }
 
 static void on_opened(struct task *task)
@@ -122,7 +122,7 @@ static void check_rights(struct task *task)
 
         task_keep(task, "Names");
         if (ca_requested_identity(task->result, &id, &task->error) < 0)
-                task_fail(task, "%s", task->error.text);
+                task_fail_with(task, &task->error);
         else if (node != NULL && id.kind != SPIFFE_AGENT)
                 task_fail(task, "SPIFFE ID is not an Agent ID");
         else if (node != NULL && strcmp(id.name, node) != 0)
@@ -131,7 +131,7 @@ static void check_rights(struct task *task)
                           "the correct node (%s)",
                           id.name, node);
         else if (!acl_require(task->data, needed[id.kind], ACL_WRITE, id.name, &refusal))
-                task_fail(task, "%s", refusal.text);
+                task_fail_with(task, &refusal);
         else
                 task_run(task, agent_ca_open, json_object(), on_opened);
 }

@@ -2,13 +2,14 @@
 #define LICTOR_AGENT_CONNECT_CACHE_H
 
 /**
- * Mirrors: values that the agent keeps current in the background once they have been asked for.
- * Any number of readers share one call to the servers, and are answered while those are away.
+ * The agent's cache: values that the agent keeps current in the background once they have been
+ * asked for. Any number of readers share one call to the servers, and are answered while those are
+ * away.
  *
  * context  the control thread.
  */
 
-#include "control/agent/connect/task.h"
+#include "control/agent/task/task.h"
 
 struct connect_cache_kind {
         const char *name;

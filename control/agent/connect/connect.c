@@ -10,12 +10,7 @@ int connect_create(struct agent *agent, connect_serve_fn serve, void (*cancel)(v
 
         if (connect == NULL)
                 return -ENOMEM;
-        *connect = (struct connect){.agent = agent,
-                                    .serve = serve,
-                                    .cancel = cancel,
-                                    .random = uv_hrtime(),
-                                    .reference_count = 1};
-        TAILQ_INIT(&connect->queue);
+        *connect = (struct connect){.agent = agent, .serve = serve, .cancel = cancel};
         TAILQ_INIT(&connect->cache_entries);
         agent->connect = connect;
         if (serve == NULL)
@@ -24,24 +19,11 @@ int connect_create(struct agent *agent, connect_serve_fn serve, void (*cancel)(v
         return 0;
 }
 
-void connect_release(struct connect *connect)
-{
-        if (--connect->reference_count == 0)
-                free(connect);
-}
-
 void connect_destroy(struct connect *take_connect)
 {
         if (take_connect == NULL)
                 return;
-        while (!LIST_EMPTY(&take_connect->tasks)) {
-                struct task *task = LIST_FIRST(&take_connect->tasks);
-
-                while (task->parent != NULL)
-                        task = task->parent;
-                task_cancel(task);
-        }
         connect_cache_destroy(take_connect);
         take_connect->agent->connect = NULL;
-        connect_release(take_connect);
+        free(take_connect);
 }

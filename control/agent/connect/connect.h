@@ -8,11 +8,8 @@
  * context  the control thread.
  */
 
-#include "control/agent/agent.h"
+#include "control/agent/task/task.h"
 #include "control/cluster/consul_client/client.h"
-
-#define CONNECT_DISABLED_TEXT "Connect must be enabled in order to use this endpoint"
-#define CONNECT_LIMITED_TEXT  "Rate limit reached, try again later"
 
 /* How a server calls its own methods: consul_service_call(), which is a layer above. */
 typedef void (*connect_serve_fn)(struct agent *agent, const struct consul_client_question *question,
@@ -26,7 +23,10 @@ typedef void (*connect_serve_fn)(struct agent *agent, const struct consul_client
  */
 int connect_create(struct agent *agent, connect_serve_fn serve, void (*cancel)(void *take_call));
 
-/** End agent->connect, after the API and before the relay. The loop's next turns free it. */
+/** Wait for a method of the CA in the Datacenter of the arguments, on any kind of agent. */
+void connect_call(struct task *task, const char *method, json_t *take_args, task_step_fn next);
+
+/** Free agent->connect, after task_cancel_all(). NULL is allowed. */
 void connect_destroy(struct connect *take_connect);
 
 #endif

@@ -119,15 +119,15 @@ static void on_signed(struct task *task)
 
 static void ask_for_signature(struct task *task)
 {
-        task_call(task, "ConnectCA.Sign",
-                  json_pack("{sOsOsO}", "Datacenter", task_var(task, "Datacenter"), "Token",
-                            task_var(task, "Token"), "CSR", task_var(task, "CSR")),
-                  on_signed);
+        connect_call(task, "ConnectCA.Sign",
+                     json_pack("{sOsOsO}", "Datacenter", task_var(task, "Datacenter"), "Token",
+                               task_var(task, "Token"), "CSR", task_var(task, "CSR")),
+                     on_signed);
 }
 
 static void on_refused(struct task *task)
 {
-        if (strstr(task->error.text, CONNECT_LIMITED_TEXT) != NULL &&
+        if (task->error.code == ERROR_CA_RATE &&
             json_schema_int(task->vars, "Failures") < LIMITED_RETRIES)
                 task_back_off(task, ask_for_signature);
         else

@@ -167,7 +167,7 @@ static bool ask_lictor(struct query_failover *query, const char *datacenter)
         return query->call != NULL;
 }
 
-static void on_consul_done(void *arg, const char *error, struct pack_slice body)
+static void on_consul_done(void *arg, const struct error *error, struct pack_slice body)
 {
         struct msgpack_reader r = wire_reader_of(body);
         struct query_failover *query = arg;
@@ -176,7 +176,7 @@ static void on_consul_done(void *arg, const char *error, struct pack_slice body)
         query->consul_call = NULL;
         if (error == NULL && query->shape != NULL)
                 answer = query->shape(query->arg, body);
-        else if (error != NULL && acl_is_refusal(error))
+        else if (error != NULL && error_is_acl_refusal(error))
                 answer = refusal_for(query);
         else if (error != NULL || wire_get_json(&r, &answer) < 0)
                 answer = NULL;

@@ -69,15 +69,15 @@ static bool is_too_old(const struct dns_via_consul *lookup, struct pack_slice bo
 }
 
 // Whether a server has said that there is no such query or datacenter.
-static bool is_unknown(const char *error)
+static bool is_unknown(const struct error *error)
 {
-        return strstr(error, "Query not found") != NULL ||
-               strstr(error, ": " RELAY_NO_PATH_TEXT) != NULL;
+        return error->code == ERROR_NO_QUERY ||
+               (error->code == ERROR_NO_PATH && error->is_received);
 }
 
 static bool fetch(struct dns_via_consul *lookup);
 
-static void on_fetched(void *arg, const char *error, struct pack_slice body)
+static void on_fetched(void *arg, const struct error *error, struct pack_slice body)
 {
         struct dns_via_consul *lookup = arg;
         bool answered = false;

@@ -10,9 +10,6 @@
 #include "control/wire/relay/relay.h"
 #include "lictor/bytes.h"
 
-#define LATER_TEXT                                                                                 \
-        "rate limit exceeded for operation that can only be performed by the leader, try again "   \
-        "later"
 #define COMPLAINT_INTERVAL_MS 10000
 
 static struct request_limiter *create(void)
@@ -55,8 +52,8 @@ int request_limits_configure(struct agent *agent, char *error, size_t error_size
         return 0;
 }
 
-static const char *take(const struct agent *agent, enum request_class kind, const char *name,
-                        const char *source, bool by_source)
+static const struct error *take(const struct agent *agent, enum request_class kind,
+                                const char *name, const char *source, bool by_source)
 {
         const bool enforces = agent->config->request_limits.mode == CONFIG_LIMITS_ENFORCING;
         struct request_limiter *limiter = agent->limiter;
@@ -80,20 +77,26 @@ static const char *take(const struct agent *agent, enum request_class kind, cons
                          (unsigned long long)suppressed);
         if (!enforces)
                 return NULL;
-        return kind == REQUEST_WRITE && server_leads(agent->server) ? LATER_TEXT
-                                                                    : RELAY_ELSEWHERE_TEXT;
+        return error_of(kind == REQUEST_WRITE && server_leads(agent->server)
+                            ? ERROR_RETRY_LATER
+                            : ERROR_RETRY_ELSEWHERE);
 }
 
-const char *request_limits_take(const struct agent *agent, enum request_class kind,
-                                const char *name, const char *source)
+const struct error *request_limits_take(const struct agent *agent, enum request_class kind,
+                                        const char *name, const char *source)
 {
         return take(agent, kind, name, source, true);
+}
+
+static const char *text_of(const struct error *refusal)
+{
+        return refusal != NULL ? refusal->text : NULL;
 }
 
 // The source is a server, which speaks for many and has held each to its own rate.
 const char *request_limits_take_forwarded(void *agent, const char *source)
 {
-        return take(agent, REQUEST_WRITE, "propose", source, false);
+        return text_of(take(agent, REQUEST_WRITE, "propose", source, false));
 }
 
 struct log_proposer *request_limits_proposer(const struct agent *agent)
@@ -136,13 +139,6 @@ const char *request_limits_take_call(void *agent, const char *method, const char
         const struct agent *self = agent;
 
         return self->limiter != NULL
-                   ? request_limits_take(self, request_class_of(method), method, source)
+                   ? text_of(take(self, request_class_of(method), method, source, true))
                    : NULL;
-}
-
-unsigned request_limits_status(const char *error, unsigned otherwise)
-{
-        if (strstr(error, RELAY_ELSEWHERE_TEXT) != NULL || strstr(error, RELAY_RATE_TEXT) != NULL)
-                return 429;
-        return strstr(error, LATER_TEXT) != NULL ? 503 : otherwise;
 }

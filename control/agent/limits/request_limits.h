@@ -9,6 +9,7 @@
 
 #include "control/agent/agent.h"
 #include "control/agent/limits/limiter.h"
+#include "control/base/bytes/error.h"
 #include "control/state/fsm/command.h"
 
 enum request_class { REQUEST_READ, REQUEST_WRITE, REQUEST_EXEMPT };
@@ -30,12 +31,13 @@ int request_limits_configure(struct agent *agent, char *error, size_t error_size
  * Count a request.
  * @name    for the log.
  * @source  "ip:port".
- * returns  NULL, or the static text of its refusal.
+ * returns  NULL, or its refusal, which is static.
  */
-const char *request_limits_take(const struct agent *agent, enum request_class kind,
-                                const char *name, const char *source);
+const struct error *request_limits_take(const struct agent *agent, enum request_class kind,
+                                        const char *name, const char *source);
 
-/** The same for a method of Consul's RPC or a path of gRPC, whose name tells the class. */
+/** The same, as a text for the wire, for a method of Consul's RPC or a path of gRPC, whose name
+ * tells the class. */
 const char *request_limits_take_call(void *agent, const char *method, const char *source);
 
 /** The same at the leader, for a change that another server has counted and forwarded. */
@@ -47,9 +49,6 @@ struct log_proposer *request_limits_proposer(const struct agent *agent);
 /** Likewise for one command: operators' settings are never counted. */
 struct log_proposer *request_limits_proposer_of(const struct agent *agent,
                                                 const struct command *command);
-
-/** The HTTP status for an error that tells of a rate limit, here or elsewhere; else @otherwise. */
-unsigned request_limits_status(const char *error, unsigned otherwise);
 
 /** The class of a method of RPC or gRPC, by its name. */
 enum request_class request_class_of(const char *method);

@@ -4,6 +4,7 @@
 #include "control/agent/acl/caller.h"
 #include "control/agent/connect/ca.h"
 #include "control/agent/mesh/mesh.h"
+#include "control/agent/task/remote_watch.h"
 #include "control/base/bytes/ascii.h"
 #include "control/base/log/log.h"
 #include "control/cluster/server/server.h"
@@ -113,17 +114,14 @@ static void apply_listed(struct task *task);
 
 static void on_applied(struct task *task)
 {
-        json_t *listed = task_var(task, "Listed");
-        bool is_news = mesh_int(listed, "Index") != mesh_int(task->vars, "Index");
+        const json_int_t index = mesh_int(task_var(task, "Listed"), "Index");
 
         if (mesh_has(task->result, "Value")) {
                 apply_listed(task);
                 return;
         }
-        mesh_share(task->vars, listed, "Index");
         json_object_del(task->vars, "Listed");
-        json_object_del(task->vars, "Failures");
-        task_sleep(task, is_news ? REPLICATION_PAUSE_MS : REPLICATION_IDLE_MS, 0, fetch);
+        remote_watch_again(task, index);
 }
 
 static void apply_listed(struct task *task)
@@ -164,8 +162,7 @@ static void fetch(struct task *task)
                          "replication token");
         if (!server_leads(agent->server) || !agent_knows_datacenter(agent, primary) ||
             lacks_token) {
-                json_object_del(task->vars, "Index");
-                task_sleep(task, LEADERSHIP_POLL_MS, 0, fetch);
+                remote_watch_postpone(task, LEADERSHIP_POLL_MS);
                 return;
         }
         mesh_await(task, &mesh_entry_list_all,
@@ -178,9 +175,10 @@ static void fetch(struct task *task)
 static void on_replication_failed(struct task *task)
 {
         report(task, "replicate config entries");
-        json_object_del(task->vars, "Index");
-        task_back_off(task, fetch);
 }
+
+static const struct remote_watch replication = {fetch, on_replication_failed, REPLICATION_PAUSE_MS,
+                                                REPLICATION_IDLE_MS, 0};
 
 // Exports are each datacenter's own.
 static json_t *replicated_kinds(void)
@@ -204,8 +202,8 @@ void mesh_start(struct agent *agent)
         if (agent->server == NULL)
                 return;
         if (!agent_ca_is_primary(agent)) {
-                task_start(agent, fetch, json_pack("{so}", "Kinds", replicated_kinds()), NULL, NULL)
-                    ->on_error = on_replication_failed;
+                remote_watch_start(agent, &replication,
+                                   json_pack("{so}", "Kinds", replicated_kinds()), NULL);
                 return;
         }
         entries = configured_entries(agent->config, &ignored);

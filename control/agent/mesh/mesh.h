@@ -9,7 +9,7 @@
  * context  the control thread.
  */
 
-#include "control/agent/connect/task.h"
+#include "control/agent/task/task.h"
 #include "control/state/mesh/methods/methods.h"
 
 struct dns_failover;

@@ -3,6 +3,7 @@
 
 #include "control/agent/acl/caller.h"
 #include "control/agent/mesh/mesh.h"
+#include "control/agent/task/remote_watch.h"
 #include "control/base/bytes/memory.h"
 #include "control/base/log/log.h"
 #include "control/config/settings.h"
@@ -23,28 +24,22 @@ struct proxy {
         struct watch watch;
 };
 
-static void ask(struct task *task);
-
 static void on_defaults(struct task *task)
 {
         const struct service_record *own = ((struct proxy *)task->data)->registered;
         struct service_record *merged = central_apply(own, task->result);
-        bool is_news = mesh_int(task->result, "Index") != mesh_int(task->vars, "Index");
 
         local_set_proxy(
             task->agent->local, own->service.id,
             (mesh_count(task->result, DEFAULTS) > 0 ? merged : own)->service.proxy_json);
         record_release(&merged->head);
-        mesh_share(task->vars, task->result, "Index");
-        json_object_del(task->vars, "Failures");
-        task_sleep(task, is_news ? 0 : IDLE_MS, 0, ask);
+        remote_watch_again(task, mesh_int(task->result, "Index"));
 }
 
 static void on_failed(struct task *task)
 {
         log_debug(task->agent->log, "agent", "cannot read a proxy's defaults: error=\"%s\"",
                   task->error.text);
-        task_back_off(task, ask);
 }
 
 static void ask(struct task *task)
@@ -81,19 +76,19 @@ static void clean_up(struct task *task)
 
 static void on_registered(void *arg, const struct service_record *record, json_t *definition)
 {
+        static const struct remote_watch defaults = {ask, on_failed, .idle_ms = IDLE_MS};
         struct agent *agent = arg;
         struct proxy *proxy;
         struct task *task;
 
         if (agent->connect == NULL)
                 return;
-        task = task_start(agent, ask, json_pack("{sO}", "Definition", definition), NULL, NULL);
         proxy = memory_get(sizeof(*proxy));
+        task = remote_watch_start(agent, &defaults, json_pack("{sO}", "Definition", definition),
+                                  proxy);
         *proxy = (struct proxy){record, {.fire = watch_registration, .arg = task}};
         record_take(&record->head);
-        task->data = proxy;
         task->cleanup = clean_up;
-        task->on_error = on_failed;
         watch_registration(&proxy->watch);
 }
 

@@ -11,7 +11,7 @@ struct question {
         void *arg;
 };
 
-static void on_answer(void *arg, const char *error, json_t *reply)
+static void on_answer(void *arg, const struct error *error, json_t *reply)
 {
         const struct question question = *(struct question *)arg;
 

@@ -11,7 +11,7 @@ struct credentials {
         bool allows_stale;
 };
 
-static void on_resolved(void *arg, const struct acl_identity *identity, const char *error)
+static void on_resolved(void *arg, const struct acl_identity *identity, const struct error *error)
 {
         struct consul_call *call = arg;
         struct acl_identity *former = call->identity;
@@ -27,7 +27,7 @@ static void on_resolved(void *arg, const struct acl_identity *identity, const ch
         }
         if (call->cancelled != NULL)
                 call->cancelled(call->arg);
-        consul_call_refuse(call, "%s", error != NULL ? error : refusal.text);
+        consul_call_refuse(call, "%s", error != NULL ? error->text : refusal.text);
 }
 
 void consul_admit(struct consul_call *call, void (*go_on)(struct consul_call *call))

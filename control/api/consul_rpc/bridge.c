@@ -132,15 +132,16 @@ static void advance(struct bridge *bridge, struct store *take_now, uint64_t inde
 
 static bool ask(struct bridge *bridge);
 
-static void on_answered(void *arg, const char *error, struct pack_slice body)
+static void on_answered(void *arg, const struct error *error, struct pack_slice body)
 {
         struct bridge *bridge = arg;
+        static const struct error behind = {.text = "the subscriber does not keep up"};
         struct consul_meta meta;
         struct store *now = NULL;
 
         bridge->call = NULL;
         if (grpc_call_backlog(bridge->subscriber.call) > BACKLOG_MAX)
-                error = "the subscriber does not keep up";
+                error = &behind;
         if (error == NULL && consul_meta_get(body, &meta) == 0)
                 now = store_of(body);
         if (now != NULL)
@@ -148,7 +149,7 @@ static void on_answered(void *arg, const char *error, struct pack_slice body)
         if (now == NULL || !ask(bridge))
                 bridge->subscriber.failed(bridge->subscriber.arg,
                                           error != NULL ? error
-                                                        : "the server's answer cannot be read");
+                                                        : ERROR_SAYING(ERROR_UNREADABLE_TEXT));
 }
 
 static bool ask(struct bridge *bridge)

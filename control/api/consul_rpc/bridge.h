@@ -17,7 +17,7 @@ struct bridge;
 struct bridge_subscriber {
         struct grpc_call *call; /* gets the events */
         /* Has to stop the bridge; never called before bridge_start() returns. */
-        void (*failed)(void *arg, const char *error);
+        void (*failed)(void *arg, const struct error *error);
         void *arg;
 };
 

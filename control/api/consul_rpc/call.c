@@ -75,6 +75,7 @@ static void conclude(struct consul_call *take_call, const char *error,
                      struct byte_buffer *take_body)
 {
         const struct consul_call ended = *take_call;
+        struct error received;
 
         consul_times_end(take_call, error != NULL);
         release(take_call);
@@ -82,7 +83,9 @@ static void conclude(struct consul_call *take_call, const char *error,
                 end_call(ended.rpc, ended.incoming, error, take_body);
                 return;
         }
-        ended.own_done(ended.own_arg, error,
+        // The text may be that of another datacenter's server.
+        ended.own_done(ended.own_arg,
+                       error != NULL ? error_receive(&received, error, strlen(error)) : NULL,
                        (struct pack_slice){take_body->bytes, (uint32_t)take_body->len});
         byte_buffer_fini(take_body);
 }
@@ -276,7 +279,7 @@ void consul_service_call(struct agent *agent, const struct consul_client_questio
         *out = call;
         if (call == NULL) {
                 question->done(question->arg,
-                               method != NULL ? CONSUL_MEMORY_TEXT : "rpc: can't find method",
+                               error_of(method != NULL ? ERROR_OTHER : ERROR_NO_METHOD),
                                (struct pack_slice){NULL, 0});
                 return;
         }

@@ -13,10 +13,10 @@ json_t *consul_ca_time(int64_t unix_s)
         return consul_binary_time(unix_s, 0);
 }
 
-static void on_done(void *arg, const char *error, json_t *result)
+static void on_done(void *arg, const struct error *error, json_t *result)
 {
         if (error != NULL)
-                consul_call_refuse(arg, "%s", error);
+                consul_call_refuse(arg, "%s", error->text);
         else
                 consul_call_answer_json(arg, json_incref(result));
 }
@@ -35,7 +35,7 @@ void consul_ca_serve(struct consul_call *call, task_step_fn first)
         json_t *args;
 
         if (!config_connect_enabled(call->service->agent->config))
-                consul_call_refuse(call, CONNECT_DISABLED_TEXT);
+                consul_call_refuse(call, "%s", error_of(ERROR_CONNECT_DISABLED)->text);
         else if (call->args.length > ARGS_MAX)
                 consul_call_refuse(call, "the arguments are longer than %u bytes", ARGS_MAX);
         else if (wire_get_json(&r, &args) < 0)
@@ -100,12 +100,12 @@ static const struct read_key by_roots = {roots_index, watch_roots};
 const struct consul_read_kind consul_ca_roots_kind = {
     {.key = &by_roots, .permits = has_roots}, .write = write_roots, .pair_count = 3};
 
-static void on_first_use(void *arg, const char *error, json_t *state)
+static void on_first_use(void *arg, const struct error *error, json_t *state)
 {
         (void)state;
         consul_call_on_cancel(arg, NULL, NULL);
         if (error != NULL)
-                consul_call_refuse(arg, "%s", error);
+                consul_call_refuse(arg, "%s", error->text);
         else
                 consul_call_when_readable(arg, SERVER_READ_STALE, consul_read_serve);
 }
@@ -115,7 +115,7 @@ void consul_ca_roots(struct consul_call *call)
         struct agent *agent = call->service->agent;
 
         if (!config_connect_enabled(agent->config)) {
-                consul_call_refuse(call, CONNECT_DISABLED_TEXT);
+                consul_call_refuse(call, "%s", error_of(ERROR_CONNECT_DISABLED)->text);
         } else if (call->args.length > ARGS_MAX) {
                 consul_call_refuse(call, CONSUL_UNREADABLE_TEXT);
         } else if (index_in(agent->store) > 0) {

@@ -3,7 +3,7 @@
 
 // The methods ConnectCA.*, and in auto_config.c those that give agents their certificates.
 
-#include "control/agent/connect/task.h"
+#include "control/agent/task/task.h"
 #include "control/api/consul_rpc/consul_internal.h"
 #include "control/api/v1/connect/render.h"
 

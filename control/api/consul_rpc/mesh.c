@@ -7,14 +7,14 @@
 // Lower than for other reads, as decoded arguments take several times their length.
 #define KEPT_MAX ((size_t)16 << 20)
 
-static void on_done(void *arg, const char *error, json_t *reply)
+static void on_done(void *arg, const struct error *error, json_t *reply)
 {
         struct consul_call *call = arg;
         const struct mesh_method *method = call->method->what;
         struct byte_buffer body = BYTE_BUFFER_INIT;
 
         if (error != NULL) {
-                consul_call_refuse(call, "%s", error);
+                consul_call_refuse(call, "%s", error->text);
                 return;
         }
         mesh_wire_put(&body, &method->reply, reply);

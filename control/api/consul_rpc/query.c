@@ -244,7 +244,7 @@ static void explain(struct consul_call *call)
         if (!prepare(call, &query, &record, &plan))
                 return;
         if (!acl_sees(call->identity, &record->head)) {
-                consul_call_refuse(call, ACL_DENIED_TEXT);
+                consul_call_refuse(call, ERROR_ACL_DENIED_TEXT);
                 query_plan_fini(&plan);
                 return;
         }

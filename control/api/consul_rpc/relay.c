@@ -17,7 +17,7 @@ static void on_done(void *arg, enum relay_error error, const uint8_t *bytes, siz
         struct consul_outcome outcome;
 
         if (error != RELAY_OK) {
-                consul_call_refuse(call, "%s", relay_error_text(error, false));
+                consul_call_refuse(call, "%s", relay_error_of(error, false)->text);
         } else if (len > UINT32_MAX ||
                    consul_outcome_get((struct pack_slice){bytes, (uint32_t)len}, &outcome) < 0) {
                 consul_call_refuse(call, "the server's answer cannot be read");
@@ -51,7 +51,7 @@ void consul_call_relay(struct consul_call *take_call, const char *datacenter)
         struct relay_call *asked;
 
         if (take_call->incoming != NULL || !agent_knows_datacenter(agent, datacenter)) {
-                consul_call_refuse(take_call, RELAY_NO_PATH_TEXT);
+                consul_call_refuse(take_call, "%s", error_of(ERROR_NO_PATH)->text);
                 return;
         }
         message.args = acl_remote_args(agent->acl_resolver, take_call->args, &copy);

@@ -100,7 +100,7 @@ static bool fire(struct consul_call *call, const struct consul_query *query)
         else if (member_event_get(&packed, &event, &scratch) < 0)
                 wrong = "the event's payload cannot be read";
         else if (!acl_allows(call->identity, ACL_EVENT, ACL_WRITE, event.name))
-                wrong = ACL_DENIED_TEXT; // the payload may name another event
+                wrong = ERROR_ACL_DENIED_TEXT; // the payload may name another event
         else if (events_fire(call->service->agent->events, &event, error) < 0)
                 wrong = error;
         byte_buffer_fini(&scratch);

@@ -116,7 +116,7 @@ static const struct subscriber_sink server_sink = {send_to_server, backlog_of_se
 
 // --- Services of this datacenter.
 
-static void on_rights(void *arg, const char *error)
+static void on_rights(void *arg, const struct error *error)
 {
         struct following *following = arg;
         struct subscribe_request *request = &following->request;
@@ -130,9 +130,9 @@ static void on_rights(void *arg, const char *error)
         request->identity = following->rights.identity;
         if (error == NULL && request->topic == SUBSCRIBE_SERVICE_HEALTH_CONNECT &&
             !acl_allows(request->identity, ACL_SERVICE, ACL_READ, request->key))
-                error = ACL_DENIED_TEXT;
+                error = error_of(ERROR_ACL_DENIED);
         if (error != NULL) {
-                finish(following, GRPC_CODE_UNKNOWN, error);
+                finish(following, GRPC_CODE_UNKNOWN, error->text);
                 return;
         }
         following->subscriber =
@@ -187,7 +187,7 @@ static void on_relayed(void *arg, enum relay_error error, const uint8_t *bytes, 
 
         following->asked = NULL;
         if (error != RELAY_OK) {
-                finish(following, GRPC_UNAVAILABLE, relay_error_text(error, false));
+                finish(following, GRPC_UNAVAILABLE, relay_error_of(error, false)->text);
                 return;
         }
         // Servers that do not know subscriptions send an empty answer.
@@ -222,7 +222,7 @@ static void follow_elsewhere(struct following *following, const uint8_t *bytes, 
 
         if (following->incoming != NULL ||
             !agent_knows_datacenter(agent, following->request.datacenter)) {
-                finish(following, GRPC_UNAVAILABLE, RELAY_NO_PATH_TEXT);
+                finish(following, GRPC_UNAVAILABLE, error_of(ERROR_NO_PATH)->text);
                 return;
         }
         if (acl_remote_secret(agent->acl_resolver, secret) != secret) {
@@ -236,9 +236,10 @@ static void follow_elsewhere(struct following *following, const uint8_t *bytes, 
                 finish(following, GRPC_RESOURCE_EXHAUSTED, CONSUL_MEMORY_TEXT);
 }
 
-static void on_bridge_failed(void *arg, const char *error)
+static void on_bridge_failed(void *arg, const struct error *error)
 {
-        finish(arg, acl_is_refusal(error) ? GRPC_CODE_UNKNOWN : GRPC_UNAVAILABLE, error);
+        finish(arg, error_is_acl_refusal(error) ? GRPC_CODE_UNKNOWN : GRPC_UNAVAILABLE,
+               error->text);
 }
 
 static void follow_at_consul(struct following *following)

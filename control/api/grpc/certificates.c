@@ -1,6 +1,7 @@
 // ConnectCAService, by the methods ConnectCA.Roots and ConnectCA.Sign.
 
 #include "control/agent/connect/ca.h"
+#include "control/agent/connect/connect.h"
 #include "control/api/grpc/services.h"
 #include "control/base/text/timestamp.h"
 #include "control/cluster/snapshot/consul_ca.h"
@@ -63,10 +64,11 @@ static void send_roots(struct task *task)
 
 void grpc_watch_roots(struct task *task)
 {
-        task_call(task, "ConnectCA.Roots",
-                  json_pack("{s:I, s:b}", "MinQueryIndex",
-                            (json_int_t)json_schema_int(task->result, "Index"), "AllowStale", true),
-                  send_roots);
+        connect_call(task, "ConnectCA.Roots",
+                     json_pack("{s:I, s:b}", "MinQueryIndex",
+                               (json_int_t)json_schema_int(task->result, "Index"), "AllowStale",
+                               true),
+                     send_roots);
 }
 
 static void send_certificate(struct task *task)
@@ -86,7 +88,7 @@ void grpc_sign(struct task *task)
         if (*request == '\0')
                 task_fail(task, "CSR is required");
         else
-                task_call(task, "ConnectCA.Sign",
-                          json_pack("{s:s, s:s}", "CSR", request, "Token", job->secret),
-                          send_certificate);
+                connect_call(task, "ConnectCA.Sign",
+                             json_pack("{s:s, s:s}", "CSR", request, "Token", job->secret),
+                             send_certificate);
 }

@@ -35,7 +35,7 @@ static void on_resolved(struct dns_job *job)
                     resolving->task, NULL,
                     json_stringn_nocheck((const char *)resolving->data, job->message.length));
         else if (resolving->task != NULL)
-                task_resume(resolving->task, "failure decoding dns request", NULL);
+                task_resume(resolving->task, ERROR_SAYING("failure decoding dns request"), NULL);
         free(resolving);
 }
 

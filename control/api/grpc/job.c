@@ -1,12 +1,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "control/agent/connect/connect.h"
 #include "control/api/grpc/services.h"
 #include "control/base/bytes/memory.h"
 #include "control/base/text/duration.h"
 #include "control/config/query_time.h"
-#include "lictor/bytes.h"
 
 #define BACKLOG_MAX ((size_t)1 << 20)
 
@@ -29,37 +27,33 @@ static void finish(struct grpc_job *take_job, enum grpc_code code, const char *t
         release(take_job);
 }
 
-static enum grpc_code status_of(const char *error, enum grpc_code otherwise)
+static enum grpc_code status_of(const struct error *error, enum grpc_code otherwise)
 {
-        static const struct {
-                const char *part;
-                enum grpc_code code;
-        } known[] = {
-            {ACL_DENIED_TEXT, GRPC_PERMISSION_DENIED},
-            {"ACL support disabled", GRPC_FAILED_PRECONDITION},
-            {"replication is required", GRPC_FAILED_PRECONDITION},
-            {CONNECT_DISABLED_TEXT, GRPC_FAILED_PRECONDITION},
-            {CONNECT_LIMITED_TEXT, GRPC_RESOURCE_EXHAUSTED},
-            {"rate limit exceeded", GRPC_RESOURCE_EXHAUSTED},
-            {"No cluster leader", GRPC_UNAVAILABLE},
-            {RELAY_NO_PATH_TEXT, GRPC_UNAVAILABLE},
-        };
-
-        for (size_t i = 0; i < ARRAY_LEN(known); i++) {
-                if (strstr(error, known[i].part) != NULL)
-                        return known[i].code;
+        switch (error->code) {
+        case ERROR_ACL_DENIED:
+                return GRPC_PERMISSION_DENIED;
+        case ERROR_ACL_DISABLED:
+        case ERROR_ACL_NOT_REPLICATED:
+        case ERROR_CONNECT_DISABLED:
+                return GRPC_FAILED_PRECONDITION;
+        case ERROR_NO_LEADER:
+        case ERROR_NO_PATH:
+                return GRPC_UNAVAILABLE;
+        default:
+                return error->code == ERROR_CA_RATE || error_is_rate_limit(error)
+                           ? GRPC_RESOURCE_EXHAUSTED
+                           : otherwise;
         }
-        return otherwise;
 }
 
-static void on_done(void *arg, const char *error, json_t *result)
+static void on_done(void *arg, const struct error *error, json_t *result)
 {
         struct grpc_job *job = arg;
 
         (void)result;
         job->task = NULL;
         if (error != NULL)
-                finish(job, status_of(error, job->failure), error);
+                finish(job, status_of(error, job->failure), error->text);
         else
                 finish(job, GRPC_OK, "");
 }
@@ -130,7 +124,7 @@ static void begin(struct grpc_job *job)
 }
 
 // Runs again whenever the token's rights change, so that a stream ends with its token.
-static void on_rights(void *arg, const char *error)
+static void on_rights(void *arg, const struct error *error)
 {
         struct grpc_job *job = arg;
         const struct acl_identity *identity = job->rights.identity;
@@ -138,7 +132,7 @@ static void on_rights(void *arg, const char *error)
         struct error refusal;
 
         if (error != NULL)
-                finish(job, status_of(error, GRPC_UNAUTHENTICATED), error);
+                finish(job, status_of(error, GRPC_UNAUTHENTICATED), error->text);
         else if (permission == ANY_TOKEN &&
                  strcmp(acl_identity_accessor(identity), ACL_ANONYMOUS_ACCESSOR) == 0)
                 finish(job, GRPC_UNAUTHENTICATED,

@@ -2,7 +2,9 @@
 
 #include <string.h>
 
+#include "control/agent/acl/call.h"
 #include "control/api/grpc/services.h"
+#include "control/state/acl/methods/request.h"
 
 enum {
         LOGIN_METHOD = 1,
@@ -48,7 +50,7 @@ static void refuse_login(struct task *task)
 {
         struct grpc_job *job = task->data;
 
-        if (strstr(task->error.text, ACL_NOT_FOUND_TEXT) == NULL) {
+        if (task->error.code != ERROR_ACL_NOT_FOUND) {
                 job->failure = GRPC_UNAUTHENTICATED;
                 task_return(task);
                 return;
@@ -71,7 +73,7 @@ void grpc_login(struct task *task)
                 return;
         }
         task->on_error = refuse_login;
-        task_call(task, "ACL.Login",
+        acl_await(task, acl_method_find("ACL.Login"),
                   json_pack("{s:s, s:{s:s, s:s, s:o}}", "Datacenter",
                             grpc_text(task, LOGIN_DATACENTER), "Auth", "AuthMethod",
                             grpc_text(task, LOGIN_METHOD), "BearerToken",
@@ -82,7 +84,7 @@ void grpc_login(struct task *task)
 // A token that is gone already counts as logged out.
 static void refuse_logout(struct task *task)
 {
-        if (strstr(task->error.text, ACL_NOT_FOUND_TEXT) != NULL)
+        if (task->error.code == ERROR_ACL_NOT_FOUND)
                 grpc_answer_empty(task);
         else
                 task_return(task);
@@ -96,7 +98,7 @@ void grpc_logout(struct task *task)
         if (*secret == '\0' && acl_enforced(task->agent))
                 grpc_refuse(task, GRPC_INVALID_ARGUMENT, "token is required");
         else
-                task_call(task, "ACL.Logout",
+                acl_await(task, acl_method_find("ACL.Logout"),
                           json_pack("{s:s, s:s}", "Datacenter", grpc_text(task, LOGOUT_DATACENTER),
                                     "Token", secret),
                           grpc_answer_empty);

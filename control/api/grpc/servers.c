@@ -100,7 +100,7 @@ static void on_operated(void *arg, const struct operator_answer *answer)
         if (answer->status == 200)
                 task_resume(arg, NULL, json_null());
         else
-                task_resume(arg, error.text, NULL);
+                task_resume(arg, &error, NULL);
 }
 
 static void answer_transferred(struct task *task)

@@ -5,7 +5,7 @@
 // whose text chooses the status.
 
 #include "control/agent/acl/caller.h"
-#include "control/agent/connect/task.h"
+#include "control/agent/task/task.h"
 #include "control/api/grpc/grpc_api.h"
 #include "control/api/request/acl/permission.h"
 #include "control/base/protobuf/protobuf.h"

@@ -31,7 +31,7 @@ static void release(void *take_call)
         free(call);
 }
 
-static void on_rights(void *arg, const char *error)
+static void on_rights(void *arg, const struct error *error)
 {
         struct byte_buffer nothing = BYTE_BUFFER_INIT;
         struct checked_call *call = arg;
@@ -61,7 +61,8 @@ static void on_rights(void *arg, const char *error)
 }
 
 // A reader whose token does not resolve learns nothing, but the report still counts.
-static void on_loads_reader(void *arg, const struct acl_identity *identity, const char *error)
+static void on_loads_reader(void *arg, const struct acl_identity *identity,
+                            const struct error *error)
 {
         struct checked_call *call = arg;
 

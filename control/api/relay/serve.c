@@ -75,8 +75,8 @@ static void on_proposed(void *arg, const struct fsm_result *result)
 static void serve_proposal(struct api_relay_server *remote, struct relay_incoming *incoming,
                            const struct relay_envelope *call)
 {
-        const char *refusal = request_limits_take(remote->agent, REQUEST_WRITE, "propose",
-                                                  relay_incoming_source(incoming));
+        const struct error *refusal = request_limits_take(remote->agent, REQUEST_WRITE, "propose",
+                                                          relay_incoming_source(incoming));
         struct log_proposer *proposer =
             server_counted_proposer(remote->agent->server, LEADER_COUNTED_ONCE);
         struct serving *serving = begin(remote->agent, incoming);
@@ -89,7 +89,7 @@ static void serve_proposal(struct api_relay_server *remote, struct relay_incomin
         if (ret == 0)
                 return;
         fsm_result_init(&result);
-        error_format(&result.error, "%s", refusal != NULL ? refusal : strerror(-ret));
+        error_format(&result.error, "%s", refusal != NULL ? refusal->text : strerror(-ret));
         relay_incoming_on_cancel(incoming, NULL, NULL);
         answer_result(incoming, &result);
         fsm_result_fini(&result);

@@ -2,6 +2,7 @@ lictor_shell(ct_api_request
   SOURCES
     blocking.c
     cache.c
+    call.c
     dispatch.c
     filter.c
     follow_mode.c

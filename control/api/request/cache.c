@@ -149,7 +149,7 @@ static bool is_permitted(const struct api *api, const struct kept *kept)
 {
         struct acl_resolver *tokens = api->agent->acl_resolver;
         const struct acl_identity *now;
-        const char *error;
+        const struct error *error;
 
         if (kept->identity == NULL)
                 return !acl_enforced(api->agent);

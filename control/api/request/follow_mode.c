@@ -41,7 +41,7 @@ bool api_follow_refuses(const struct api *api, struct http_request *request)
                 if (served[i].is_public || is_operator(api, request))
                         return false;
                 http_reply_text(request, 403,
-                                ACL_DENIED_TEXT
+                                ERROR_ACL_DENIED_TEXT
                                 ": ask over loopback, or with the token of -follow");
                 return true;
         }

@@ -252,7 +252,7 @@ static void on_done(void *arg, enum relay_error error, const uint8_t *bytes, siz
         http_request_on_cancel(request, NULL, NULL);
         if (error != RELAY_OK)
                 http_reply_text(request, error == RELAY_LIMITED ? 429 : 500, "%s",
-                                relay_error_text(error, relaying->own_datacenter));
+                                relay_error_of(error, relaying->own_datacenter)->text);
         else if (relay_answer_decode(bytes, len, &answer) < 0)
                 http_reply_text(request, 500, "the server's answer cannot be read");
         else
@@ -279,7 +279,7 @@ static void relay_request(const struct api *api, struct http_request *request,
                                           .repeatable = http_request_method(request) == HTTP_GET};
 
         if (http_request_hops(request) >= RELAY_HOP_MAX) {
-                http_reply_text(request, 500, RELAY_NO_PATH_TEXT);
+                http_reply_text(request, 500, "%s", error_of(ERROR_NO_PATH)->text);
                 free(relaying);
                 return;
         }
@@ -324,7 +324,7 @@ bool api_is_own_datacenter(const struct api *api, struct http_request *request, 
         if (knows_datacenter(api, datacenter))
                 relay_request(api, request, datacenter, false);
         else
-                http_reply_text(request, 500, RELAY_NO_PATH_TEXT);
+                http_reply_text(request, 500, "%s", error_of(ERROR_NO_PATH)->text);
         return false;
 }
 

@@ -63,7 +63,7 @@ static bool is_within_rpc_rate(struct api *api, struct http_request *request)
             !needs_call(api_route_of(request)) ||
             rate_limit_take(&api->own_calls, uv_now(&api->agent->loop)))
                 return true;
-        http_reply_text(request, 429, RELAY_RATE_TEXT);
+        http_reply_text(request, 429, "%s", error_of(ERROR_RPC_RATE)->text);
         return false;
 }
 
@@ -71,7 +71,7 @@ bool api_is_within_limits(struct api *api, struct http_request *request)
 {
         const struct sockaddr *peer;
         char text[ADDRESS_TEXT_MAX];
-        const char *refusal;
+        const struct error *refusal;
 
         if (!is_within_rpc_rate(api, request))
                 return false;
@@ -85,7 +85,7 @@ bool api_is_within_limits(struct api *api, struct http_request *request)
             api->agent, class_of(api, request), api_route_of(request)->pattern,
             peer != NULL ? address_text(peer, text, sizeof(text)) : http_request_source(request));
         if (refusal != NULL)
-                http_reply_text(request, request_limits_status(refusal, 500), "%s", refusal);
+                http_reply_text(request, error_http_status(refusal), "%s", refusal->text);
         return refusal == NULL;
 }
 

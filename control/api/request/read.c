@@ -75,7 +75,7 @@ static bool authorize(struct api_read *read)
         if (read->query->permits != NULL && !read->query->permits(read))
                 return false;
         if (!read_is_permitted(base, &error)) {
-                api_reply_refusal(read->request, error.text);
+                api_reply_error(read->request, &error);
                 return false;
         }
         if (base->filter != NULL && !filter_is_barred(base->filter))

@@ -74,10 +74,10 @@ static void on_applied(void *arg, const struct fsm_result *result)
                 return;
         if (fsm_result_ok(result) && pending.id[0] != '\0')
                 answer_id(request, result->given_id[0] != '\0' ? result->given_id : pending.id);
-        else if (acl_is_refusal(result->error.text))
-                api_reply_refusal(request, result->error.text);
+        else if (error_is_acl_refusal(&result->error))
+                api_reply_error(request, &result->error);
         else if (result->error.text[0] != '\0')
-                http_reply_text(request, request_limits_status(result->error.text, 500), "%s%s",
+                http_reply_text(request, error_http_status(&result->error), "%s%s",
                                 result->index > 0 ? pending.prefix : "", result->error.text);
         else
                 pending.answer(pending.api, request, result);

@@ -73,7 +73,7 @@ void api_event_fire(struct http_request *request, void *app)
                 return;
         if (!is_for_servers &&
             !acl_allows(api_identity(request), ACL_EVENT, ACL_WRITE, event.name)) {
-                api_reply_refusal(request, ACL_DENIED_TEXT);
+                api_reply_error(request, error_of(ERROR_ACL_DENIED));
                 return;
         }
         if (!api_make_uuid(id)) {

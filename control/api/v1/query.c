@@ -132,7 +132,7 @@ static void set_query(struct api *api, struct http_request *request, const char 
                 return;
         if (!api_asks_consul(api, request) &&
             !acl_check_template(api_identity(request), body, &refusal))
-                api_reply_refusal(request, refusal.text);
+                api_reply_error(request, &refusal);
         else if (query_change_set(&change, op, api->agent->store, body, id, &error) < 0)
                 http_reply_text(request, 500, "%s", error.text);
         else if (op == QUERY_CREATE)

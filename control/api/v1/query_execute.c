@@ -264,7 +264,7 @@ void api_query_explain(struct api *api, struct http_request *request, const char
             !parse_limit(request, &limit) || !prepare(api, request, name, &record, &plan))
                 return;
         if (!acl_sees(api_identity(request), &record->head)) {
-                api_reply_refusal(request, ACL_DENIED_TEXT);
+                api_reply_error(request, error_of(ERROR_ACL_DENIED));
                 query_plan_fini(&plan);
                 return;
         }

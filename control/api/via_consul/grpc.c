@@ -130,7 +130,7 @@ static void reply(uv_timer_t *timer)
                 via_consul_reply_meta(
                     request, &(struct consul_meta){.index = call->index, .known_leader = true});
         if (*call->error.text != '\0')
-                api_reply_refusal(request, call->error.text);
+                api_reply_error(request, &call->error);
         else if (call->method->get == NULL)
                 http_reply_empty(request, 200);
         else if (call->answer == NULL)
@@ -165,8 +165,8 @@ static void on_ended(void *arg, int code, const char *text)
         if (code == GRPC_OK)
                 *call->error.text = '\0';
         else
-                error_format(&call->error, "rpc error: code = %s desc = %s", grpc_code_name(code),
-                             text);
+                error_wrap(&call->error, error_receive(&call->error, text, strlen(text)),
+                           "rpc error: code = %s desc = ", grpc_code_name(code));
         uv_timer_start(&call->timer, reply, 0, 0);
 }
 

@@ -84,7 +84,8 @@ static void on_ended(void *arg, int how, const char *text)
             consul_meta_get(all, &meta) < 0 || (how != UV_EOF && *error == '\0')) {
                 fail(transfer, how);
         } else if (*error != '\0') {
-                api_reply_refusal(take_request(transfer), error);
+                api_reply_error(take_request(transfer),
+                                error_receive(&(struct error){0}, error, strlen(error)));
         } else {
                 via_consul_reply_meta(transfer->request, &meta);
                 reply_archive(take_request(transfer), &transfer->in, (size_t)(r.end - r.at));
@@ -164,7 +165,7 @@ void via_consul_snapshot(const struct api *api, struct http_request *request)
         transfer->connection = dial_start(&agent->loop, transfer->address, &security, &events);
         if (transfer->connection == NULL) {
                 free(transfer);
-                api_reply_refusal(request, RELAY_NO_SERVERS_TEXT);
+                api_reply_error(request, relay_error_of(RELAY_NO_SERVERS, true));
                 return;
         }
         connection_set_deadline(transfer->connection, PATIENCE_MS);

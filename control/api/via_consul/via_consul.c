@@ -108,15 +108,10 @@ void via_consul_reply_meta(struct http_request *request, const struct consul_met
                 http_reply_header(request, "X-Consul-Results-Filtered-By-ACLs", "true");
 }
 
-static void reply_error(struct http_request *request, const char *error)
+static void reply_error(struct http_request *request, const struct error *error)
 {
-        unsigned status = request_limits_status(error, 500);
-
-        if (strstr(error, "Permission denied") != NULL || strstr(error, "ACL not found") != NULL)
-                status = 403;
-        else if (strstr(error, "Query not found") != NULL)
-                status = 404;
-        http_reply_text(request, status, "%s", error);
+        http_reply_text(request, error->code == ERROR_NO_QUERY ? 404 : error_http_status(error),
+                        "%s", error->text);
 }
 
 static bool start(struct asking *asking);
@@ -150,7 +145,7 @@ static void print(struct asking *asking, struct pack_slice body)
         arena_fini(&reply.arena);
 }
 
-static void on_answered(void *arg, const char *error, struct pack_slice body)
+static void on_answered(void *arg, const struct error *error, struct pack_slice body)
 {
         struct asking *asking = arg;
         struct consul_meta meta = {0};

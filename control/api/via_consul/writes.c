@@ -26,7 +26,7 @@ static void on_cancel(void *arg)
         free(order);
 }
 
-static void on_done(void *arg, const char *error, struct pack_slice body)
+static void on_done(void *arg, const struct error *error, struct pack_slice body)
 {
         struct order *order = arg;
 
@@ -34,10 +34,9 @@ static void on_done(void *arg, const char *error, struct pack_slice body)
         http_request_on_cancel(order->request, NULL, NULL);
         if (error != NULL) {
                 json_writer_fini(&order->answer);
-                api_reply_refusal(order->request,
-                                  order->is_terse && strstr(error, ACL_DENIED_TEXT) != NULL
-                                      ? ACL_DENIED_TEXT
-                                      : error);
+                api_reply_error(order->request, order->is_terse && error->code == ERROR_ACL_DENIED
+                                                    ? error_of(ERROR_ACL_DENIED)
+                                                    : error);
         } else if (order->answer.len > 0) {
                 http_reply_json(order->request, 200, &order->answer);
         } else {
@@ -62,5 +61,5 @@ void api_write_via_consul(const struct api *api, struct http_request *request, c
         if (order->call != NULL)
                 http_request_on_cancel(request, on_cancel, order);
         else
-                on_done(order, "out of memory", (struct pack_slice){NULL, 0});
+                on_done(order, error_of(ERROR_OTHER), (struct pack_slice){NULL, 0});
 }

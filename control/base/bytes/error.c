@@ -5,7 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#define KIND(code, status, text, other_words) [code] = {{text, code, 0}, status, other_words}
+#define KIND(name, status, words, other_words)                                                     \
+        [name] = {{.text = words, .code = name}, status, other_words}
 
 // A received text has the first code whose usual text it contains, or whose other words.
 static const struct {
@@ -15,13 +16,13 @@ static const struct {
 } kinds[ERROR_CODE_COUNT] = {
     KIND(ERROR_OTHER, 500, "out of memory", NULL),
     KIND(ERROR_ACL_NO_BOOTSTRAP, 500, "ACL bootstrap no longer allowed", NULL),
-    KIND(ERROR_ACL_NOT_FOUND, 403, "ACL not found", NULL),
-    KIND(ERROR_ACL_DENIED, 403, "Permission denied", NULL),
+    KIND(ERROR_ACL_NOT_FOUND, 403, ERROR_ACL_NOT_FOUND_TEXT, NULL),
+    KIND(ERROR_ACL_DENIED, 403, ERROR_ACL_DENIED_TEXT, NULL),
     KIND(ERROR_ACL_ROOT, 500, "Cannot resolve root ACL", NULL),
     KIND(ERROR_ACL_DISABLED, 500, "ACL support disabled", NULL),
     KIND(ERROR_ACL_NOT_REPLICATED, 500,
          "Token replication is required for auth methods to function", "replication is required"),
-    KIND(ERROR_ACL_BUSY, 500, "rate limit exceeded: too many ACL requests are under way", NULL),
+    KIND(ERROR_ACL_BUSY, 500, ERROR_ACL_BUSY_TEXT, "rate limit exceeded: too many"),
     KIND(ERROR_RPC_RATE, 429, "RPC rate limit exceeded", NULL),
     KIND(ERROR_RETRY_ELSEWHERE, 429,
          "rate limit exceeded, try again later or against a different server", NULL),
@@ -60,6 +61,7 @@ int error_format(struct error *error, const char *format, ...)
         vsnprintf(error->text, sizeof(error->text), format, arguments);
         va_end(arguments);
         error->code = ERROR_OTHER;
+        error->is_received = false;
         return -EINVAL;
 }
 
@@ -71,6 +73,7 @@ int error_raise(struct error *error, enum error_code code, const char *format, .
         vsnprintf(error->text, sizeof(error->text), format, arguments);
         va_end(arguments);
         error->code = code;
+        error->is_received = false;
         return -EINVAL;
 }
 
@@ -83,7 +86,9 @@ int error_wrap(struct error *error, const struct error *cause, const char *forma
         va_start(arguments, format);
         vsnprintf(prefix, sizeof(prefix), format, arguments);
         va_end(arguments);
-        return error_raise(error, copy.code, "%s%s", prefix, copy.text);
+        error_raise(error, copy.code, "%s%s", prefix, copy.text);
+        error->is_received = copy.is_received;
+        return -EINVAL;
 }
 
 static bool has_words(const char *text, enum error_code code)
@@ -101,5 +106,6 @@ const struct error *error_receive(struct error *error, const char *text, size_t 
                 if (has_words(error->text, code))
                         error->code = code;
         }
+        error->is_received = true;
         return error;
 }

@@ -8,8 +8,15 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 
 #define ERROR_TEXT_MAX 1024
+
+/* Words that longer texts are made of. */
+#define ERROR_ACL_DENIED_TEXT    "Permission denied"
+#define ERROR_ACL_NOT_FOUND_TEXT "ACL not found"
+#define ERROR_ACL_BUSY_TEXT      "rate limit exceeded: too many ACL requests are under way"
+#define ERROR_UNREADABLE_TEXT    "the server's answer cannot be read"
 
 /* The errors that some caller tells from others. error.c has their words and statuses. */
 enum error_code {
@@ -20,7 +27,7 @@ enum error_code {
         ERROR_ACL_ROOT,
         ERROR_ACL_DISABLED,
         ERROR_ACL_NOT_REPLICATED,
-        ERROR_ACL_BUSY,
+        ERROR_ACL_BUSY,        /* this and the next three are rate limits */
         ERROR_RPC_RATE,        /* limits.rpc_rate */
         ERROR_RETRY_ELSEWHERE, /* limits.request_limits */
         ERROR_RETRY_LATER,     /* likewise, at the leader */
@@ -41,8 +48,13 @@ enum error_code {
 struct error {
         char text[ERROR_TEXT_MAX];
         enum error_code code;
-        unsigned fault_count; /* of a list of faults that is being gathered in the text */
+        bool is_received;     /* from another agent */
+        uint16_t fault_count; /* of a list of faults that is being gathered in the text */
 };
+
+/* An error of ERROR_OTHER with a literal text, valid until the end of the block. */
+#define ERROR_SAYING(literal)                                                                      \
+        (&(const struct error){.text = literal}) // NOLINT(bugprone-macro-parentheses)
 
 /** The error of a code, in its usual words; static. */
 const struct error *error_of(enum error_code code);
@@ -67,6 +79,12 @@ unsigned error_http_status(const struct error *error);
 static inline bool error_is_acl_refusal(const struct error *error)
 {
         return error->code == ERROR_ACL_DENIED || error->code == ERROR_ACL_NOT_FOUND;
+}
+
+/** Whether a limit has refused, which says nothing about the request or its token. */
+static inline bool error_is_rate_limit(const struct error *error)
+{
+        return error->code >= ERROR_ACL_BUSY && error->code <= ERROR_RETRY_LATER;
 }
 
 #endif

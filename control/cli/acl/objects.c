@@ -51,7 +51,8 @@ const char *run_complete_id(struct acl_run *run, enum acl_kind kind, const char 
                 found = id;
         }
         if (list != NULL && found == NULL && kind == ACL_BINDING_RULES)
-                run_fail("%s: no such rule ID with prefix: %s: " ACL_NOT_FOUND_TEXT, what, prefix);
+                run_fail("%s: no such rule ID with prefix: %s: " ERROR_ACL_NOT_FOUND_TEXT, what,
+                         prefix);
         else if (list != NULL && found == NULL)
                 run_fail("%s: No such %s ID with prefix: %s", what, name, prefix);
         return found;
@@ -125,7 +126,7 @@ static json_t *fetch(struct acl_run *run, bool by_name, const char *id, const ch
                 run_fail("Error policy not found: %s", id);
         else
                 run_fail("%s: Unexpected response code: 404 (Requested policy does not "
-                         "exist: " ACL_NOT_FOUND_TEXT ")",
+                         "exist: " ERROR_ACL_NOT_FOUND_TEXT ")",
                          what);
         return NULL;
 }

@@ -124,7 +124,8 @@ int ca_configure(json_t *state, const json_t *configuration, struct error *error
 
         if (json_object_size(given_state) > 0 &&
             !json_equal(given_state, json_object_get(state, "State")))
-                return error_format(error, CA_READ_ONLY_TEXT);
+                return error_raise(error, ERROR_CA_READ_ONLY, "%s",
+                                   error_of(ERROR_CA_READ_ONLY)->text);
         if (check_provider(json_schema_string(configuration, "Provider"), error) < 0 ||
             ca_settings_of(configuration, &after, error) < 0)
                 return -EINVAL;

@@ -22,9 +22,8 @@
 #include "control/wire/pki/pki.h"
 #include "control/wire/pki/spiffe.h"
 
-#define CA_DOCUMENT_KIND  "ca"
-#define CA_DOCUMENT_NAME  "authority"
-#define CA_READ_ONLY_TEXT "CA Provider State is read-only"
+#define CA_DOCUMENT_KIND "ca"
+#define CA_DOCUMENT_NAME "authority"
 /* Certificates begin this much earlier, for machines whose clocks are behind. */
 #define CA_BACKDATED_S 60
 #define CA_ROOTS_MAX   64

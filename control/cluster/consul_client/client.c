@@ -12,8 +12,6 @@
 #include "control/state/store/store_write.h"
 #include "control/wire/consul_codec/relayed.h"
 
-#define UNREADABLE_TEXT "the server's answer cannot be read"
-
 struct consul_client {
         struct consul_client_route own;
         struct relay *relay;
@@ -29,18 +27,13 @@ struct consul_client_call {
 
 // --- Calls.
 
-// Report a server's error in the words of Consul's agents.
-static void tell_refusal(const struct consul_client_call *call, struct pack_slice error)
+static void tell_refusal(const struct consul_client_call *call, struct pack_slice text)
 {
-        static const char prefix[] = "rpc error making call: ";
-        size_t size = sizeof(prefix) + error.length;
-        char *text = malloc(size);
+        struct error error;
 
-        if (text != NULL)
-                snprintf(text, size, "%s%.*s", prefix, (int)error.length,
-                         (const char *)error.bytes);
-        call->done(call->arg, text != NULL ? text : "out of memory", (struct pack_slice){NULL, 0});
-        free(text);
+        error_receive(&error, (const char *)text.bytes, text.length);
+        error_wrap(&error, &error, "rpc error making call: ");
+        call->done(call->arg, &error, (struct pack_slice){NULL, 0});
 }
 
 static void on_done(void *arg, enum relay_error error, const uint8_t *bytes, size_t len)
@@ -49,9 +42,10 @@ static void on_done(void *arg, enum relay_error error, const uint8_t *bytes, siz
         struct consul_outcome outcome = {{NULL, 0}, {NULL, 0}};
 
         if (error != RELAY_OK)
-                call->done(call->arg, relay_error_text(error, call->own_datacenter), outcome.body);
+                call->done(call->arg, relay_error_of(error, call->own_datacenter), outcome.body);
         else if (consul_outcome_get((struct pack_slice){bytes, (uint32_t)len}, &outcome) < 0)
-                call->done(call->arg, UNREADABLE_TEXT, (struct pack_slice){NULL, 0});
+                call->done(call->arg, ERROR_SAYING(ERROR_UNREADABLE_TEXT),
+                           (struct pack_slice){NULL, 0});
         else if (outcome.error.length > 0)
                 tell_refusal(call, outcome.error);
         else
@@ -133,16 +127,16 @@ struct proposal {
         enum consul_command_reply answer;
 };
 
-static void on_proposed(void *arg, const char *error, struct pack_slice body)
+static void on_proposed(void *arg, const struct error *error, struct pack_slice body)
 {
         struct proposal *proposal = arg;
         struct fsm_result result;
 
         fsm_result_init(&result);
         if (error != NULL)
-                error_format(&result.error, "%s", error);
+                result.error = *error;
         else if (consul_command_get(proposal->answer, body, &result) < 0)
-                error_format(&result.error, "%s", UNREADABLE_TEXT);
+                error_format(&result.error, "%s", ERROR_UNREADABLE_TEXT);
         if (proposal->done != NULL)
                 proposal->done(proposal->arg, &result);
         fsm_result_fini(&result);

@@ -40,10 +40,10 @@ const char *consul_client_datacenter(const struct consul_client *client);
 /**
  * How a call ended; called exactly once unless it is cancelled, never before consul_client_start
  * returns.
- * @error  NULL, or the text for users; borrowed until return, as @body.
+ * @error  NULL, or why it failed; borrowed until return, as @body.
  * @body   one complete msgpack value, otherwise unchecked.
  */
-typedef void (*consul_client_done_fn)(void *arg, const char *error, struct pack_slice body);
+typedef void (*consul_client_done_fn)(void *arg, const struct error *error, struct pack_slice body);
 
 struct consul_client_question {
         const char *method;     /* "Catalog.Register" */

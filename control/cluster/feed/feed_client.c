@@ -99,7 +99,7 @@ static void on_index(void *arg, enum relay_error error, const uint8_t *bytes, si
 
         waiter->call = NULL;
         if (error != RELAY_OK) {
-                finish_waiter(waiter, relay_error_text(error, true));
+                finish_waiter(waiter, relay_error_of(error, true)->text);
         } else if (relay_index_decode(bytes, len, &index) < 0 || index.error[0] != '\0') {
                 finish_waiter(waiter, "the server cannot be read");
         } else {
@@ -322,7 +322,8 @@ static void on_done(void *arg, enum relay_error error, const uint8_t *bytes, siz
         (void)len;
         if (was_current)
                 log_warn(feed_client->options.log, "client", "the server followed is gone: %s",
-                         error != RELAY_OK ? relay_error_text(error, true) : "it ended the stream");
+                         error != RELAY_OK ? relay_error_of(error, true)->text
+                                           : "it ended the stream");
         try_again(feed_client);
         if (was_current && feed_client->options.lost != NULL)
                 feed_client->options.lost(feed_client->options.arg);

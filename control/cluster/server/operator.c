@@ -80,7 +80,7 @@ static void refuse(struct changing *take_changing, int error)
 {
         operator_answer_text(take_changing->done, take_changing->arg, 500, "%s",
                              error == -EBUSY    ? "another change of the cluster is under way"
-                             : error == -EPERM  ? NO_LEADER_TEXT
+                             : error == -EPERM  ? error_of(ERROR_NO_LEADER)->text
                              : error == -EINVAL ? "the last voter cannot be removed"
                                                 : strerror(-error));
         free(take_changing);

@@ -72,8 +72,7 @@ bool edges_can_push(const struct local_state *local)
 static bool should_split(const struct batch *batch, const struct fsm_result *result)
 {
         return batch->count > 1 && !batch->is_doubtful && !batch->local->closing &&
-               (strstr(result->error.text, "Missing service registration") != NULL ||
-                strstr(result->error.text, "Unknown service ID") != NULL);
+               result->error.code == ERROR_NO_SERVICE;
 }
 
 // Anti-entropy queues the checks of a failed batch again, unless it is split.

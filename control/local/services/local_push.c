@@ -334,7 +334,7 @@ static void on_node_pushed(void *arg, const struct fsm_result *result)
 
         local->node_in_flight = false;
         // Services have their own tokens, and the leader registers the node as a member.
-        if (acl_is_refusal(result->error.text) && !local->row_is_anothers) {
+        if (error_is_acl_refusal(&result->error) && !local->row_is_anothers) {
                 log_warn(local->options.log, "agent",
                          "Node info update blocked by ACLs: error=\"%s\"", result->error.text);
                 local->node_pushed = true;

@@ -24,15 +24,19 @@ static bool writes(struct checker *c, enum acl_resource resource, const char *na
         return acl_require(c->identity, resource, ACL_WRITE, name, &c->error);
 }
 
-static bool refuse(struct checker *c, const char *text)
+const struct error acl_needs_management = {.text = ERROR_ACL_DENIED_TEXT
+                                           ": this command needs a management token",
+                                           .code = ERROR_ACL_DENIED};
+
+static bool refuse(struct checker *c, const struct error *error)
 {
-        snprintf(c->error.text, ERROR_TEXT_MAX, "%s", text);
+        c->error = *error;
         return false;
 }
 
 static bool refuse_unknown(struct checker *c, const char *kind, const char *id)
 {
-        snprintf(c->error.text, ERROR_TEXT_MAX, "Unknown %s ID '%.200s'", kind, id);
+        error_format(&c->error, "Unknown %s ID '%.200s'", kind, id);
         return false;
 }
 
@@ -76,7 +80,7 @@ static bool writes_service(struct checker *c, const struct catalog_service *serv
         // The name of the replaced service is not revealed.
         return writes(c, ACL_SERVICE, service->name) && writes_destination(c, service) &&
                (old == NULL || writes(c, ACL_SERVICE, old->service.name) ||
-                refuse(c, ACL_DENIED_TEXT));
+                refuse(c, error_of(ERROR_ACL_DENIED)));
 }
 
 static bool is_service_of(const struct catalog_service *service, const struct catalog_check *check)
@@ -105,8 +109,9 @@ static bool writes_owner(struct checker *c, const struct catalog_check *check)
         // The service may be ahead in the log, under any name.
         if (acl_allows_all(c->identity, ACL_SERVICE, ACL_WRITE, ""))
                 return true;
-        snprintf(c->error.text, ERROR_TEXT_MAX, "Unknown service ID '%.200s' for check ID '%.200s'",
-                 check->service_id, check->id);
+        error_raise(&c->error, ERROR_NO_SERVICE,
+                    "Unknown service ID '%.200s' for check ID '%.200s'", check->service_id,
+                    check->id);
         return false;
 }
 
@@ -216,7 +221,7 @@ static bool allows_op(struct checker *c, const struct txn_op *op)
         case TXN_KIND_COUNT:
                 break;
         }
-        return refuse(c, ACL_DENIED_TEXT);
+        return refuse(c, error_of(ERROR_ACL_DENIED));
 }
 
 static bool writes_query(struct checker *c, const struct catalog_query *query)
@@ -262,7 +267,7 @@ static bool allows_command(struct checker *c, const struct command *command)
         case COMMAND_COORDINATES:
                 return allows_coordinates(c, &command->coordinates);
         default:
-                return acl_is_management(c->identity) || refuse(c, ACL_NEEDS_MANAGEMENT_TEXT);
+                return acl_is_management(c->identity) || refuse(c, &acl_needs_management);
         }
 }
 
@@ -288,7 +293,7 @@ static void check_txn(struct checker *c, const struct command_txn *txn, struct f
                 narrow_hidden_tree(c, &txn->ops[c->earlier_count]);
                 if (allows_op(c, &txn->ops[c->earlier_count]))
                         continue;
-                error_format(&error, "%s", c->error.text);
+                error = c->error;
                 fsm_result_add_error(result, c->earlier_count, &error);
         }
 }
@@ -304,7 +309,7 @@ int acl_check_command(const struct acl_identity *identity, const struct store *s
         if (command->type == COMMAND_TXN)
                 check_txn(&c, &command->txn, result);
         else if (!allows_command(&c, command))
-                error_format(&result->error, "%s", c.error.text);
+                result->error = c.error;
         return fsm_result_ok(result) ? 0 : -EACCES;
 }
 

@@ -8,7 +8,7 @@
 #include "control/state/acl/identity.h"
 #include "control/state/fsm/propose.h"
 
-#define ACL_NEEDS_MANAGEMENT_TEXT ACL_DENIED_TEXT ": this command needs a management token"
+extern const struct error acl_needs_management;
 
 /**
  * Prepare a command and check it against the rows that it names and those that it would replace.

@@ -208,11 +208,12 @@ bool acl_refuse(const struct acl_identity *identity, enum acl_resource resource,
                 snprintf(who, sizeof(who), "token with AccessorID '%.128s'", accessor);
         if (acl_resource_has_names(resource) && *name != '\0')
                 snprintf(what, sizeof(what), " on \"%.600s\"", name);
-        snprintf(error->text, ERROR_TEXT_MAX, ACL_DENIED_TEXT ": %s lacks permission '%s:%s'%s%s",
-                 who, acl_resource_name(resource), acl_access_name(access), what,
-                 is_anonymous ? ". The anonymous token is used implicitly when a request does not "
-                                "specify a token."
-                              : "");
+        error_raise(
+            error, ERROR_ACL_DENIED, ERROR_ACL_DENIED_TEXT ": %s lacks permission '%s:%s'%s%s", who,
+            acl_resource_name(resource), acl_access_name(access), what,
+            is_anonymous ? ". The anonymous token is used implicitly when a request does not "
+                           "specify a token."
+                         : "");
         return false;
 }
 
@@ -221,9 +222,4 @@ bool acl_require(const struct acl_identity *identity, enum acl_resource resource
 {
         return acl_allows(identity, resource, access, name) ||
                acl_refuse(identity, resource, access, name, error);
-}
-
-bool acl_is_refusal(const char *text)
-{
-        return strstr(text, ACL_DENIED_TEXT) != NULL || strstr(text, ACL_NOT_FOUND_TEXT) != NULL;
 }

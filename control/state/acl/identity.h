@@ -9,8 +9,6 @@
 #include "control/state/acl/authorizer.h"
 
 #define ACL_ANONYMOUS_ACCESSOR "00000000-0000-0000-0000-000000000002"
-#define ACL_DENIED_TEXT        "Permission denied"
-#define ACL_NOT_FOUND_TEXT     "ACL not found"
 
 // The verdict where no rule matches.
 enum acl_default {
@@ -69,7 +67,5 @@ bool acl_require(const struct acl_identity *identity, enum acl_resource resource
 /** Set the text for a missing right. @name  may be a phrase, "any service". returns  false. */
 bool acl_refuse(const struct acl_identity *identity, enum acl_resource resource,
                 enum acl_access access, const char *name, struct error *error);
-/** Whether an error text is about a missing right or an unknown token, which HTTP sends as 403. */
-bool acl_is_refusal(const char *text);
 
 #endif

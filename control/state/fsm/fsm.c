@@ -30,15 +30,15 @@ int fsm_name_failure(struct error *error, const char *what)
 {
         struct error cause = *error;
 
-        return error_format(error, "failed inserting %s: %.480s", what, cause.text);
+        return error_wrap(error, &cause, "failed inserting %s: ", what);
 }
 
 static int name_failed_check(struct error *error, const char *node)
 {
         struct error cause = *error;
 
-        return error_format(error, "failed inserting check: %.200s on node \"%.200s\"", cause.text,
-                            node);
+        return error_raise(error, cause.code, "failed inserting check: %.200s on node \"%.200s\"",
+                           cause.text, node);
 }
 
 static int apply_register(struct store *s, const struct command_register *reg, struct error *error)
@@ -89,7 +89,7 @@ static int apply_session_create(struct store *s, const struct catalog_session *s
 
         if (store_create_session(s, session, &cause) == 0)
                 return 0;
-        return error_format(error, "apply failed: %.480s", cause.text);
+        return error_wrap(error, &cause, "apply failed: ");
 }
 
 static void apply_setting(struct store *s, const struct command_setting *setting,

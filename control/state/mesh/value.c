@@ -27,6 +27,14 @@ bool mesh_fail(struct error *error, const char *format, ...)
         va_start(args, format);
         vsnprintf(error->text, sizeof(error->text), format, args);
         va_end(args);
+        error->code = ERROR_OTHER;
+        error->fault_count = 0;
+        return false;
+}
+
+bool mesh_fail_with(struct error *error, const struct error *cause)
+{
+        *error = *cause;
         error->fault_count = 0;
         return false;
 }

@@ -16,6 +16,7 @@
 
 /** Set the error; put a prefix before the one that is set. returns  false. */
 bool mesh_fail(struct error *error, const char *format, ...) __attribute__((format(printf, 2, 3)));
+bool mesh_fail_with(struct error *error, const struct error *cause);
 bool mesh_fail_within(struct error *error, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 

@@ -112,7 +112,8 @@ int store_set_check(struct store *s, const struct catalog_check *check, struct e
                     store_service_get(s, check->node, check->service_id);
 
                 if (service == NULL)
-                        return error_format(error, "Missing service registration");
+                        return error_raise(error, ERROR_NO_SERVICE, "%s",
+                                           error_of(ERROR_NO_SERVICE)->text);
                 value.service_name = service->service.name;
                 value.service_tags = service->service.tags;
         }

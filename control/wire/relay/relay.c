@@ -370,25 +370,19 @@ bool relay_take_message(struct relay *relay, enum relay_kind kind, uint64_t id,
         return true;
 }
 
-const char *relay_error_text(enum relay_error error, bool own_datacenter)
+const struct error *relay_error_of(enum relay_error error, bool own_datacenter)
 {
-        switch (error) {
-        case RELAY_NO_SERVERS:
-                return own_datacenter ? RELAY_NO_SERVERS_TEXT : RELAY_NO_PATH_TEXT;
-        case RELAY_LIMITED:
-                return RELAY_RATE_TEXT;
-        case RELAY_LOST:
-                return "rpc error making call: EOF";
-        case RELAY_SHUT_OUT:
-                return "rpc error making call: " RELAY_SHUT_OUT_TEXT;
-        case RELAY_LATE:
-                return "rpc error making call: i/o deadline reached";
-        case RELAY_STOPPED:
-                return "agent is shutting down";
-        case RELAY_OK:
-                break;
-        }
-        return "";
+        static const struct error errors[] = {
+            [RELAY_NO_SERVERS] = {.text = RELAY_NO_SERVERS_TEXT},
+            [RELAY_LOST] = {.text = "rpc error making call: EOF"},
+            [RELAY_SHUT_OUT] = {.text = "rpc error making call: " RELAY_SHUT_OUT_TEXT},
+            [RELAY_LATE] = {.text = "rpc error making call: i/o deadline reached"},
+            [RELAY_STOPPED] = {.text = "agent is shutting down"},
+        };
+
+        if (error == RELAY_NO_SERVERS && !own_datacenter)
+                return error_of(ERROR_NO_PATH);
+        return error == RELAY_LIMITED ? error_of(ERROR_RPC_RATE) : &errors[error];
 }
 
 void relay_stats(const struct relay *relay, struct relay_stats *out)

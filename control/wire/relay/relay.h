@@ -18,12 +18,9 @@
 #include "control/wire/relay/rotation.h"
 
 #define RELAY_NO_SERVERS_TEXT "No known Consul servers"
-#define RELAY_NO_PATH_TEXT    "No path to datacenter"
-#define RELAY_RATE_TEXT       "RPC rate limit exceeded"
 #define RELAY_SHUT_OUT_TEXT                                                                        \
         "EOF after the TLS handshake: the server may have refused this agent's certificate; see "  \
         "its log"
-#define RELAY_ELSEWHERE_TEXT "rate limit exceeded, try again later or against a different server"
 /* Bytes of the calls that wait for the servers of one datacenter; more calls are refused. */
 #define RELAY_KEPT_MAX ((size_t)128 << 20)
 
@@ -103,7 +100,7 @@ struct relay_events {
         bool (*is_refusal)(const uint8_t *bytes, size_t len);
 };
 
-/** Whether the text of an error ends with RELAY_ELSEWHERE_TEXT. */
+/** Whether the text of an error says to try another server. */
 bool relay_says_elsewhere(const void *text, size_t len);
 
 struct relay_question {
@@ -135,7 +132,7 @@ void relay_cancel(struct relay_call *take_call);
 void relay_hurry(struct relay *relay, const char *address, uint64_t within_ms);
 
 /** The text for users, as Consul's. */
-const char *relay_error_text(enum relay_error error, bool own_datacenter);
+const struct error *relay_error_of(enum relay_error error, bool own_datacenter);
 
 /** A proposer that has a server propose the command. */
 struct log_proposer *relay_proposer(struct relay *relay);

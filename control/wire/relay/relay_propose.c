@@ -23,9 +23,8 @@ static void on_proposed(void *arg, enum relay_error error, const uint8_t *bytes,
                 if (error == RELAY_OK)
                         fsm_result_fini(&result);
                 fsm_result_init(&result);
-                error_format(&result.error, "%s",
-                             error != RELAY_OK ? relay_error_text(error, true)
-                                               : "the server's answer cannot be read");
+                result.error = *(error != RELAY_OK ? relay_error_of(error, true)
+                                                   : ERROR_SAYING(ERROR_UNREADABLE_TEXT));
         }
         if (proposal->done != NULL)
                 proposal->done(proposal->arg, &result);
@@ -37,7 +36,7 @@ static bool is_refusal(const uint8_t *bytes, size_t len)
 {
         struct fsm_result result;
         const bool refuses = fsm_result_decode(bytes, len, &result) == 0 && result.index == 0 &&
-                             relay_says_elsewhere(result.error.text, strlen(result.error.text));
+                             result.error.code == ERROR_RETRY_ELSEWHERE;
 
         fsm_result_fini(&result);
         return refuses;

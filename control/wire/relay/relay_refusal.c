@@ -7,10 +7,10 @@
 
 bool relay_says_elsewhere(const void *text, size_t len)
 {
-        const size_t end_len = strlen(RELAY_ELSEWHERE_TEXT);
+        const size_t end_len = strlen(error_of(ERROR_RETRY_ELSEWHERE)->text);
 
-        return len >= end_len &&
-               memcmp((const char *)text + len - end_len, RELAY_ELSEWHERE_TEXT, end_len) == 0;
+        return len >= end_len && memcmp((const char *)text + len - end_len,
+                                        error_of(ERROR_RETRY_ELSEWHERE)->text, end_len) == 0;
 }
 
 bool relay_call_refused(struct relay_call *call, const char *address)

@@ -51,25 +51,26 @@ static bool has_permission(const struct http_request *request, const struct acl_
                                      caller->api->agent->config->node_name, error);
 }
 
-static unsigned status_of(const char *error)
+static unsigned status_of(const struct error *error)
 {
-        if (acl_is_refusal(error) || strcmp(error, ACL_ROOT_TEXT) == 0)
+        if (error_is_acl_refusal(error) || error->code == ERROR_ACL_ROOT)
                 return 403;
-        return acl_is_busy(error) ? 429 : 500;
+        return error_is_rate_limit(error) ? 429 : 500;
 }
 
 // Consul's agents parse the options of a read before its servers see the token.
-static void refuse(struct http_request *request, const char *error)
+static void refuse(struct http_request *request, const struct error *error)
 {
         const struct api_route *route = api_route_of(request);
         bool has_options = route->permission == OPERATOR_READ && !(route->rules & HERE);
 
         http_request_on_cancel(request, NULL, NULL);
         if (!has_options || (api_check_consistency(request) && api_check_wait(request)))
-                http_reply_text(request, status_of(error), "%s", error);
+                http_reply_text(request, status_of(error), "%s", error->text);
 }
 
-static void on_resolved(void *request, const struct acl_identity *identity, const char *error)
+static void on_resolved(void *request, const struct acl_identity *identity,
+                        const struct error *error)
 {
         struct api_caller *caller = api_caller_of(request);
         const struct api_caller before = *caller;
@@ -78,7 +79,7 @@ static void on_resolved(void *request, const struct acl_identity *identity, cons
         caller->identity = acl_identity_hold(identity);
         acl_identity_release(before.identity);
         if (error == NULL && !has_permission(request, identity, &refusal))
-                error = refusal.text;
+                error = &refusal;
         if (error != NULL)
                 refuse(request, error);
         before.done(before.arg, error == NULL);
@@ -184,7 +185,7 @@ static void end_endless(void *take_stream)
         free(stream);
 }
 
-static void on_rights_changed(void *arg, const char *error)
+static void on_rights_changed(void *arg, const struct error *error)
 {
         struct endless *stream = arg;
         struct error refusal;

@@ -40,8 +40,8 @@ bool api_permission_admits(enum api_permission permission, const struct acl_iden
                            const char *node, struct error *error)
 {
         if (permission == UNDECLARED) {
-                snprintf(error->text, sizeof(error->text),
-                         ACL_DENIED_TEXT ": the endpoint declares no permission");
+                error_raise(error, ERROR_ACL_DENIED,
+                            ERROR_ACL_DENIED_TEXT ": the endpoint declares no permission");
                 return false;
         }
         if (permission == TRAFFIC_READ)

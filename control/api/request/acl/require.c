@@ -64,10 +64,9 @@ const struct acl_identity *api_identity(const struct http_request *request)
         return caller != NULL ? caller->identity : NULL;
 }
 
-void api_reply_refusal(struct http_request *request, const char *text)
+void api_reply_error(struct http_request *request, const struct error *error)
 {
-        http_reply_text(request, acl_is_refusal(text) ? 403 : request_limits_status(text, 500),
-                        "%s", text);
+        http_reply_text(request, error_http_status(error), "%s", error->text);
 }
 
 bool api_require(struct http_request *request, enum acl_resource resource, enum acl_access access,
@@ -77,7 +76,7 @@ bool api_require(struct http_request *request, enum acl_resource resource, enum 
 
         if (acl_require(api_identity(request), resource, access, name, &error))
                 return true;
-        api_reply_refusal(request, error.text);
+        api_reply_error(request, &error);
         return false;
 }
 

@@ -43,7 +43,7 @@ bool api_is_barred(const struct http_request *request, enum acl_resource resourc
  */
 bool api_list_is_settled(const struct http_request *request, bool is_barred);
 
-/** Answer with an error: 403 if acl_is_refusal(), otherwise 500. */
-void api_reply_refusal(struct http_request *request, const char *text);
+/** Answer with an error and its usual status. */
+void api_reply_error(struct http_request *request, const struct error *error);
 
 #endif

@@ -17,7 +17,7 @@
 bool api_restore_needs_probe(const struct agent *agent, const char *secret)
 {
         const struct acl_identity *identity;
-        const char *error;
+        const struct error *error;
 
         if (!acl_enforced(agent))
                 return false;

@@ -20,7 +20,7 @@ struct acl_exchange {
         struct http_request *request;
         const struct acl_method *method;
         acl_reply_fn *reply;
-        struct acl_call *call;
+        struct task *call;
 };
 
 // returns  false when the request has been refused, since ACLs are off.

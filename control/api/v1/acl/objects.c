@@ -71,7 +71,7 @@ static void reply_one(const struct acl_exchange *exchange, json_t *answer)
 
         if (!json_is_object(value)) {
                 http_reply_text(exchange->request, 404,
-                                "Requested %s does not exist: " ACL_NOT_FOUND_TEXT,
+                                "Requested %s does not exist: " ERROR_ACL_NOT_FOUND_TEXT,
                                 acl_kinds[kind].noun);
                 return;
         }

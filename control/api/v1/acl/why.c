@@ -13,13 +13,14 @@
 #include "control/base/json/json_text.h"
 #include "control/state/acl/explain.h"
 #include "control/state/acl/methods/grant.h"
+#include "control/state/acl/methods/request.h"
 
 struct inquiry {
-        const struct agent *agent;
+        struct agent *agent;
         struct http_request *request;
         enum acl_resource resource;
         enum acl_access access;
-        struct acl_call *call;
+        struct task *call;
 };
 
 static bool is_about_tree(const struct inquiry *inquiry)
@@ -63,13 +64,12 @@ static bool is_local_elsewhere(const struct agent *agent, const json_t *answer)
                !text_equal_fold(json_text(answer, "SourceDatacenter"), agent->config->datacenter);
 }
 
-// "index error" is how servers refuse an accessor ID that is no UUID.
-static bool is_unknown(const char *error)
+static bool is_unknown(const struct error *error)
 {
-        return strstr(error, ACL_NOT_FOUND_TEXT) != NULL || strstr(error, "index error") != NULL;
+        return error->code == ERROR_ACL_NOT_FOUND || error->code == ERROR_BAD_ID;
 }
 
-static void on_token(void *take_inquiry, json_t *answer, const char *error)
+static void on_token(void *take_inquiry, const struct error *error, json_t *answer)
 {
         struct inquiry *inquiry = take_inquiry;
         struct http_request *request = inquiry->request;
@@ -79,7 +79,7 @@ static void on_token(void *take_inquiry, json_t *answer, const char *error)
         if (*api_param(request, "accessor") == '\0') {
                 reply(inquiry, api_identity(request), grant);
         } else if (error != NULL && !is_unknown(error)) {
-                api_reply_refusal(request, error);
+                api_reply_error(request, error);
         } else if (grant == NULL || is_local_elsewhere(inquiry->agent, answer)) {
                 http_reply_text(request, 404,
                                 "no valid token of this datacenter has that accessor ID");
@@ -98,7 +98,7 @@ static void on_cancelled(void *take_inquiry)
 {
         struct inquiry *inquiry = take_inquiry;
 
-        acl_call_cancel(inquiry->call);
+        task_cancel(inquiry->call);
         free(inquiry);
 }
 
@@ -111,16 +111,13 @@ static void read_token(const struct inquiry *asked, const char *secret)
         struct inquiry *inquiry = memory_get(sizeof(*inquiry));
 
         *inquiry = *asked;
-        inquiry->call = acl_call_start(
-            asked->agent->acl_resolver, "ACL.TokenRead",
-            json_pack("{sososssbsb}", "Token", json_string_nocheck(secret), "TokenID",
-                      json_string_nocheck(is_self ? own : accessor), "TokenIDType",
-                      is_self ? "secret" : "accessor", "Expanded", true, "AllowStale", true),
-            on_token, inquiry);
-        if (inquiry->call != NULL)
-                http_request_on_cancel(asked->request, on_cancelled, inquiry);
-        else
-                on_token(inquiry, NULL, ACL_BUSY_TEXT);
+        inquiry->call = acl_call(asked->agent, acl_method_find("ACL.TokenRead"),
+                                 json_pack("{sososssbsb}", "Token", json_string_nocheck(secret),
+                                           "TokenID", json_string_nocheck(is_self ? own : accessor),
+                                           "TokenIDType", is_self ? "secret" : "accessor",
+                                           "Expanded", true, "AllowStale", true),
+                                 on_token, inquiry);
+        http_request_on_cancel(asked->request, on_cancelled, inquiry);
 }
 
 void api_acl_why(struct http_request *request, void *app)

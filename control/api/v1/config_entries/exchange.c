@@ -5,13 +5,11 @@
 
 #include "control/api/request/acl/require.h"
 #include "control/api/request/cache.h"
+#include "control/api/request/call.h"
 #include "control/api/routes.h"
 #include "control/base/bytes/memory.h"
 #include "control/base/json/json_read.h"
 #include "control/base/text/duration.h"
-#include "control/wire/relay/relay.h"
-
-#define NS_PER_MS 1000000
 
 struct exchange {
         struct api *api;
@@ -21,29 +19,21 @@ struct exchange {
         struct task *call;
 };
 
-static void refuse(const struct exchange *exchange, const char *error)
+static void refuse(const struct exchange *exchange, const struct error *error)
 {
         bool gets_intention = exchange->method == &mesh_intention_get;
 
-        if (gets_intention && strstr(error, MESH_NO_INTENTION_TEXT) != NULL)
-                http_reply_text(exchange->request, 404, "%s", error);
-        else if (gets_intention && strstr(error, "UUID") != NULL)
-                http_reply_text(exchange->request, 400, "%s", error);
-        else if (strcmp(error, RELAY_RATE_TEXT) == 0)
-                http_reply_text(exchange->request, 429, "%s", error);
+        if (gets_intention && error->code == ERROR_NO_INTENTION)
+                http_reply_text(exchange->request, 404, "%s", error->text);
+        else if (gets_intention && error->code == ERROR_BAD_ID)
+                http_reply_text(exchange->request, 400, "%s", error->text);
         else
-                api_reply_refusal(exchange->request, error);
+                api_reply_error(exchange->request, error);
 }
 
 static void put_headers(const struct api *api, struct http_request *request, const json_t *reply)
 {
-        http_reply_header_uint(request, "X-Consul-Index",
-                               mesh_has(reply, "Index") ? (uint64_t)mesh_int(reply, "Index") : 1);
-        http_reply_header(request, "X-Consul-KnownLeader",
-                          json_is_true(json_object_get(reply, "KnownLeader")) ? "true" : "false");
-        http_reply_header_uint(request, "X-Consul-LastContact",
-                               (uint64_t)mesh_int(reply, "LastContact") / NS_PER_MS);
-        http_reply_header(request, "X-Consul-Query-Backend", "blocking-query");
+        api_call_reply_meta(request, reply);
         if (mesh_has(reply, "ResultsFilteredByACLs"))
                 http_reply_header(request, "X-Consul-Results-Filtered-By-ACLs", "true");
         if (api_route_of(request)->rules & RENEWED) {
@@ -53,7 +43,7 @@ static void put_headers(const struct api *api, struct http_request *request, con
         }
 }
 
-static void on_done(void *arg, const char *error, json_t *reply)
+static void on_done(void *arg, const struct error *error, json_t *reply)
 {
         const struct exchange exchange = *(struct exchange *)arg;
         struct http_request *request = exchange.request;
@@ -85,34 +75,17 @@ static void on_cancelled(void *arg)
         free(exchange);
 }
 
-// returns  false when the request has been refused.
-static bool add_read_options(struct http_request *request, json_t *args)
-{
-        const struct query_options *options = api_options(request);
-        const uint64_t min_index = options->min_index;
-
-        if (!api_check_consistency(request) || !api_check_wait(request))
-                return false;
-        mesh_put_text(args, "Filter", options->filter);
-        // The server that blocks adds the jitter.
-        json_object_update_new(
-            args, json_pack("{sIsIsIsbsb}", "MinQueryIndex",
-                            (json_int_t)(min_index < INT64_MAX ? min_index : INT64_MAX),
-                            "MaxQueryTime", (json_int_t)options->max_wait_ns, "MaxStaleDuration",
-                            (json_int_t)options->max_stale_ns, "AllowStale", options->stale,
-                            "RequireConsistent", options->consistent));
-        return true;
-}
-
 void api_mesh_ask(struct api *api, struct http_request *request, const struct mesh_method *method,
                   json_t *take_args, api_mesh_show_fn show)
 {
         struct exchange *exchange;
 
-        if (!(method->flags & MESH_WRITES) && !add_read_options(request, take_args)) {
+        if (!(method->flags & MESH_WRITES) && !api_call_add_options(request, take_args)) {
                 json_decref(take_args);
                 return;
         }
+        if (!(method->flags & MESH_WRITES))
+                mesh_put_text(take_args, "Filter", api_options(request)->filter);
         mesh_put_text(take_args, "Datacenter", api_options(request)->datacenter);
         mesh_put_text(take_args, "Token", api_secret(api, request));
         exchange = memory_get(sizeof(*exchange));

@@ -1,13 +1,14 @@
 #include <stdlib.h>
 
 #include "control/agent/acl/caller.h"
+#include "control/agent/connect/connect.h"
 #include "control/agent/connect/leaves.h"
+#include "control/api/request/blocking.h"
+#include "control/api/request/call.h"
 #include "control/api/v1/connect/connect_internal.h"
 #include "control/api/v1/connect/render.h"
 #include "control/base/text/strconv.h"
 #include "control/cluster/ca/ca_state.h"
-
-#define NS_PER_MS 1000000
 
 static uint64_t number_of(const json_t *object, const char *name)
 {
@@ -36,12 +37,7 @@ static void on_roots(struct task *task)
         struct http_request *request = task->data;
         const json_t *roots = task->result;
 
-        http_reply_header_uint(request, "X-Consul-Index", number_of(roots, "Index"));
-        http_reply_header(request, "X-Consul-KnownLeader",
-                          json_schema_bool(roots, "KnownLeader") ? "true" : "false");
-        http_reply_header_uint(request, "X-Consul-LastContact",
-                               number_of(roots, "LastContact") / NS_PER_MS);
-        http_reply_header(request, "X-Consul-Query-Backend", "blocking-query");
+        api_call_reply_meta(request, roots);
         if (task_var(task, "Hit") != NULL)
                 connect_reply_cache(task);
         task_finish(task, json_schema_bool(task->vars, "PEM")
@@ -51,7 +47,7 @@ static void on_roots(struct task *task)
 
 static void call_roots(struct task *task)
 {
-        task_call(task, "ConnectCA.Roots", json_incref(task->vars), on_roots);
+        connect_call(task, "ConnectCA.Roots", json_incref(task->vars), on_roots);
 }
 
 void api_ca_roots(struct http_request *request, void *app)
@@ -68,7 +64,7 @@ void api_ca_roots(struct http_request *request, void *app)
 static void read_roots(struct task *task)
 {
         roots_read(task, task_text(task, "Datacenter"), number_of(task->vars, "MinQueryIndex"),
-                   number_of(task->vars, "MaxQueryTime") / NS_PER_MS, on_roots);
+                   api_wait_ms(task->agent->api, task_int(task, "MaxQueryTime")), on_roots);
 }
 
 void api_agent_ca_roots(struct http_request *request, void *app)
@@ -83,14 +79,14 @@ static void on_leaf(struct task *task)
         task_finish(task, connect_render_leaf(task->result, connect_time_text));
 }
 
-static void on_resolved(void *arg, const struct acl_identity *identity, const char *error)
+static void on_resolved(void *arg, const struct acl_identity *identity, const struct error *error)
 {
         struct task *task = arg;
         struct error refusal;
 
         if (error == NULL &&
             !acl_require(identity, ACL_SERVICE, ACL_WRITE, task_text(task, "Service"), &refusal))
-                error = refusal.text;
+                error = &refusal;
         task_resume(task, error, error == NULL ? json_incref(task->result) : NULL);
 }
 
@@ -126,7 +122,7 @@ static void read_leaf(struct task *task)
                 json_pack("{ssssss}", "Datacenter", task_text(task, "Datacenter"), "Service",
                           task_text(task, "Service"), "Token", task_text(task, "Token")),
             .min_index = number_of(task->vars, "MinQueryIndex"),
-            .wait_ms = number_of(task->vars, "MaxQueryTime") / NS_PER_MS};
+            .wait_ms = api_wait_ms(task->agent->api, task_int(task, "MaxQueryTime"))};
 
         connect_cache_read(task, &query, check_again);
 }

@@ -1,3 +1,4 @@
+#include "control/agent/connect/connect.h"
 #include "control/api/v1/connect/connect_internal.h"
 #include "control/api/v1/connect/render.h"
 #include "control/base/json/schema_fields.h"
@@ -9,7 +10,7 @@ static void on_read(struct task *task)
 
 static void call_get(struct task *task)
 {
-        task_call(task, "ConnectCA.ConfigurationGet", json_incref(task->vars), on_read);
+        connect_call(task, "ConnectCA.ConfigurationGet", json_incref(task->vars), on_read);
 }
 
 void api_ca_configuration(struct http_request *request, void *app)
@@ -24,7 +25,7 @@ static void on_written(struct task *task)
 
 static void call_set(struct task *task)
 {
-        task_call(task, "ConnectCA.ConfigurationSet", json_incref(task->vars), on_written);
+        connect_call(task, "ConnectCA.ConfigurationSet", json_incref(task->vars), on_written);
 }
 
 void api_ca_configure(struct http_request *request, void *app)

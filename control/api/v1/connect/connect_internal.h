@@ -1,7 +1,7 @@
 #ifndef LICTOR_V1_CONNECT_INTERNAL_H
 #define LICTOR_V1_CONNECT_INTERNAL_H
 
-#include "control/agent/connect/task.h"
+#include "control/agent/task/task.h"
 #include "control/api/request/acl/require.h"
 #include "control/api/request/context.h"
 #include "control/api/request/forward.h"

@@ -2,27 +2,27 @@
 
 #include "control/agent/connect/connect.h"
 #include "control/api/request/cache.h"
+#include "control/api/request/call.h"
 #include "control/api/v1/connect/connect_internal.h"
 #include "control/base/text/duration.h"
 #include "control/cluster/ca/ca_state.h"
 
-// Tokens are part of the keys of mirrors, which outlive the request.
+// Tokens are part of the keys of the agent's cache, which outlive the request.
 #define TOKEN_MAX 1024
 
-static void reply_error(struct http_request *request, const char *error)
+static void reply_error(struct http_request *request, const struct error *error)
 {
-        if (strstr(error, CA_READ_ONLY_TEXT) != NULL)
+        if (error->code == ERROR_CA_READ_ONLY)
                 http_reply_text(request, 400,
                                 "Provider State is read-only. It must be omitted or identical to "
                                 "the current value");
-        else if (strstr(error, CONNECT_LIMITED_TEXT) != NULL ||
-                 strstr(error, RELAY_RATE_TEXT) != NULL)
-                http_reply_text(request, 429, "%s", error);
+        else if (error->code == ERROR_CA_RATE)
+                http_reply_text(request, 429, "%s", error->text);
         else
-                api_reply_refusal(request, error);
+                api_reply_error(request, error);
 }
 
-static void on_done(void *arg, const char *error, json_t *result)
+static void on_done(void *arg, const struct error *error, json_t *result)
 {
         char *pem = json_is_string(result) ? strdup(json_string_value(result)) : NULL;
         struct http_request *request = arg;
@@ -36,30 +36,24 @@ static void on_done(void *arg, const char *error, json_t *result)
         else if (json_is_object(result))
                 api_reply_value(request, json_incref(result));
         else
-                reply_error(request, error != NULL ? error : "out of memory");
+                reply_error(request, error != NULL ? error : error_of(ERROR_OTHER));
 }
 
 void connect_answer_by(struct api *api, struct http_request *request, task_step_fn first,
                        json_t *take_vars)
 {
-        const struct query_options *options = api_options(request);
-        const uint64_t min_index = options->min_index,
-                       wait_ms = api_wait_ms(api, options->max_wait_ns);
-        const char *datacenter = options->datacenter;
+        const char *datacenter = api_options(request)->datacenter;
+        json_t *vars = json_pack("{ss ss}", "Datacenter",
+                                 api_is_elsewhere(api, datacenter) ? datacenter
+                                                                   : api->agent->config->datacenter,
+                                 "Token", api_secret(api, request));
         struct task *task;
-        json_t *vars;
 
-        if (!api_check_consistency(request) || !api_check_wait(request)) {
+        if (!api_call_add_options(request, vars)) {
+                json_decref(vars);
                 json_decref(take_vars);
                 return;
         }
-        vars = json_pack(
-            "{ss ss sI sI sb sI sb}", "Datacenter",
-            api_is_elsewhere(api, datacenter) ? datacenter : api->agent->config->datacenter,
-            "Token", api_secret(api, request), "MinQueryIndex",
-            (json_int_t)(min_index < INT64_MAX ? min_index : INT64_MAX), "MaxQueryTime",
-            (json_int_t)wait_ms * 1000000 + 1, "AllowStale", options->stale, "MaxStaleDuration",
-            (json_int_t)options->max_stale_ns, "RequireConsistent", options->consistent);
         if (json_object_update_new(vars, take_vars) < 0 ||
             strlen(api_secret(api, request)) > TOKEN_MAX) {
                 json_decref(vars);

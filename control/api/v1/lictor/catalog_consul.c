@@ -71,13 +71,13 @@ static void reply(struct catalog_read *read, struct pack_slice body)
         store_destroy(store);
 }
 
-static void on_answered(void *arg, const char *error, struct pack_slice body)
+static void on_answered(void *arg, const struct error *error, struct pack_slice body)
 {
         struct catalog_read *read = arg;
 
         http_request_on_cancel(read->request, NULL, NULL);
         if (error != NULL)
-                api_reply_refusal(read->request, error);
+                api_reply_error(read->request, error);
         else
                 reply(read, body);
         catalog_read_end(read);
@@ -111,5 +111,5 @@ void catalog_ask_consul(struct catalog_read *take_read)
         }
         read->call = rpc_client_read(read->api->agent, &query, &question);
         if (read->call == NULL)
-                on_answered(read, "out of memory", (struct pack_slice){NULL, 0});
+                on_answered(read, error_of(ERROR_OTHER), (struct pack_slice){NULL, 0});
 }

@@ -151,7 +151,7 @@ static void finish_one(struct asking *asking)
         }
         error = error_text_of(failures);
         asking->done(asking->arg,
-                     &(struct keyring_outcome){asking->is_list, error, pools, failures});
+                     &(struct keyring_outcome){asking->is_list, error, false, pools, failures});
         free(error);
         json_decref(pools);
         json_decref(failures);
@@ -186,7 +186,7 @@ static void on_elsewhere(void *arg, enum relay_error error, const uint8_t *bytes
                          message.status != 0 && message.body.len < 256 ? (int)message.body.len
                                                                        : 256,
                          message.status != 0 ? message.body.text
-                         : error != RELAY_OK ? relay_error_text(error, false)
+                         : error != RELAY_OK ? relay_error_of(error, false)->text
                                              : "its answer cannot be read");
                 json_array_append_new(asking->elsewhere, json_pack("{s:[s]}", "Failures", text));
         }
@@ -221,24 +221,26 @@ static void move_failures(json_t *pool, json_t *lines)
 }
 
 // A client waits for its servers alone, so their verdict on the token is the whole outcome.
-static void pass_refusal(struct elsewhere *take_elsewhere, const char *error)
+static void pass_refusal(struct elsewhere *take_elsewhere, const struct error *error)
 {
         struct asking *asking = take_elsewhere->asking;
 
-        asking->done(asking->arg, &(struct keyring_outcome){.error = error});
+        asking->done(asking->arg,
+                     &(struct keyring_outcome){.error = error->text, .is_denied = true});
         json_decref(asking->elsewhere);
         free(asking);
         free(take_elsewhere);
 }
 
-static void on_consul(void *arg, const char *error, struct pack_slice body)
+static void on_consul(void *arg, const struct error *error, struct pack_slice body)
 {
         struct msgpack_reader r = wire_reader_of(body);
         json_t *answer = NULL, *lines, *pool;
         struct elsewhere *elsewhere = arg;
         size_t i;
 
-        if (error != NULL && acl_is_refusal(error) && elsewhere->asking->agent->server == NULL) {
+        if (error != NULL && error_is_acl_refusal(error) &&
+            elsewhere->asking->agent->server == NULL) {
                 pass_refusal(elsewhere, error);
                 return;
         }
@@ -246,7 +248,7 @@ static void on_consul(void *arg, const char *error, struct pack_slice body)
         if (error != NULL || wire_get_json(&r, &answer) < 0)
                 json_array_append_new(
                     lines, json_sprintf("%s (LAN) error: %s", elsewhere->datacenter,
-                                        error != NULL ? error : "its answer cannot be read"));
+                                        error != NULL ? error->text : "its answer cannot be read"));
         json_array_foreach(json_object_get(answer, "Responses"), i, pool)
             move_failures(pool, lines);
         json_array_append_new(elsewhere->asking->elsewhere,
@@ -277,7 +279,7 @@ static void ask_consul(struct asking *asking, const struct keyring_wish *wish,
         asking->waiting_for++;
         if (rpc_client_call_json(asking->agent, datacenter, wish->token != NULL ? wish->token : "",
                                  args, &question) == NULL)
-                on_consul(elsewhere, "out of memory", (struct pack_slice){NULL, 0});
+                on_consul(elsewhere, error_of(ERROR_OTHER), (struct pack_slice){NULL, 0});
 }
 
 // --- The question.

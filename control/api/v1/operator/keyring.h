@@ -25,6 +25,7 @@ struct keyring_wish {
 struct keyring_outcome {
         bool is_list;           /* a list was asked for */
         const char *error;      /* Consul's text for what failed; NULL for success */
+        bool is_denied;         /* by the ACLs of the servers */
         const json_t *pools;    /* array: each pool's keys, as the HTTP API shows them */
         const json_t *failures; /* array of texts; NULL when nobody was asked */
 };

@@ -70,10 +70,8 @@ static void on_keys(void *arg, const struct keyring_outcome *outcome)
 
         if (request == NULL)
                 return;
-        if (outcome->error != NULL && outcome->failures == NULL)
-                api_reply_refusal(request, outcome->error);
-        else if (outcome->error != NULL)
-                http_reply_text(request, 500, "%s", outcome->error);
+        if (outcome->error != NULL)
+                http_reply_text(request, outcome->is_denied ? 403 : 500, "%s", outcome->error);
         else if (!outcome->is_list)
                 http_reply_empty(request, 200);
         else

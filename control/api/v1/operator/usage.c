@@ -26,14 +26,14 @@ static void finish_one(struct gathering *gathering)
         free(gathering);
 }
 
-static void on_answer(void *arg, const char *error, struct pack_slice body)
+static void on_answer(void *arg, const struct error *error, struct pack_slice body)
 {
         struct gathering *gathering = arg;
         json_t *answer = NULL;
 
         if (error != NULL) {
                 log_warn(gathering->log, "agent.server",
-                         "a datacenter is missing from the usage: error=\"%s\"", error);
+                         "a datacenter is missing from the usage: error=\"%s\"", error->text);
         } else {
                 struct msgpack_reader r = pack_reader_of(body);
 

@@ -45,7 +45,7 @@ static void finish(struct call *take_call, const char *error, const struct mirro
 
 // --- RPC.
 
-static void on_answer(void *arg, const char *error, struct pack_slice body)
+static void on_answer(void *arg, const struct error *error, struct pack_slice body)
 {
         struct mirror_answer answer = {.queries = NULL};
         struct arena arena = ARENA_INIT;
@@ -53,8 +53,9 @@ static void on_answer(void *arg, const char *error, struct pack_slice body)
 
         call->rpc = NULL;
         if (error == NULL && consul_part_get(call->request.kind, body, &arena, &answer) < 0)
-                error = UNREADABLE_TEXT;
-        finish(call, error, &answer);
+                finish(call, UNREADABLE_TEXT, &answer);
+        else
+                finish(call, error != NULL ? error->text : NULL, &answer);
         json_decref(answer.queries);
         arena_fini(&arena);
 }

@@ -92,7 +92,7 @@ static void keep_link(struct rpc_source *rpc_source, const char *leader)
         }
 }
 
-static void on_leader(void *arg, const char *error, struct pack_slice body)
+static void on_leader(void *arg, const struct error *error, struct pack_slice body)
 {
         struct rpc_source *rpc_source = arg;
         struct arena arena = ARENA_INIT;

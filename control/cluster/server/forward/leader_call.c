@@ -62,7 +62,8 @@ static void fail(struct leader_call *take_call, const char *text)
         switch (take_call->kind) {
         case FORWARD_PROPOSE:
                 fsm_result_init(&result);
-                error_format(&result.error, "%s", text);
+                // The text may be the leader's.
+                error_receive(&result.error, text, strlen(text));
                 if (take_call->done.proposed != NULL)
                         take_call->done.proposed(take_call->arg, &result);
                 fsm_result_fini(&result);
@@ -90,7 +91,7 @@ static void hold(struct leader_call *take_call)
 
         if (calls->closing || uv_now(calls->options.loop) >= take_call->deadline_ms ||
             calls->held.count >= HELD_MAX) {
-                fail(take_call, NO_LEADER_TEXT);
+                fail(take_call, error_of(ERROR_NO_LEADER)->text);
                 return;
         }
         list_add(&calls->held, take_call);
@@ -305,7 +306,7 @@ static void attempt(struct leader_call *take_call)
                                                                       : OPERATOR_TIMEOUT_MS;
 
         if (take_call->calls->closing) {
-                fail(take_call, NO_LEADER_TEXT);
+                fail(take_call, error_of(ERROR_NO_LEADER)->text);
                 return;
         }
         raft_node_status(raft_log_node(options->raft_log), &status);

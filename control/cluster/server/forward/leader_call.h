@@ -12,8 +12,6 @@
 #include "control/cluster/server/forward/forward.h"
 #include "control/cluster/server/raft_log.h"
 
-#define NO_LEADER_TEXT "No cluster leader"
-
 struct leader_calls;
 
 /** How an operator's request ended. @answer  borrowed until return. */

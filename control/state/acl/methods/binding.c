@@ -170,8 +170,9 @@ static enum acl_outcome bind_rule(struct acl_request *r, const json_t *rule,
 
         // Skipping the rule could grant more than was meant: its role may hold a denial.
         if (holds == -E2BIG)
-                return acl_fail(r, ACL_DENIED_TEXT ": cannot evaluate a binding rule: %s",
-                                error.text);
+                return acl_fail_as(r, ERROR_ACL_DENIED,
+                                   ERROR_ACL_DENIED_TEXT ": cannot evaluate a binding rule: %s",
+                                   error.text);
         if (holds <= 0)
                 return ACL_DONE;
         if (!find_target(r, rule, variables, &to, &error))
@@ -215,7 +216,7 @@ static enum acl_outcome bind_rules(struct acl_request *r, const json_t *method)
         }
         json_decref(variables);
         return outcome == ACL_DONE && json_object_size(r->answer) == 0
-                   ? acl_fail(r, ACL_DENIED_TEXT)
+                   ? acl_fail_as(r, ERROR_ACL_DENIED, ERROR_ACL_DENIED_TEXT)
                    : outcome;
 }
 
@@ -242,8 +243,9 @@ enum acl_outcome acl_login(struct acl_request *r)
                 return acl_fail(r, "do not provide a token when logging in");
         r->answer = acl_show(r->model, acl_model_get(r->model, ACL_AUTH_METHODS, name));
         if (r->answer == NULL)
-                return acl_fail(r, ACL_NOT_FOUND_TEXT ": auth method %s not found",
-                                GO_QUOTED(name));
+                return acl_fail_as(r, ERROR_ACL_NOT_FOUND,
+                                   ERROR_ACL_NOT_FOUND_TEXT ": auth method %s not found",
+                                   GO_QUOTED(name));
         // The method may have changed while the bearer token was being verified.
         if (r->input == NULL || !json_equal(r->answer, method))
                 return ACL_NEEDS_FIELDS;

@@ -141,7 +141,9 @@ enum acl_outcome acl_delete(struct acl_request *r)
         if (acl_check_lookup(r, id) != ACL_DONE)
                 return ACL_FAILED;
         if (entry == NULL)
-                return acl_fail(r, "%s does not exist: " ACL_NOT_FOUND_TEXT, acl_kinds[kind].noun);
+                return acl_fail_as(r, ERROR_ACL_NOT_FOUND,
+                                   "%s does not exist: " ERROR_ACL_NOT_FOUND_TEXT,
+                                   acl_kinds[kind].noun);
         if (kind == ACL_POLICIES && builtin_name(id) != NULL)
                 return acl_fail(r, "Delete operation not permitted on the builtin %s policy",
                                 builtin_name(id));

@@ -34,8 +34,8 @@ enum acl_outcome acl_check_lookup(struct acl_request *r, const char *id)
         const char *fault = kind != ACL_AUTH_METHODS ? uuid_lookup_fault(id, text) : NULL;
 
         return fault == NULL ? ACL_DONE
-                             : acl_fail(r, "failed acl %s lookup: index error: %s",
-                                        acl_kinds[kind].noun, fault);
+                             : acl_fail_as(r, ERROR_BAD_ID, "failed acl %s lookup: index error: %s",
+                                           acl_kinds[kind].noun, fault);
 }
 
 static void expand(struct acl_request *r, const struct acl_entry *token)
@@ -89,9 +89,11 @@ enum acl_outcome acl_read_token(struct acl_request *r)
                 return acl_answer(
                     r, json_pack("{s{ss}}", "Token", "AccessorID", ACL_ANONYMOUS_ACCESSOR));
         if (token == NULL)
-                return acl_fail(r, "token does not exist: " ACL_NOT_FOUND_TEXT);
+                return acl_fail_as(r, ERROR_ACL_NOT_FOUND,
+                                   "token does not exist: " ERROR_ACL_NOT_FOUND_TEXT);
         if (acl_has_expired(token, acl_now_ms(r)))
-                return acl_fail(r, "token has expired: " ACL_NOT_FOUND_TEXT);
+                return acl_fail_as(r, ERROR_ACL_NOT_FOUND,
+                                   "token has expired: " ERROR_ACL_NOT_FOUND_TEXT);
         // "Grant" is Lictor's own argument, which saves the calls for roles and policies.
         if (by_secret && json_schema_bool(r->args, "Grant")) {
                 r->answer = acl_grant_of(r->model, token);
@@ -167,7 +169,7 @@ enum acl_outcome acl_read_linked(struct acl_request *r)
         size_t i;
 
         if (token == NULL || acl_has_expired(token, acl_now_ms(r)))
-                return acl_fail(r, ACL_NOT_FOUND_TEXT);
+                return acl_fail_as(r, ERROR_ACL_NOT_FOUND, ERROR_ACL_NOT_FOUND_TEXT);
         grant = acl_grant_of(r->model, token);
         json_array_foreach(json_object_get(r->args, info->ids_arg), i, id)
         {
@@ -176,7 +178,8 @@ enum acl_outcome acl_read_linked(struct acl_request *r)
                         all_linked = false;
         }
         json_decref(grant);
-        return all_linked ? acl_read_batch(r) : acl_fail(r, ACL_DENIED_TEXT);
+        return all_linked ? acl_read_batch(r)
+                          : acl_fail_as(r, ERROR_ACL_DENIED, ERROR_ACL_DENIED_TEXT);
 }
 
 enum acl_outcome acl_read_changes(struct acl_request *r)

@@ -67,13 +67,14 @@ void acl_request_fini(struct acl_request *request)
         arena_fini(&request->arena);
 }
 
-enum acl_outcome acl_fail(struct acl_request *r, const char *format, ...)
+enum acl_outcome acl_fail_as(struct acl_request *r, enum error_code code, const char *format, ...)
 {
         va_list args;
 
         va_start(args, format);
         vsnprintf(r->error.text, sizeof(r->error.text), format, args);
         va_end(args);
+        r->error.code = code;
         return ACL_FAILED;
 }
 

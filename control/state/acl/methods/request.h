@@ -14,9 +14,6 @@
 #include "control/state/acl/methods/model.h"
 #include "control/state/fsm/documents.h"
 
-#define ACL_DISABLED_TEXT     "ACL support disabled"
-#define ACL_NO_BOOTSTRAP_TEXT "ACL bootstrap no longer allowed"
-
 enum acl_outcome {
         ACL_DONE,        /* `answer` holds once `ops`, if any, have been applied */
         ACL_PARTLY_DONE, /* apply `ops`, then run again */

@@ -13,8 +13,9 @@
 // --- request.c
 
 // Sets the error. returns  ACL_FAILED.
-enum acl_outcome acl_fail(struct acl_request *r, const char *format, ...)
-    __attribute__((format(printf, 2, 3)));
+enum acl_outcome acl_fail_as(struct acl_request *r, enum error_code code, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
+#define acl_fail(r, ...) acl_fail_as(r, ERROR_OTHER, __VA_ARGS__)
 // Sets the answer. returns  ACL_DONE, or ACL_FAILED for NULL.
 enum acl_outcome acl_answer(struct acl_request *r, json_t *take_answer);
 // Makes an argument the answer, in the form of the kind's schema. returns  it, or NULL after a

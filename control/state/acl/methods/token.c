@@ -100,7 +100,8 @@ static enum acl_outcome update_token(struct acl_request *r, json_t *token)
                 return acl_fail(r, "AccessorID is not a valid UUID");
         if (strcmp(secret, "allow") == 0 || strcmp(secret, "deny") == 0 ||
             strcmp(secret, "manage") == 0)
-                return acl_fail(r, ACL_DENIED_TEXT ": Cannot modify root ACL");
+                return acl_fail_as(r, ERROR_ACL_DENIED,
+                                   ERROR_ACL_DENIED_TEXT ": Cannot modify root ACL");
         if (old == NULL || acl_has_expired(old, acl_now_ms(r)))
                 return acl_fail(r, "Cannot find token \"%s\"", id);
         if (*secret != '\0' && !acl_secrets_equal(secret, old->key))
@@ -145,9 +146,11 @@ enum acl_outcome acl_clone_token(struct acl_request *r)
         if (acl_check_lookup(r, json_text(given, "AccessorID")) != ACL_DONE)
                 return ACL_FAILED;
         if (old == NULL)
-                return acl_fail(r, "token does not exist: " ACL_NOT_FOUND_TEXT);
+                return acl_fail_as(r, ERROR_ACL_NOT_FOUND,
+                                   "token does not exist: " ERROR_ACL_NOT_FOUND_TEXT);
         if (acl_has_expired(old, acl_now_ms(r)))
-                return acl_fail(r, "token is expired: " ACL_NOT_FOUND_TEXT);
+                return acl_fail_as(r, ERROR_ACL_NOT_FOUND,
+                                   "token is expired: " ERROR_ACL_NOT_FOUND_TEXT);
         if (!old->is_local && !r->in_primary)
                 return ACL_AT_PRIMARY;
         if (*old->method != '\0')
@@ -175,7 +178,8 @@ enum acl_outcome acl_delete_token(struct acl_request *r)
         if (!r->in_primary && (token == NULL || !token->is_local))
                 return ACL_AT_PRIMARY;
         if (token == NULL)
-                return acl_fail(r, "token does not exist: " ACL_NOT_FOUND_TEXT);
+                return acl_fail_as(r, ERROR_ACL_NOT_FOUND,
+                                   "token does not exist: " ERROR_ACL_NOT_FOUND_TEXT);
         acl_remove(r, token);
         return acl_answer(r, json_string(id));
 }
@@ -186,9 +190,10 @@ enum acl_outcome acl_logout(struct acl_request *r)
             acl_model_find(r->model, ACL_TOKENS, json_text(r->args, "Token"));
 
         if (token == NULL)
-                return acl_fail(r, ACL_NOT_FOUND_TEXT);
+                return acl_fail_as(r, ERROR_ACL_NOT_FOUND, ERROR_ACL_NOT_FOUND_TEXT);
         if (*token->method == '\0')
-                return acl_fail(r, ACL_DENIED_TEXT ": token wasn't created via login");
+                return acl_fail_as(r, ERROR_ACL_DENIED,
+                                   ERROR_ACL_DENIED_TEXT ": token wasn't created via login");
         if (!token->is_local && !r->in_primary)
                 return ACL_AT_PRIMARY;
         acl_remove(r, token);
@@ -228,11 +233,12 @@ enum acl_outcome acl_bootstrap(struct acl_request *r)
         uint64_t wanted = reset_index(r), given = (uint64_t)json_integer_value(r->input);
 
         if (!r->in_primary)
-                return acl_fail(r, ACL_DISABLED_TEXT);
+                return acl_fail_as(r, ERROR_ACL_DISABLED, "%s", error_of(ERROR_ACL_DISABLED)->text);
         if (wanted != 0 && r->input == NULL)
                 return ACL_NEEDS_RESET_INDEX;
         if (wanted != 0 && given == 0)
-                return acl_fail(r, ACL_NO_BOOTSTRAP_TEXT " (reset index: %" PRIu64 ")", wanted);
+                return acl_fail_as(r, ERROR_ACL_NO_BOOTSTRAP, "%s (reset index: %" PRIu64 ")",
+                                   error_of(ERROR_ACL_NO_BOOTSTRAP)->text, wanted);
         if (wanted != 0 && given != wanted)
                 return acl_fail(r,
                                 "Invalid bootstrap reset index (specified %" PRIu64

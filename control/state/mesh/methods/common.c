@@ -14,7 +14,7 @@ bool mesh_require(struct mesh_run *run, enum acl_resource resource, enum acl_acc
         struct error refusal;
 
         return acl_require(run->identity, resource, access, name, &refusal) ||
-               mesh_fail(&run->error, "%s", refusal.text);
+               mesh_fail_with(&run->error, &refusal);
 }
 
 bool mesh_require_read(struct mesh_run *run, enum acl_resource resource, const char *kind,

@@ -69,10 +69,13 @@ static bool require_write(struct mesh_run *run, const json_t *entry)
         const char *name;
         bool ok;
 
-        if (guard == ENTRY_BY_NOBODY)
-                return mesh_fail(&run->error, ACL_DENIED_TEXT ": only writeable by controller");
+        if (guard == ENTRY_BY_NOBODY) {
+                error_raise(&run->error, ERROR_ACL_DENIED,
+                            ERROR_ACL_DENIED_TEXT ": only writeable by controller");
+                return false;
+        }
         if (guard == ENTRY_BY_INTENTION && !run->connect_enabled)
-                return mesh_fail(&run->error, MESH_DISABLED_TEXT);
+                return mesh_fail_with(&run->error, error_of(ERROR_CONNECT_DISABLED));
         ok = mesh_require(run, resource_of(guard), ACL_WRITE, entry_name(entry));
         // Names are found in any letter case, while rules know only one.
         name = entry_name(mesh_view_get(&run->view, json_text(entry, "Kind"), entry_name(entry)));

@@ -60,8 +60,10 @@ static bool check_id(const char *id, struct error *error)
         char text[80];
         const char *fault = uuid_lookup_fault(id, text);
 
-        return fault == NULL ||
-               mesh_fail(error, "failed config entry lookup: index error: %s", fault);
+        if (fault != NULL)
+                error_raise(error, ERROR_BAD_ID, "failed config entry lookup: index error: %s",
+                            fault);
+        return fault == NULL;
 }
 
 // --- Reads.
@@ -88,16 +90,16 @@ static bool get(struct mesh_run *run)
                 return false;
         // Finding an ID searches all entries.
         if (*id != '\0' && !acl_allows_any(run->identity, ACL_INTENTION, ACL_READ))
-                return mesh_fail(&run->error, ACL_DENIED_TEXT);
+                return mesh_fail_with(&run->error, error_of(ERROR_ACL_DENIED));
         found = *id != '\0' ? intention_of_id(&run->view, id)
                             : intention_of_names(&run->view, json_text(exact, "SourcePeer"),
                                                  json_text(exact, "SourceName"),
                                                  json_text(exact, "DestinationName"));
         if (found == NULL)
-                return mesh_fail(&run->error, MESH_NO_INTENTION_TEXT);
+                return mesh_fail_with(&run->error, error_of(ERROR_NO_INTENTION));
         allowed = may_read(run->identity, found);
         json_object_set_new(run->reply, "Intentions", json_pack("[o]", found));
-        return allowed || mesh_fail(&run->error, ACL_DENIED_TEXT);
+        return allowed || mesh_fail_with(&run->error, error_of(ERROR_ACL_DENIED));
 }
 
 static bool list(struct mesh_run *run)
@@ -236,7 +238,7 @@ static bool require_write(struct mesh_run *run, const char *destination)
                                         "Name", destination);
 
         return (*name != '\0' && acl_allows(run->identity, ACL_INTENTION, ACL_WRITE, name)) ||
-               mesh_fail(&run->error, ACL_DENIED_TEXT);
+               mesh_fail_with(&run->error, error_of(ERROR_ACL_DENIED));
 }
 
 static bool check_legacy(const json_t *intention, struct error *error)
@@ -274,7 +276,7 @@ static bool change_by_id(struct mesh_run *run, const char *id, const json_t *int
         if (!check_id(id, &run->error))
                 return mesh_fail_within(&run->error, LOOKUP_TEXT);
         if (!acl_allows_any(run->identity, ACL_INTENTION, ACL_WRITE))
-                return mesh_fail(&run->error, ACL_DENIED_TEXT);
+                return mesh_fail_with(&run->error, error_of(ERROR_ACL_DENIED));
         old = intention_of_id(&run->view, id);
         if (old == NULL)
                 return mesh_fail(&run->error, "Cannot %s non-existent intention: '%s'",

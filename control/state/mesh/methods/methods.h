@@ -12,9 +12,6 @@
 #include "control/state/mesh/value.h"
 #include "control/state/mesh/view.h"
 
-#define MESH_DISABLED_TEXT     "Connect must be enabled in order to use this endpoint"
-#define MESH_NO_INTENTION_TEXT "Intention not found"
-
 /* One run of a method. */
 struct mesh_run {
         struct mesh_view view;

@@ -33,7 +33,7 @@ struct group {
 /* What came of a call. */
 struct outcome {
         unsigned times;
-        char error[512];
+        char error[ERROR_TEXT_MAX];
         struct byte_buffer body;
 };
 
@@ -179,12 +179,12 @@ static void turn(struct group *group)
                 cr_assert(condition, #condition);                                                  \
         } while (0)
 
-static void on_done(void *arg, const char *error, struct pack_slice body)
+static void on_done(void *arg, const struct error *error, struct pack_slice body)
 {
         struct outcome *outcome = arg;
 
         outcome->times++;
-        snprintf(outcome->error, sizeof(outcome->error), "%s", error != NULL ? error : "");
+        snprintf(outcome->error, sizeof(outcome->error), "%s", error != NULL ? error->text : "");
         if (body.length > 0)
                 byte_buffer_append(&outcome->body, body.bytes, body.length);
 }

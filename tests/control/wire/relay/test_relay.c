@@ -443,8 +443,9 @@ Test(relay, a_refused_call_in_order_is_not_repeated_and_the_next_goes_elsewhere)
         const struct relay_question question = {.kind = RELAY_REQUEST,
                                                 .datacenter = "",
                                                 .is_ordered = true,
-                                                .bytes = RELAY_ELSEWHERE_TEXT,
-                                                .len = strlen(RELAY_ELSEWHERE_TEXT)};
+                                                .bytes = error_of(ERROR_RETRY_ELSEWHERE)->text,
+                                                .len =
+                                                    strlen(error_of(ERROR_RETRY_ELSEWHERE)->text)};
         struct world *world = begin(2, 0);
         struct outcome outcome = {0};
         const struct relay_events events = {
@@ -474,8 +475,8 @@ Test(relay, a_call_in_order_follows_one_under_way_though_its_server_has_refused_
         while (total_seen(world) == 0)
                 uv_run(&world->loop, UV_RUN_ONCE);
         world->servers[0].hold = world->servers[1].hold = false;
-        question.bytes = RELAY_ELSEWHERE_TEXT;
-        question.len = strlen(RELAY_ELSEWHERE_TEXT);
+        question.bytes = error_of(ERROR_RETRY_ELSEWHERE)->text;
+        question.len = strlen(error_of(ERROR_RETRY_ELSEWHERE)->text);
         for (unsigned i = 1; i <= 2; i++) {
                 cr_assert_not_null(relay_start(world->relay, &question, &events));
                 run_until(world, &outcome.count, i);

@@ -213,7 +213,7 @@ static bool is_permitted(const struct why *why, struct http_request *request)
                     acl_allows(why->identity, resource_of(why), ACL_READ, why->typed_name);
 
                 acl_refuse(why->identity, resource_of(why), ACL_READ, why->typed_name, &error);
-                api_reply_refusal(request, reads_typed ? ACL_DENIED_TEXT : error.text);
+                api_reply_error(request, reads_typed ? error_of(ERROR_ACL_DENIED) : &error);
                 return false;
         }
         return (why->has_subject && !why->has_client) ||

@@ -1,8 +1,9 @@
+#include "control/agent/task/task.h"
+
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "control/agent/connect/connect_internal.h"
 #include "control/base/bytes/memory.h"
 #include "lictor/random.h"
 
@@ -15,7 +16,6 @@ static void on_closed(uv_handle_t *handle)
 
         json_decref(task->vars);
         json_decref(task->result);
-        connect_release(task->connect);
         free(task);
 }
 
@@ -41,15 +41,16 @@ void task_return(struct task *take_task)
         task_cancel(take_task);
         if (take_task->done != NULL)
                 take_task->done(take_task->arg,
-                                take_task->result == NULL ? take_task->error.text : NULL,
+                                take_task->result == NULL ? &take_task->error : NULL,
                                 take_task->result);
 }
 
-static void set_outcome(struct task *task, const char *error, json_t *take_result)
+static void set_outcome(struct task *task, const struct error *error, json_t *take_result)
 {
-        if (take_result == NULL && error != task->error.text)
-                error_format(&task->error, "%s",
-                             error != NULL ? error : "invalid UTF-8, or out of memory");
+        if (take_result == NULL && error == NULL)
+                error_format(&task->error, "invalid UTF-8, or out of memory");
+        else if (take_result == NULL && error != &task->error)
+                task->error = *error;
         json_decref(task->result);
         task->result = take_result;
 }
@@ -60,23 +61,28 @@ void task_finish(struct task *take_task, json_t *take_result)
         task_return(take_task);
 }
 
+void task_fail_with(struct task *take_task, const struct error *error)
+{
+        set_outcome(take_task, error, NULL);
+        task_return(take_task);
+}
+
 void task_fail(struct task *take_task, const char *format, ...)
 {
-        struct error error;
+        struct error error = {0};
         va_list values;
 
         va_start(values, format);
         vsnprintf(error.text, sizeof(error.text), format, values);
         va_end(values);
-        set_outcome(take_task, error.text, NULL);
-        task_return(take_task);
+        task_fail_with(take_task, &error);
 }
 
 static void on_turn(uv_timer_t *timer)
 {
         struct task *task = timer->data;
 
-        // The servers and the relay may have ended already; connect_destroy() ends the task.
+        // The servers and the relay may have ended already; task_cancel_all() ends the task.
         if (task->agent->stopping)
                 return;
         if (task->result != NULL)
@@ -94,7 +100,7 @@ void task_suspend(struct task *task, task_step_fn abandon, task_step_fn next)
         task->is_held = abandon == NULL;
 }
 
-void task_resume(struct task *task, const char *error, json_t *take_result)
+void task_resume(struct task *task, const struct error *error, json_t *take_result)
 {
         set_outcome(task, error, take_result);
         task->abandon = NULL;
@@ -110,23 +116,18 @@ struct task *task_start(struct agent *agent, task_step_fn first, json_t *take_va
 {
         struct task *task = memory_get(sizeof(*task));
 
-        *task = (struct task){.agent = agent,
-                              .connect = agent->connect,
-                              .vars = take_vars,
-                              .next = first,
-                              .done = done,
-                              .arg = arg};
+        *task = (struct task){
+            .agent = agent, .vars = take_vars, .next = first, .done = done, .arg = arg};
         uv_timer_init(&agent->loop, &task->timer);
         task->timer.data = task->work.data = task;
-        task->connect->reference_count++;
-        LIST_INSERT_HEAD(&task->connect->tasks, task, entry);
+        LIST_INSERT_HEAD(&agent->scheduler.tasks, task, entry);
         task_resume(task, NULL, take_vars != NULL ? json_null() : NULL);
         return task;
 }
 
-static void on_child_done(void *arg, const char *error, json_t *result)
+void task_on_child(void *parent, const struct error *error, json_t *result)
 {
-        task_resume(arg, error, json_incref(result));
+        task_resume(parent, error, json_incref(result));
 }
 
 static void abandon_child(struct task *task)
@@ -134,30 +135,52 @@ static void abandon_child(struct task *task)
         task_cancel(task->awaited);
 }
 
-struct task *task_run(struct task *task, task_step_fn first, json_t *take_vars, task_step_fn next)
+void task_await(struct task *task, struct task *child, task_step_fn next)
 {
-        struct task *child = task_start(task->agent, first, take_vars, on_child_done, task);
-
         child->parent = task;
         task->awaited = child;
         task_suspend(task, abandon_child, next);
-        return child;
+}
+
+struct task *task_run(struct task *task, task_step_fn first, json_t *take_vars, task_step_fn next)
+{
+        task_await(task, task_start(task->agent, first, take_vars, task_on_child, task), next);
+        return task->awaited;
 }
 
 void task_sleep(struct task *task, uint64_t min_ms, uint64_t spread_ms, task_step_fn next)
 {
+        uint64_t seed = uv_hrtime();
+
         set_outcome(task, NULL, json_null());
         task->next = next;
-        uv_timer_start(&task->timer, on_turn,
-                       min_ms + random_next(&task->connect->random) % (spread_ms + 1), 0);
+        uv_timer_start(&task->timer, on_turn, min_ms + random_next(&seed) % (spread_ms + 1), 0);
+}
+
+void task_back_off_up_to(struct task *task, uint64_t max_ms, task_step_fn next)
+{
+        json_int_t failures = task_int(task, "Failures");
+        uint64_t delay_ms = BACK_OFF_MS
+                            << (failures < BACK_OFF_DOUBLINGS ? failures : BACK_OFF_DOUBLINGS);
+
+        if (max_ms > 0 && delay_ms > max_ms)
+                delay_ms = max_ms;
+        json_object_set_new(task->vars, "Failures", json_integer(failures + 1));
+        task_sleep(task, delay_ms / 2, delay_ms, next);
 }
 
 void task_back_off(struct task *task, task_step_fn next)
 {
-        json_int_t failures = json_schema_int(task->vars, "Failures");
-        uint64_t delay_ms = BACK_OFF_MS
-                            << (failures < BACK_OFF_DOUBLINGS ? failures : BACK_OFF_DOUBLINGS);
+        task_back_off_up_to(task, 0, next);
+}
 
-        json_object_set_new(task->vars, "Failures", json_integer(failures + 1));
-        task_sleep(task, delay_ms / 2, delay_ms, next);
+void task_cancel_all(struct task_scheduler *scheduler)
+{
+        while (!LIST_EMPTY(&scheduler->tasks)) {
+                struct task *task = LIST_FIRST(&scheduler->tasks);
+
+                while (task->parent != NULL)
+                        task = task->parent;
+                task_cancel(task);
+        }
 }

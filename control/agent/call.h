@@ -1,0 +1,84 @@
+#ifndef LICTOR_AGENT_CALL_H
+#define LICTOR_AGENT_CALL_H
+
+/**
+ * The runner of calls whose methods are pure functions of the store: ACL.* (acl/call.h) and the
+ * mesh's (mesh/mesh.h). A call is a task whose variables are the arguments. It is passed on to
+ * other servers, or served here: the store catches up, the token is resolved, and the method runs.
+ * Then the call is answered, blocks or proposes. After every wait it takes these steps again.
+ *
+ * context  the control thread.
+ */
+
+#include "control/agent/acl/caller.h"
+#include "control/agent/task/task.h"
+#include "control/cluster/consul_client/client.h"
+
+/* What differs between the tables of methods. The steps find their call in task->data. */
+struct call_family {
+        enum call_queue queue;
+        /* Ends in call_serve(), call_pass_on() or a failure. */
+        task_step_fn route;
+        /* Runs the method; ends in call_answer(), call_block(), call_propose() or a failure. */
+        task_step_fn run;
+        /* The reply of another server. returns  a new reference; NULL if it cannot be read. */
+        json_t *(*read_reply)(const struct task *task, struct pack_slice body);
+        task_step_fn release;         /* frees what the family has added to the call */
+        const struct error *conflict; /* for a change that others overtake too often */
+};
+
+/* The first member of a family's own structure. */
+struct call {
+        const struct call_family *family;
+        bool needs_token;
+        bool reads;                    /* otherwise AllowStale is ignored */
+        bool prefers_fresh;            /* AllowStale holds only while no leader answers */
+        struct acl_identity *identity; /* NULL without needs_token, and with ACLs off */
+
+        /* For call.c. */
+        struct task *task;
+        struct acl_lookup lookup;
+        struct acl_resolver_listener listener;
+        struct watch *watches;
+        size_t watch_count;
+        uint64_t deadline_ms; /* 0 until it first blocks */
+        task_step_fn applied;
+        unsigned conflicts;
+        struct call *ahead, *behind; /* in its queue, after a conflict */
+};
+
+/** Start a call. @take_call  from memory_get(). See task_start() for the rest. */
+struct task *call_start(struct agent *agent, struct call *take_call, json_t *take_args,
+                        task_done_fn done, void *arg);
+
+/** Serve a call on this server, or serve it again. */
+void call_serve(struct task *task);
+
+/**
+ * Have other servers answer.
+ * @servers   a datacenter, or RELAY_LEADER.
+ * @question  without done and arg.
+ * returns    false without memory; the caller then ends the task.
+ */
+bool call_pass_on(struct task *task, const char *servers, struct consul_client_question *question);
+
+/** The time that a blocking query asks to wait at most. */
+uint64_t call_wait_ms(const struct task *task);
+
+/** Whether a call has blocked for as long as it may. */
+bool call_has_waited(const struct task *task);
+
+/**
+ * Run again after a change, or at the latest @wait_ms and some jitter after the first such wait.
+ * returns  @watch_count watches to be added to the store. Without any, a change of ACLs counts.
+ */
+struct watch *call_block(struct task *task, uint64_t wait_ms, size_t watch_count);
+
+/** Propose a change. After a conflict the call runs again; @applied finds the index as result. */
+void call_propose(struct task *task, struct log_proposer *proposer, struct document_op ops[],
+                  uint32_t count, task_step_fn applied);
+
+/** End a read: @reply, which is borrowed, gets Index, KnownLeader and LastContact. */
+void call_answer(struct task *take_task, json_t *reply, uint64_t index);
+
+#endif

@@ -1,0 +1,35 @@
+#include "control/api/request/call.h"
+
+#include "control/api/request/read.h"
+#include "control/wire/http/http.h"
+
+#define NS_PER_MS 1000000
+
+bool api_call_add_options(struct http_request *request, json_t *args)
+{
+        const struct query_options *options = api_options(request);
+        const uint64_t index = options->min_index;
+
+        if (!api_check_consistency(request) || !api_check_wait(request))
+                return false;
+        // The server that blocks adds the jitter.
+        json_object_update_new(args, json_pack("{sIsIsbsbsI}", "MinQueryIndex",
+                                               (json_int_t)(index < INT64_MAX ? index : INT64_MAX),
+                                               "MaxQueryTime", (json_int_t)options->max_wait_ns,
+                                               "AllowStale", options->stale, "RequireConsistent",
+                                               options->consistent, "MaxStaleDuration",
+                                               (json_int_t)options->max_stale_ns));
+        return true;
+}
+
+void api_call_reply_meta(struct http_request *request, const json_t *reply)
+{
+        const json_int_t index = json_integer_value(json_object_get(reply, "Index")),
+                         contact_ns = json_integer_value(json_object_get(reply, "LastContact"));
+
+        http_reply_header_uint(request, "X-Consul-Index", index > 0 ? (uint64_t)index : 1);
+        http_reply_header(request, "X-Consul-KnownLeader",
+                          json_is_true(json_object_get(reply, "KnownLeader")) ? "true" : "false");
+        http_reply_header_uint(request, "X-Consul-LastContact", (uint64_t)contact_ns / NS_PER_MS);
+        http_reply_header(request, "X-Consul-Query-Backend", "blocking-query");
+}

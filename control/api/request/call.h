@@ -1,0 +1,17 @@
+#ifndef LICTOR_API_REQUEST_CALL_H
+#define LICTOR_API_REQUEST_CALL_H
+
+/** HTTP requests that are answered by a call (agent/call.h), named as in Consul's RPC. */
+
+#include <jansson.h>
+#include <stdbool.h>
+
+struct http_request;
+
+/** Add a read's options to the arguments. returns  false when the request has been refused. */
+bool api_call_add_options(struct http_request *request, json_t *args);
+
+/** Send the headers of a blocking query, from the Index, KnownLeader and LastContact of a reply. */
+void api_call_reply_meta(struct http_request *request, const json_t *reply);
+
+#endif
