@@ -9,7 +9,7 @@ import socket
 import sys
 import time
 
-sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "..", "tests", "e2e"))
+sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "..", "tests", "e2e", "lib"))
 import lictor_e2e as e2e  # noqa: E402
 from lictor_e2e import eventually  # noqa: E402
 

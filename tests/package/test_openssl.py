@@ -1,7 +1,6 @@
 """The end-to-end cases of HTTPS, with a libcurl that uses OpenSSL as that of Fedora and RHEL does."""
 import os
 import re
-import sys
 import tempfile
 import unittest
 from pathlib import Path
@@ -37,6 +36,6 @@ class OpenSsl(TestCase):
     def test_https_is_verified_as_with_gnutls(self):
         for name, patterns in CASES.items():
             with self.subTest(name):
-                script = SOURCE / f"tests/e2e/test_{name}.py"
-                said = run(sys.executable, script, *(f"-k{text}" for text in patterns), env=self.env)
+                script = next(SOURCE.glob(f"tests/e2e/*/test_{name}.py"))
+                said = run(SOURCE / "tests/e2e/run", script, *(f"-k{text}" for text in patterns), env=self.env)
                 self.assertGreaterEqual(int(re.search(r"^Ran (\d+)", said, re.M)[1]), len(patterns))

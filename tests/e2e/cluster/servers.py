@@ -11,7 +11,7 @@ import sys
 import tempfile
 import threading
 
-sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../lib"))
 
 import lictor_e2e  # noqa: E402 (found by the line above)
 from lictor_e2e import DIES_WITH_TEST, PATIENCE_S, eventually  # noqa: E402

@@ -6,7 +6,7 @@ import shutil
 import subprocess
 import sys
 
-sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../lib"))
 
 import lictor_e2e  # noqa: E402 (found by the line above)
 from lictor_e2e import DIES_WITH_TEST, Agent, eventually  # noqa: E402

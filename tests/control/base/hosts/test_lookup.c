@@ -5,7 +5,7 @@
 
 #include "control/base/hosts/lookup.h"
 
-// Nothing here asks a name server; tests/e2e/test_names.py does.
+// Nothing here asks a name server; tests/e2e/checks/test_names.py does.
 
 #define LOOKUPS 4
 

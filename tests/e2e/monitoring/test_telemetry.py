@@ -10,7 +10,7 @@ from pathlib import Path
 from certificates import SERVER
 from lictor_e2e import PATIENCE_S, Agent, TestCase, eventually, main
 
-MONITORING = Path(__file__).parents[2] / "scripts" / "monitoring"
+MONITORING = Path(__file__).parents[3] / "scripts" / "monitoring"
 LINE = re.compile(r"[^:|@# ]+:-?[0-9.]+\|(g|c|ms)(\|@0\.\d+)?(\|#[^| ]+)?")
 
 

@@ -18,7 +18,7 @@ from lictor_e2e import DIES_WITH_TEST, PATIENCE_S, Agent, eventually
 CONSUL = os.environ.get("LICTOR_CONSUL")
 # With LICTOR_RECORD=1 what Consul says replaces the files in stored/.
 RECORDS = bool(CONSUL and os.environ.get("LICTOR_RECORD"))
-STORED = os.path.join(os.path.dirname(os.path.abspath(__file__)), "stored")
+STORED = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "stored")
 # Go sends bytes and texts alike.
 LOSSLESS = {"unicode_errors": "surrogateescape"}
 # The leading bytes of a connection to the server port. A call's "via" names those that it came by, such as "tls yamux".

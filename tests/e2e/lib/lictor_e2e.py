@@ -17,7 +17,7 @@ import tempfile
 import time
 import unittest
 
-sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
+sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "lib"))
 from cases import main, skip  # noqa: E402, F401 - for the tests
 
 os.environ["PATH"] += ":/usr/sbin:/sbin"  # an ordinary user's lacks the servers that tests start

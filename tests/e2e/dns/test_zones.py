@@ -13,7 +13,7 @@ from lictor_e2e import BINARY, DIES_WITH_TEST, Agent, Answer, TestCase, eventual
 
 EPC = "epc.mnc001.mcc001.3gppnetwork.org."
 IMS = "ims.mnc001.mcc001.3gppnetwork.org."
-SAMPLE = Path(__file__).resolve().parent.parent / "fuzz/corpus/zone_file/test.zone"
+SAMPLE = Path(__file__).resolve().parents[2] / "fuzz/corpus/zone_file/test.zone"
 NSD = shutil.which("nsd", path=os.environ["PATH"] + ":/usr/sbin")
 ZONES = [
     {"name": EPC, "services": ["pgw", "mme*"], "records": [

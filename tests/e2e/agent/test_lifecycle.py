@@ -35,7 +35,7 @@ def is_running(pid):
 
 class Lifecycle(TestCase):
     def test_an_agent_ends_with_a_test_that_is_killed(self):
-        test = subprocess.Popen([sys.executable, "-c", STARTED_AND_LEFT, os.path.dirname(__file__)],
+        test = subprocess.Popen([sys.executable, "-c", STARTED_AND_LEFT, os.path.join(os.path.dirname(__file__), "../lib")],
                                 stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
         pid, folder = test.stdout.readline().split()
         self.assertTrue(is_running(pid))

@@ -13,8 +13,8 @@ from pathlib import Path
 
 from lictor_e2e import BINARY, DIES_WITH_TEST, PATIENCE_S, TestCase, eventually, main
 
-HERE = Path(__file__).resolve().parent
-RECORDS = [json.loads(path.read_text()) for path in sorted(HERE.glob("stored/interface-*.json"))]
+E2E = Path(__file__).resolve().parents[1]
+RECORDS = [json.loads(path.read_text()) for path in sorted(E2E.glob("stored/interface-*.json"))]
 LIBRARY = Path(BINARY).parent / "dataplane/liblictor-dataplane.so"
 ADDRESS = "127.0.15.93"  # a development agent is asked on its default ports
 # Members that tell of the host, and routes that act or do not end.
@@ -71,7 +71,7 @@ class Interface(TestCase):
                       *(f'_Static_assert(({term}) == {value}, "{term} was {value}");' for term, value in c["numbers"].items()),
                       *(f'_Static_assert(__builtin_types_compatible_p(__typeof__(&{name}), {kind}), "{name} has changed");'
                         for name, kind in c["functions"].items())]
-            self.assertEqual(run("cc", "-std=gnu17", "-fsyntax-only", "-I", HERE.parents[1] / "include", "-xc", "-",
+            self.assertEqual(run("cc", "-std=gnu17", "-fsyntax-only", "-I", E2E.parents[1] / "include", "-xc", "-",
                                  text="\n".join(source)), (0, ""))
 
     def test_the_library_keeps_its_name_and_symbols(self):

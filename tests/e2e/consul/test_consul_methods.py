@@ -248,7 +248,7 @@ class Methods(TestCase):
             self.ask("Catalog.Deregister", Node=f"near{number}")
 
     def test_any_method_takes_any_arguments(self):
-        with open(os.path.join(HERE, "../../control/api/consul_rpc/methods.c"), encoding="utf-8") as file:
+        with open(os.path.join(HERE, "../../../control/api/consul_rpc/methods.c"), encoding="utf-8") as file:
             methods = re.findall(r'\("(\w+\.\w+)"', file.read())
         self.assertGreater(len(methods), 80)
         odd = [None, True, -1, "x", [], [1], {}, {"Datacenter": 5}, {"Node": {}}, {"DirEnt": []},
@@ -360,7 +360,7 @@ class Methods(TestCase):
             self.assertEqual(waiting.ask("Status.Ping"), {})
 
     def test_calls_that_wait_change_and_go_in_any_order_do_no_harm(self):
-        with open(os.path.join(HERE, "../../control/api/consul_rpc/methods.c"), encoding="utf-8") as file:
+        with open(os.path.join(HERE, "../../../control/api/consul_rpc/methods.c"), encoding="utf-8") as file:
             reads = re.findall(r'READ\("(\w+\.\w+)"', file.read()) + ["Txn.Read"]
         choose, ends = random.Random(SEED), time.monotonic() + 3
         with self.subTest(seed=SEED), Agent() as agent:

@@ -18,7 +18,7 @@ from identity_providers import Key
 from lictor_e2e import BINARY, DIES_WITH_TEST, PATIENCE_S, Agent, TestCase, eventually, free_port, main
 from test_tokens import ROOT, TokenCase, ask, put
 
-HERE = pathlib.Path(__file__).resolve().parent
+E2E = pathlib.Path(__file__).resolve().parents[1]
 MARKUP = '"><img src=x onerror=alert(1)>'
 FOREIGN, FRIEND = "http://foreign.test", "https://dashboard.test"
 
@@ -32,10 +32,10 @@ def send(agent, method, path, headers, body=None):
 
 class Document(TestCase):
     def test_the_tests_that_it_names_exist(self):
-        named = re.findall(r"`(\w+): (\w+)`", (HERE.parents[1] / "SECURITY.md").read_text())
+        named = re.findall(r"`(\w+): (\w+)`", (E2E.parents[1] / "SECURITY.md").read_text())
         self.assertTrue(named)
         for file, name in named:
-            self.assertTrue(f"def test_{name}(" in (HERE / f"test_{file}.py").read_text(), name)
+            self.assertTrue(f"def test_{name}(" in "".join(path.read_text() for path in E2E.glob(f"*/test_{file}.py")), name)
 
 
 class WebPages(TestCase):

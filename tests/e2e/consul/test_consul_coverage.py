@@ -83,7 +83,7 @@ HELD = {
 
 
 def sources():
-    for path in glob.glob(os.path.join(os.path.dirname(os.path.abspath(__file__)), "test_*.py")):
+    for path in glob.glob(os.path.join(os.path.dirname(os.path.abspath(__file__)), "../*/test_*.py")):
         if not os.path.samefile(path, __file__):
             with open(path, encoding="utf-8") as file:
                 yield os.path.basename(path)[:-3], file.read()

@@ -26,7 +26,7 @@ def has_module(name):
 @contextlib.contextmanager
 def helper(script, *arguments, env=None):
     process = subprocess.Popen(
-        DIES_WITH_TEST + [PYTHON, os.path.join(HERE, script), *map(str, arguments)],
+        DIES_WITH_TEST + [PYTHON, os.path.join(HERE, "../lib", script), *map(str, arguments)],
         stdout=subprocess.PIPE, text=True, env=env)
     try:
         if process.stdout.readline().strip() != "ready":

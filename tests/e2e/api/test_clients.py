@@ -24,7 +24,7 @@ except ImportError:
         consul = None
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-NPM_FOLDER = os.environ.get("LICTOR_NPM", os.path.join(HERE, "..", "..", "build", "npm"))
+NPM_FOLDER = os.environ.get("LICTOR_NPM", os.path.join(HERE, "..", "..", "..", "build", "npm"))
 HAS_NPM_CLIENT = shutil.which("node") and os.path.isdir(os.path.join(NPM_FOLDER, "node_modules", "consul"))
 VMAGENT = shutil.which("vmagent")
 
@@ -111,7 +111,7 @@ class NpmConsul(TestCase):
     def test_its_calls_get_what_they_expect(self):
         with Agent() as agent:
             done = subprocess.run(
-                DIES_WITH_TEST + ["node", os.path.join(HERE, "clients.mjs"), str(agent.http_port),
+                DIES_WITH_TEST + ["node", os.path.join(HERE, "../lib/clients.mjs"), str(agent.http_port),
                                   os.path.abspath(NPM_FOLDER)],
                 capture_output=True, text=True, timeout=PATIENCE_S, check=False)
             self.assertEqual(done.returncode, 0, done.stderr)

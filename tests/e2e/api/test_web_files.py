@@ -11,7 +11,7 @@ import socket
 
 from lictor_e2e import PATIENCE_S, Agent, TestCase, main
 
-DIST = pathlib.Path(__file__).resolve().parents[2] / "control/api/ui/dist"
+DIST = pathlib.Path(__file__).resolve().parents[3] / "control/api/ui/dist"
 GZIP = {"Accept-Encoding": "gzip"}
 
 

@@ -21,7 +21,7 @@ from heartbeats import PASSING, Sender
 from lictor_e2e import BINARY, PATIENCE_S, Agent, TestCase, eventually, free_port, main
 from test_edges import await_weights
 
-CONTROL = pathlib.Path(__file__).resolve().parents[2] / "control"
+CONTROL = pathlib.Path(__file__).resolve().parents[3] / "control"
 ROOT, UNKNOWN = str(uuid.uuid4()), str(uuid.uuid4())
 CANARY = "classified42"  # in every object named "hidden"; its base64 has no padding
 FILTERED = "X-Consul-Results-Filtered-By-ACLs"
