@@ -7,8 +7,8 @@
 #include "control/cluster/server/server.h"
 #include "control/config/query_time.h"
 #include "control/state/query/options.h"
+#include "lictor/units.h"
 
-#define NS_PER_MS           1000000
 #define WAIT_JITTER_DIVISOR 16
 #define CONFLICTS_MAX       100
 #define CONFLICT_SPREAD_MS  5

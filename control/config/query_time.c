@@ -2,8 +2,8 @@
 
 #include "control/config/config.h"
 #include "control/config/settings.h"
+#include "lictor/units.h"
 
-#define NS_PER_MS  INT64_C(1000000)
 #define DEFAULT_NS (300000 * NS_PER_MS)
 #define MAX_NS     (600000 * NS_PER_MS)
 

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define NS_PER_S 1000000000u
+#include "lictor/units.h"
 
 bool guard_is_wanted(const struct guard_settings *settings)
 {
@@ -13,7 +13,7 @@ bool guard_is_wanted(const struct guard_settings *settings)
 
 static uint64_t interval_ns(uint32_t rate)
 {
-        return rate > 0 ? NS_PER_S / rate : 0;
+        return rate > 0 ? (uint64_t)NS_PER_S / rate : 0;
 }
 
 struct guard_rules *guard_rules_compile(const struct guard_settings *settings,

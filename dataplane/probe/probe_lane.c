@@ -4,9 +4,8 @@
 
 #include "dataplane/worker/worker_counters.h"
 #include "lictor/random.h"
+#include "lictor/units.h"
 
-#define NS_PER_MS 1000000u
-#define NS_PER_US 1000u
 // The bounds of the first look for a reply; the pause doubles from look to look.
 #define LOOK_MS     2u
 #define LOOK_MAX_MS 32u

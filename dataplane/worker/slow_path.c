@@ -8,8 +8,7 @@
 #include <unistd.h>
 
 #include "dataplane/worker/spsc_ring.h"
-
-#define NS_PER_MS 1000000ull
+#include "lictor/units.h"
 
 static_assert((SLOW_ITEM_COUNT & (SLOW_ITEM_COUNT - 1)) == 0, "rings index by mask");
 

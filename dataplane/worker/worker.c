@@ -11,8 +11,7 @@
 #include "dataplane/port/ethdev/taps.h"
 #include "dataplane/worker/burst.h"
 #include "dataplane/worker/tapped_burst.h"
-
-#define NS_PER_S 1000000000ull
+#include "lictor/units.h"
 
 uint64_t worker_cycles(void)
 {

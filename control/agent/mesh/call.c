@@ -14,8 +14,8 @@
 #include "control/config/blocks/connect.h"
 #include "control/state/mesh/entries/entry.h"
 #include "control/wire/consul_codec/mesh_wire.h"
+#include "lictor/units.h"
 
-#define NS_PER_MS           1000000
 #define WAIT_JITTER_DIVISOR 16
 #define BOOTSTRAP_POLL_MS   10
 

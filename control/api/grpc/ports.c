@@ -9,8 +9,7 @@
 #include "control/wire/grpc/grpc_server.h"
 #include "control/wire/socket/listener.h"
 #include "lictor/address.h"
-
-#define NS_PER_S INT64_C(1000000000)
+#include "lictor/units.h"
 
 struct port {
         struct grpc_ports *ports;

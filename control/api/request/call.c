@@ -2,8 +2,7 @@
 
 #include "control/api/request/read.h"
 #include "control/wire/http/http.h"
-
-#define NS_PER_MS 1000000
+#include "lictor/units.h"
 
 bool api_call_add_options(struct http_request *request, json_t *args)
 {

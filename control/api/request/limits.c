@@ -9,8 +9,8 @@
 #include "control/wire/relay/relay.h"
 #include "lictor/address.h"
 #include "lictor/bytes.h"
+#include "lictor/units.h"
 
-#define NS_PER_MS INT64_C(1000000)
 // Servers add up to this part of a wait to it.
 #define JITTER_DIVISOR 16
 

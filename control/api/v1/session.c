@@ -11,8 +11,8 @@
 #include "control/state/records/record_json.h"
 #include "control/state/requests/decode.h"
 #include "control/state/requests/session_rules.h"
+#include "lictor/units.h"
 
-#define NS_PER_S       1000000000
 #define LOCK_DELAY_NS  (INT64_C(15) * NS_PER_S)
 #define LOCK_DELAY_MIN 1000 // smaller numbers are seconds, not nanoseconds
 #define SERF_HEALTH    "serfHealth"

@@ -13,8 +13,8 @@
 #include "control/base/text/duration.h"
 #include "control/base/text/strconv.h"
 #include "control/cluster/consul_client/client.h"
+#include "lictor/units.h"
 
-#define NS_PER_MS   INT64_C(1000000)
 #define UNSUPPORTED "This endpoint cannot be served by way of Consul's servers"
 
 // A request that waits for the answer to a call.

@@ -4,9 +4,9 @@
 
 #include "control/base/text/duration.h"
 #include "control/base/text/timestamp.h"
+#include "lictor/units.h"
 
 #define STRUCT_DEPTH_MAX 32u
-#define NS_PER_S         1000000000
 
 // Field numbers that protobuf fixes: of a map's entry, of a duration or time, and of a Value.
 enum { ENTRY_KEY = 1, ENTRY_VALUE = 2, TIME_SECONDS = 1, TIME_NANOS = 2 };

@@ -8,7 +8,6 @@
 #include "dataplane/capture/dissect.h"
 
 #define FORMAT_CONNECTIONS 4096u
-#define NS_PER_S           UINT64_C(1000000000)
 
 struct capture_output {
         FILE *file;

@@ -3,6 +3,7 @@
 #include "control/base/protobuf/protobuf.h"
 #include "control/cli/capture/format.h"
 #include "lictor/bytes.h"
+#include "lictor/units.h"
 
 #define CONTENT_TYPE "protobuf:dnstap.Dnstap"
 

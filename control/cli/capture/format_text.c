@@ -6,6 +6,7 @@
 #include "control/cli/capture/format.h"
 #include "dataplane/dns/dns_types.h"
 #include "lictor/bytes.h"
+#include "lictor/units.h"
 
 #define ANSWERS_SHOWN 3
 #define SRV_PORT      4u // offsets in the record's data

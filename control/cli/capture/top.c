@@ -13,8 +13,8 @@
 #include "control/cli/capture/terminal.h"
 #include "control/cli/common/client_flags.h"
 #include "lictor/bytes.h"
+#include "lictor/units.h"
 
-#define NS_PER_S     INT64_C(1000000000)
 #define PATIENCE_S   30
 #define PROBLEM_SIZE 512u
 

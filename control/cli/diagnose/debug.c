@@ -17,12 +17,12 @@
 #include "control/cli/common/http_multi.h"
 #include "control/cli/common/session.h"
 #include "lictor/bytes.h"
+#include "lictor/units.h"
 
-#define SECOND_NS       INT64_C(1000000000)
-#define DURATION_NS     (300 * SECOND_NS)
-#define DURATION_MIN_NS (10 * SECOND_NS)
-#define INTERVAL_NS     (30 * SECOND_NS)
-#define INTERVAL_MIN_NS (5 * SECOND_NS)
+#define DURATION_NS     (300 * NS_PER_S)
+#define DURATION_MIN_NS (10 * NS_PER_S)
+#define INTERVAL_NS     (30 * NS_PER_S)
+#define INTERVAL_MIN_NS (5 * NS_PER_S)
 #define INDEX_VERSION   1
 #define FILES_MAX       8
 
@@ -283,7 +283,7 @@ static void capture_dynamic(struct capture *capture)
         FILE *log = options->wanted[LOGS] ? open_file(capture, "consul.log") : NULL;
         const struct client_call call = {.method = "GET",
                                          .path = "/v1/agent/monitor?loglevel=trace",
-                                         .timeout_s = options->duration_ns / SECOND_NS + 60,
+                                         .timeout_s = options->duration_ns / NS_PER_S + 60,
                                          .on_body = append,
                                          .on_body_arg = log};
         struct http_multi *calls = http_multi_create();

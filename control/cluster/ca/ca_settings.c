@@ -9,10 +9,9 @@
 #include "control/base/text/duration.h"
 #include "control/base/text/strconv.h"
 #include "lictor/bytes.h"
+#include "lictor/units.h"
 
-#define SECOND_NS INT64_C(1000000000)
-#define HOUR_S    INT64_C(3600)
-#define YEAR_S    (8760 * HOUR_S)
+#define YEAR_S (8760 * S_PER_HOUR)
 
 static bool read_text(const json_t *value, void *out)
 {
@@ -46,7 +45,7 @@ static bool read_duration(const json_t *value, void *out)
                 ns = (int64_t)json_number_value(value);
         else if (!json_is_string(value) || duration_parse(json_string_value(value), &ns) < 0)
                 return false;
-        *(int64_t *)out = ns / SECOND_NS;
+        *(int64_t *)out = ns / NS_PER_S;
         return true;
 }
 
@@ -88,20 +87,20 @@ static int check_ttls(const struct ca_settings *s, struct error *error)
                 return error_format(error,
                                     "root cert TTL is set and is not greater than intermediate "
                                     "cert ttl. root cert ttl: %s, intermediate cert ttl: %s",
-                                    duration_format(s->root_ttl_s * SECOND_NS, first),
-                                    duration_format(s->intermediate_ttl_s * SECOND_NS, second));
-        if (s->leaf_ttl_s < HOUR_S)
+                                    duration_format(s->root_ttl_s * NS_PER_S, first),
+                                    duration_format(s->intermediate_ttl_s * NS_PER_S, second));
+        if (s->leaf_ttl_s < S_PER_HOUR)
                 return error_format(error, "leaf cert TTL must be greater or equal than 1h0m0s");
         if (s->leaf_ttl_s > YEAR_S)
                 return error_format(error, "leaf cert TTL must be less than 8760h0m0s");
-        if (s->intermediate_ttl_s < 3 * HOUR_S)
+        if (s->intermediate_ttl_s < 3 * S_PER_HOUR)
                 return error_format(error,
                                     "Intermediate Cert TTL must be greater or equal than 3h");
         if (s->intermediate_ttl_s < 3 * s->leaf_ttl_s)
                 return error_format(
                     error,
                     "Intermediate Cert TTL must be greater or equal than 3 * LeafCertTTL (>=%s).",
-                    duration_format(3 * s->leaf_ttl_s * SECOND_NS, first));
+                    duration_format(3 * s->leaf_ttl_s * NS_PER_S, first));
         return 0;
 }
 
@@ -135,7 +134,7 @@ int ca_settings_read(const json_t *config, struct ca_settings *out, struct error
         const char *key;
         json_t *value;
 
-        *out = (struct ca_settings){.leaf_ttl_s = 72 * HOUR_S,
+        *out = (struct ca_settings){.leaf_ttl_s = 72 * S_PER_HOUR,
                                     .intermediate_ttl_s = YEAR_S,
                                     .root_ttl_s = 10 * YEAR_S,
                                     .requests_per_s = 50,

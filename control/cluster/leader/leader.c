@@ -10,7 +10,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define NS_PER_MS 1000000
+#include "lictor/units.h"
+
 // As with Consul a session ends after twice its TTL, as renewals may be late.
 #define TTL_MULTIPLIER 2
 // A destruction that is not applied, as there is no quorum, is proposed again.

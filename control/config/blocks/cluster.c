@@ -2,9 +2,7 @@
 
 #include "control/config/internal.h"
 #include "lictor/bytes.h"
-
-#define NS_PER_MS INT64_C(1000000)
-#define NS_PER_S  INT64_C(1000000000)
+#include "lictor/units.h"
 
 static uint64_t duration_ms(const json_t *merged, const char *path, int64_t fallback_ns)
 {

@@ -5,8 +5,8 @@
 
 #include "control/base/text/duration.h"
 #include "control/config/internal.h"
+#include "lictor/units.h"
 
-#define NS_PER_S    INT64_C(1000000000)
 #define MAX_STALE_S (INT64_C(87600) * 3600) /* Consul's: ten years */
 
 static uint32_t seconds(int64_t ns)

@@ -9,12 +9,12 @@
 #include "control/base/json/json_text.h"
 #include "control/config/internal.h"
 #include "lictor/bytes.h"
+#include "lictor/units.h"
 
 /* With ten connections for each datacenter this stays below Consul's 200 for a client. */
 #define WATCHES_DEFAULT 64
 #define WATCHES_MAX     65536
 #define TOKEN_MAX       4096u
-#define NS_PER_MS       1000000
 /* The age of a current copy reaches the time between two heartbeats, which is a second. */
 #define MAX_STALE_MIN_MS 2000
 

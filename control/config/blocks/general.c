@@ -5,9 +5,7 @@
 #include <unistd.h>
 
 #include "control/config/internal.h"
-
-#define NS_PER_MS INT64_C(1000000)
-#define NS_PER_S  INT64_C(1000000000)
+#include "lictor/units.h"
 
 static int set_string(char **out, const char *value)
 {

@@ -3,9 +3,8 @@
 #include <string.h>
 
 #include "control/config/internal.h"
+#include "lictor/units.h"
 
-#define NS_PER_MS   INT64_C(1000000)
-#define NS_PER_S    INT64_C(1000000000)
 #define RECONNECT_S (INT64_C(72) * 3600) /* Consul's: three days */
 
 /* The keys of a pool's settings, and their defaults. */

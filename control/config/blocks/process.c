@@ -6,8 +6,7 @@
 #include <string.h>
 
 #include "control/config/internal.h"
-
-#define NS_PER_S INT64_C(1000000000)
+#include "lictor/units.h"
 
 static int set_string(char **out, const char *value)
 {

@@ -9,9 +9,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-// Reads the fields that DNS needs of another datacenter's answers.
+#include "lictor/units.h"
 
-#define NS_PER_S INT64_C(1000000000)
+// Reads the fields that DNS needs of another datacenter's answers.
 
 // Those that publisher_address.c looks for, sorted as in a text_map.
 static const char *const address_tags[] = {"lan_ipv4", "lan_ipv6", "wan", "wan_ipv4", "wan_ipv6"};

@@ -11,8 +11,8 @@
 #include "control/base/text/duration.h"
 #include "control/config/config.h"
 #include "control/config/settings.h"
+#include "lictor/units.h"
 
-#define NS_PER_S    INT64_C(1000000000)
 #define DEFAULT_TTL "10s"
 
 static const struct zone *find_zone(const struct zone_set *set, const struct dns_name *apex,

@@ -6,9 +6,9 @@
 
 #include "control/base/bytes/uuid.h"
 #include "control/base/text/duration.h"
+#include "lictor/units.h"
 
-#define TAGS_MAX  24u
-#define NS_PER_MS INT64_C(1000000)
+#define TAGS_MAX 24u
 
 /* The versions of Consul's protocol: the one spoken, and those accepted. */
 #define PROTOCOL     "2"

@@ -14,8 +14,8 @@
 #include "control/local/probes/probe_route.h"
 #include "dataplane/probe/prober.h"
 #include "dataplane/worker/worker.h"
+#include "lictor/units.h"
 
-#define SECOND_NS       1000000000u
 #define INTERVAL_MIN_MS 10u
 // Without a timeout of its own a check has its interval, but no less than this.
 #define DEFAULT_TIMEOUT_MIN_MS 100u
@@ -228,7 +228,7 @@ static int start_probers(struct probes *probes)
                 free(shared);
                 return ret;
         }
-        shared->pace.gap_ns = SECOND_NS / probes->config->probes.rate;
+        shared->pace.gap_ns = NS_PER_S / probes->config->probes.rate;
         shared->max_backoff_ms = probes->config->probes.max_backoff_ms;
         for (size_t i = 0; i < count; i++) {
                 prober_init(&probers[i], shared, probes->wake_fd, uv_hrtime());
@@ -274,7 +274,7 @@ static int add_target(struct probes *probes, const struct probe_route *route, st
                 return -ENOMEM;
         target->shared.vlan = route->vlan;
         target->shared.next_hop = neighbour_mac(target->next_hop);
-        target->shared.pace.gap_ns = SECOND_NS / probes->config->probes.target_rate;
+        target->shared.pace.gap_ns = NS_PER_S / probes->config->probes.target_rate;
         return 0;
 }
 

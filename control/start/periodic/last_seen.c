@@ -9,13 +9,13 @@
 #include "control/base/text/duration.h"
 #include "control/config/settings.h"
 #include "control/start/periodic/periodic.h"
+#include "lictor/units.h"
 #include "raft/files/files.h"
 
 // server_rejoin_age_max: a server notes every hour that it runs, and does not come back with state
 // that is older than the limit.
 
 #define KEY            "server_rejoin_age_max"
-#define NS_PER_S       INT64_C(1000000000)
 #define HOUR_NS        (3600 * NS_PER_S)
 #define AGE_DEFAULT_NS (168 * HOUR_NS)
 

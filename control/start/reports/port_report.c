@@ -2,8 +2,9 @@
 
 #include <string.h>
 
+#include "lictor/units.h"
+
 #define MODULE         "agent.dataplane"
-#define MINUTE_MS      60000u
 #define LINES_A_MINUTE 8u
 
 static unsigned tell_link(const struct runtime_port_status *told,
@@ -73,7 +74,7 @@ static unsigned tell_claim(const struct runtime_port_status *told,
 void port_report(struct port_told *told, const struct runtime_port_status *now,
                  const struct log *log, uint64_t now_ms)
 {
-        if (now_ms - told->minute_ms >= MINUTE_MS) {
+        if (now_ms - told->minute_ms >= MS_PER_MINUTE) {
                 told->minute_ms = now_ms;
                 told->lines = 0;
         }

@@ -6,9 +6,9 @@
 #include "control/gossip/member/members.h"
 #include "control/state/query/usage.h"
 #include "control/wire/consul_codec/args.h"
+#include "lictor/units.h"
 
 #define ANSWER_TIMEOUT_MS 10000u
-#define NS_PER_MS         1000000
 
 struct gathering {
         const struct log *log;

@@ -4,8 +4,8 @@
 
 #include "control/cluster/consul_mirror/rpc/dump.h"
 #include "control/cluster/consul_mirror/rpc/source_internal.h"
+#include "lictor/units.h"
 
-#define NS_PER_MS       1000000
 #define UNREADABLE_TEXT "the server's answer cannot be read"
 
 struct call {

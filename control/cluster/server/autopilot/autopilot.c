@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#define NS_PER_MS INT64_C(1000000)
+#include "lictor/units.h"
 
 void autopilot_reset(struct autopilot *autopilot)
 {

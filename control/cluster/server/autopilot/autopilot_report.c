@@ -6,8 +6,7 @@
 #include "control/base/json/json_writer.h"
 #include "control/base/text/duration.h"
 #include "control/cluster/server/leader_loop.h"
-
-#define NS_PER_MS INT64_C(1000000)
+#include "lictor/units.h"
 
 static const char *life_of(const struct autopilot_sight *sight)
 {

@@ -2,8 +2,7 @@
 
 #include "control/base/text/duration.h"
 #include "control/local/services/definition/definition.h"
-
-#define NS_PER_MS 1000000
+#include "lictor/units.h"
 
 static bool is_set(const json_t *definition, const char *name)
 {

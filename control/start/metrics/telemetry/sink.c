@@ -6,13 +6,13 @@
 #include <unistd.h>
 
 #include "control/gossip/member/members.h"
+#include "lictor/units.h"
 
 #define MODULE            "agent.telemetry"
 #define UNIX_SCHEME       "unix://"
 #define BACKLOG_MAX       (1u << 20)
 #define UDP_DATAGRAM_MAX  1400u
 #define UNIX_DATAGRAM_MAX 8192u
-#define MINUTE_MS         60000u
 
 struct sink {
         struct sink_options options;
@@ -118,7 +118,7 @@ static void on_found(void *arg, const struct host_answer *answer)
 static bool wants_connection(const struct sink *sink)
 {
         return sink->fd < 0 || (sink->options.socket_type == SOCK_DGRAM &&
-                                uv_now(sink->options.loop) - sink->connected_ms >= MINUTE_MS);
+                                uv_now(sink->options.loop) - sink->connected_ms >= MS_PER_MINUTE);
 }
 
 void sink_send(struct sink *sink, const struct byte_buffer *lines)
@@ -163,7 +163,7 @@ struct sink *sink_create(const struct sink_options *options)
 
         if (sink != NULL) {
                 *sink = (struct sink){
-                    .options = *options, .fd = -1, .complaints.interval_ms = MINUTE_MS};
+                    .options = *options, .fd = -1, .complaints.interval_ms = MS_PER_MINUTE};
                 if (read_address(sink, options->address))
                         return sink;
         }

@@ -5,9 +5,9 @@
 #include "control/base/text/duration.h"
 #include "control/base/text/timestamp.h"
 #include "control/state/acl/methods/request_internal.h"
+#include "lictor/units.h"
 
 #define RESERVED_PREFIX "00000000-0000-0000-0000-0000000000"
-#define NS_PER_S        INT64_C(1000000000)
 #define LIFETIME_MIN_S  60
 
 static void set_time(json_t *token, const char *name, struct timespec at)

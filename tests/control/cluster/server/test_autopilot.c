@@ -3,8 +3,7 @@
 #include <string.h>
 
 #include "control/cluster/server/autopilot/autopilot.h"
-
-#define NS_PER_S INT64_C(1000000000)
+#include "lictor/units.h"
 
 static const struct autopilot_config settings = {
     .cleanup_dead_servers = true,

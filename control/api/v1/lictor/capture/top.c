@@ -5,9 +5,9 @@
 #include "control/api/v1/lictor/capture/ranking.h"
 #include "control/api/v1/lictor/capture/stream.h"
 #include "control/base/text/duration.h"
+#include "lictor/units.h"
 
 #define TICK_MS         100u
-#define NS_PER_MS       INT64_C(1000000)
 #define DURATION_MAX_MS 60000
 #define LIMIT_MAX       100u
 
