@@ -20,7 +20,7 @@ struct member_info;
 /**
  * Begin, after the store and gossip.
  * @calls      options of the relay to the servers.
- * @following  options of the follower.
+ * @following  options of the catalog's copy.
  * returns     NULL without memory.
  */
 struct consul_servers *consul_servers_create(struct agent *agent, const struct relay_options *calls,

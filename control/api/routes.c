@@ -12,7 +12,7 @@
 // A line of the table ends with the last member it needs.
 #pragma GCC diagnostic ignored "-Wmissing-field-initializers"
 
-// The endpoints: methods, path, handler (of handlers.h), permission (rights/permission.h),
+// The endpoints: methods, path, handler (of handlers.h), permission (request/acl/permission.h),
 // rules, and rarely more. The longest path wins; lines of one path stand together, in the order of
 // the Allow header. A GET whose path is in the table of reads/ is served by that entry.
 //

@@ -3,7 +3,8 @@
 
 /**
  * A port as the configuration describes it: its wire, its identity there and, when it has one, its
- * kernel interface. Opened and closed by the control thread, kept alive in between by the keeper.
+ * kernel interface. Opened and closed by the control thread, kept alive in between by the recovery
+ * thread.
  */
 
 #include "dataplane/packet/announce_timer.h"
@@ -31,7 +32,7 @@ struct dpdk_port {
         struct frame_host host; /* what its networks have in common: no addresses */
         struct networks networks;
 
-        struct announce_timer announce_timer; /* this and the rest is the keeper's */
+        struct announce_timer announce_timer; /* this and the rest is the recovery thread's */
         struct announce_timer kernel_presence;
         bool is_claimed;      /* an address, by another station, since it was last looked at */
         unsigned unannounced; /* networks, which wait until the worker has time */
@@ -60,7 +61,7 @@ enum announce_link dpdk_port_link(const struct dpdk_port *port);
 /** The contract of ethdev_port_reopen. */
 int dpdk_port_reopen(struct dpdk_port *port, const struct port_error *error);
 
-/** Install and announce a set of networks. context  the keeper, which then completes them. */
+/** Install and announce a set of networks. context  the recovery thread, which completes them. */
 void dpdk_port_change(struct dpdk_port *port, struct network_set *take_set);
 
 #endif

@@ -17,12 +17,12 @@ int network_change_prepare(const struct runtime_config *running, const struct ru
                            struct network_change **out, const struct port_error *error);
 
 /**
- * Have the keeper apply or discard a change, at once and in order. NULL is allowed.
+ * Have the recovery thread apply or discard a change, at once and in order. NULL is allowed.
  * @rt  NULL while none runs: the change is discarded here.
  */
 void network_change_finish(struct runtime *rt, struct network_change *take_change, bool must_apply);
 
-/** Carry out the changes that wait. context  the keeper. */
+/** Carry out the changes that wait. context  the recovery thread. */
 void network_changes_run(struct runtime *rt);
 
 #endif

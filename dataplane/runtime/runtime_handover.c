@@ -97,7 +97,7 @@ void runtime_resume(struct runtime *rt)
 
         handover_resume();
         runtime_pause_lcores(rt, false);
-        // Without a keeper the open ports still serve, and the next successor brings one.
+        // Without a recovery thread the open ports still serve, and the next successor brings one.
         if (rt->port_count > 0 && !rt->port_recovery.is_running)
                 (void)runtime_port_recovery_start(rt, &(struct port_error){text, sizeof(text)});
 }

@@ -22,7 +22,7 @@ void runtime_drop_handlers(struct runtime *rt);
 /** Pause the lcores between two turns, when they hold no frame; or let them go on. */
 void runtime_pause_lcores(struct runtime *rt, bool is_paused);
 
-/** Stop the keeper, then handover_yield(). returns  0, or -EBUSY when a driver hangs. */
+/** Stop the recovery thread, then handover_yield(). returns  0, or -EBUSY when a driver hangs. */
 int runtime_yield(struct runtime *rt, const char *name, const struct fd_store_sink *sink);
 /** Undo all yields. */
 void runtime_resume(struct runtime *rt);

@@ -13,7 +13,7 @@
 struct agent;
 struct dns_max_stale;
 
-/** Begin, after the publisher and the server or follower. returns  NULL when out of memory. */
+/** Begin, after the publisher and the server or feed client. returns  NULL when out of memory. */
 struct dns_max_stale *dns_max_stale_start(struct agent *agent);
 
 /** End, before those. NULL is allowed and does nothing. */

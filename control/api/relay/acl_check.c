@@ -37,7 +37,7 @@ static void on_rights(void *arg, const struct error *error)
         struct checked_call *call = arg;
         struct relay_incoming *incoming = call->incoming;
 
-        // The follower comes again, and gets a snapshot for its new rights.
+        // The feed client comes again, and gets a snapshot for its new rights.
         if (incoming == NULL) {
                 feed_drop_reader(call->feed, &call->reader);
                 return;

@@ -9,7 +9,7 @@
 /* Changes kept for followers that were away: a few seconds of a busy registry. */
 #define KEPT_COUNT_MAX 16384u
 #define KEPT_BYTES_MAX ((size_t)16 << 20)
-/* A follower with more unread bytes than this is dropped, and begins anew when it comes again. */
+/* A client with more unread bytes than this is dropped, and begins anew when it comes again. */
 #define BACKLOG_MAX ((size_t)64 << 20)
 #define BEAT_MS     1000u
 

@@ -41,7 +41,7 @@ int feed_create(struct feed **out, const struct feed_options *options);
  */
 void feed_destroy(struct feed *take_feed);
 
-/* A follower that is sent only what it may read. */
+/* A client that is sent only what it may read. */
 struct feed_reader {
         struct acl_identity *identity;
         void (*ended)(void *arg); /* called once, when the feed no longer uses the reader */
@@ -52,7 +52,7 @@ struct feed_reader {
 void feed_serve(struct feed *feed, struct relay_incoming *take_incoming, const uint8_t *bytes,
                 size_t len, const struct feed_reader *reader);
 
-/** End the call of one follower. */
+/** End the call of one client. */
 void feed_drop_reader(struct feed *feed, const struct feed_reader *reader);
 
 /** End the calls of all followers, as this server's state does not stay fresh any more. */

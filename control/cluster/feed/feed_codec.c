@@ -110,7 +110,7 @@ uint64_t feed_catalog_index(const struct store *store)
         return index;
 }
 
-// Rows are encoded with all their values, so that a follower has the same ones.
+// Rows are encoded with all their values, so that a client has the same ones.
 static void put_value(struct byte_buffer *out, enum store_table table, union store_row row)
 {
         if (table == STORE_NODES)

@@ -21,7 +21,7 @@
 
 enum feed_item_kind { FEED_SNAPSHOT = 1, FEED_DELTA = 2, FEED_BEAT = 3 };
 
-/* The state that a follower has already; zeroes: none. */
+/* The state that a client has already; zeroes: none. */
 struct feed_request {
         uint64_t cluster_id, index;
         char datacenter[64]; /* whose catalog; "": that of the server asked */
@@ -54,7 +54,7 @@ int feed_item_decode(const uint8_t *bytes, size_t len, struct feed_item *out);
 size_t feed_rows_encode(const struct store_change changes[], size_t count, struct byte_buffer *out);
 
 /**
- * Apply a DELTA's rows to a follower's store, as one command.
+ * Apply a DELTA's rows to a client's store, as one command.
  * @index   greater than any applied there.
  * returns  0; -EBADMSG for bytes that are no changes, or do not fit the store, which is then
  *          unchanged.

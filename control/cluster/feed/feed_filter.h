@@ -1,7 +1,7 @@
 #ifndef LICTOR_FEED_FILTER_H
 #define LICTOR_FEED_FILTER_H
 
-// The part of the catalog that a follower with a token is sent. Pure.
+// The part of the catalog that a client with a token is sent. Pure.
 
 #include "control/base/bytes/byte_buffer.h"
 #include "control/state/acl/identity.h"
@@ -12,13 +12,13 @@ bool feed_filter_keeps(const void *identity, const struct record *record);
 
 /**
  * Append the changes that an identity may see, as feed_rows_encode().
- * returns  false when rows cannot express them, and the follower needs a snapshot.
+ * returns  false when rows cannot express them, and the client needs a snapshot.
  */
 bool feed_filter_rows(const struct acl_identity *identity, const struct store *store,
                       const struct store_change changes[], size_t count, struct byte_buffer *out);
 
 /**
- * The number that a follower knows the cluster by. It depends on the rights, so that a copy made
+ * The number that a client knows the cluster by. It depends on the rights, so that a copy made
  * under other rights is not resumed, and it does not reveal the number that admits servers.
  */
 uint64_t feed_filter_cluster_id(const struct acl_identity *identity, uint64_t cluster_id);

@@ -182,7 +182,7 @@ size_t store_service_name_count(const struct store *s);
 
 /* ---- Watches, see control/state/store/watch.h. ---- */
 
-/* Kinds of keys. Names are lower-cased; store_watch_add does it. */
+/* Kinds of keys. Names are lower-cased; store_watch_name does it. */
 enum store_watch_kind {
         STORE_WATCH_TABLE,   /* any row of a table; the key is enum store_table in one byte */
         STORE_WATCH_NODE,    /* a node, its services and checks: store_node_index of a known one */

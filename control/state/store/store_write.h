@@ -5,7 +5,7 @@
  * Writing the store. Only the state machine does, one command at a time:
  *
  *         store_begin(s, index);
- *         error = store_register(...) ...
+ *         error = store_set_node(...) ...
  *         if (error) store_abort(s); else store_commit(s);
  *
  * Between begin and commit reads see the changes already made. Commit moves the indexes and calls

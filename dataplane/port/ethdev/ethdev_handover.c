@@ -126,7 +126,7 @@ static void close_leaked_xdp_sockets(void)
         closedir(folder);
 }
 
-// If the successor fails, the keeper finds the device gone and opens it again.
+// If the successor fails, the recovery thread finds the device gone and opens it again.
 static void release(void *owner)
 {
         ethdev_port_release(owner);

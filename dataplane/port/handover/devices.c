@@ -4,7 +4,7 @@
 #include <string.h>
 
 static struct {
-        pthread_mutex_t lock; // the keeper opens and closes devices, too
+        pthread_mutex_t lock; // the recovery thread opens and closes devices, too
         struct handover_device *first;
         void (*claim)(const char *name);
 } devices = {.lock = PTHREAD_MUTEX_INITIALIZER};
@@ -41,7 +41,7 @@ void handover_describe(const struct fd_store_sink *sink)
         pthread_mutex_unlock(&devices.lock);
 }
 
-// No keeper runs while devices yield, resume or are adopted, so the list needs no lock.
+// No recovery thread runs while devices yield, resume or are adopted, so the list needs no lock.
 void handover_yield(const char *name, const struct fd_store_sink *sink)
 {
         for (struct handover_device *d = devices.first; d != NULL; d = d->next) {

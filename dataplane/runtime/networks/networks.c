@@ -27,7 +27,7 @@ static bool has_interface(const struct runtime_port_config *config, const char *
         return false;
 }
 
-// The keeper may still be removing an interface for the reload before this one.
+// The recovery thread may still be removing an interface for the reload before this one.
 static void await_removal(const char *name)
 {
         for (unsigned i = 0; i < REMOVAL_LOOKS && if_nametoindex(name) != 0; i++)

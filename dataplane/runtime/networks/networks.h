@@ -28,7 +28,7 @@ struct network_set {
         struct trunk trunk; /* filled when the set is installed */
 };
 
-/* Set up by the control thread, then the keeper's. */
+/* Set up by the control thread, then the recovery thread's. */
 struct networks {
         const struct frame_host *_Atomic published; /* the first host; workers read it under RCU */
         const struct frame_host *port;              /* MAC, MTU and DNS port of all */

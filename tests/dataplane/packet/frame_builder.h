@@ -2,7 +2,7 @@
 #define LICTOR_TEST_FRAME_BUILDER_H
 
 /**
- * Frames by hand for tests: each call appends one header, frame_seal fills lengths and checksums
+ * Frames by hand for tests: each call appends one header, build_seal fills lengths and checksums
  * with an implementation of its own.
  */
 

@@ -1,4 +1,4 @@
-"""What operators ask of Consul 1.16: usage, overview, peerings, Raft's indexes, metrics, and the chores on files."""
+"""What operators ask of Consul 1.16: usage, overview, peerings, Raft's indexes, metrics, and periodic jobs on files."""
 import http.client
 import json
 import os

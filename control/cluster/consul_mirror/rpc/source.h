@@ -3,7 +3,7 @@
 
 /**
  * A client agent's copy of the catalog of Consul's servers. It is a mirror
- * (../mirror/README.md) that reads gRPC streams of each service and of their names from the leader,
+ * (../README.md) that reads gRPC streams of each service and of their names from the leader,
  * and uses blocking calls for the rest and where a server has no such stream.
  *
  * context  the loop's thread.
@@ -31,7 +31,7 @@ struct rpc_source_options {
 struct rpc_source *rpc_source_create(const struct rpc_source_options *options);
 
 /**
- * Stop, before the upstream is closed. The memory is freed in the loop's next turns. NULL is
+ * Stop, before the consul_client is closed. The memory is freed in the loop's next turns. NULL is
  * allowed.
  */
 void rpc_source_destroy(struct rpc_source *take_rpc_source);

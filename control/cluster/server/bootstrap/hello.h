@@ -58,7 +58,7 @@ const struct server_sighting *hello_exchange_sightings(const struct hello_exchan
 /** The servers found, as others use them; borrowed. */
 struct discovery *hello_exchange_discovery(struct hello_exchange *hello_exchange);
 
-/** Answer another server's introduction. */
+/** Answer another server's hello. */
 void hello_exchange_receive(struct hello_exchange *hello_exchange,
                             struct forward_incoming *take_incoming, const uint8_t *payload,
                             size_t len);

@@ -39,11 +39,11 @@ struct hello_exchange {
 
 void hello_exchange_release(struct hello_exchange *hello_exchange);
 
-/** Append this server's introduction. */
+/** Append this server's hello. */
 void hello_exchange_encode(struct hello_exchange *hello_exchange, struct byte_buffer *out);
 
 /**
- * Take another server's introduction. @reason  why it is refused. returns  whether it is accepted.
+ * Take another server's hello. @reason  why it is refused. returns  whether it is accepted.
  */
 bool hello_exchange_learn(struct hello_exchange *hello_exchange, const struct hello *said,
                           char *reason, size_t reason_size);

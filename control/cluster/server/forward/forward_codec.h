@@ -18,7 +18,7 @@
  *
  * PROPOSE has an encoded command, answered with an encoded fsm_result; READ_INDEX one byte, 1 when
  * the leader's lease suffices, answered with the index (8 bytes) to wait for; OPERATOR an
- * operator_request, answered with an operator_answer; INTRODUCE an introduction, answered with one.
+ * operator_request, answered with an operator_answer; INTRODUCE a hello, answered with one.
  * PROPOSE_COUNTED is a PROPOSE that the leader's write rate may refuse; release 0.1.0 lacks it.
  * An answer whose status is not FORWARD_OK holds a text instead.
  */
