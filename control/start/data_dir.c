@@ -72,7 +72,7 @@ int data_dir_open(const char *path, int *lock, char *error, size_t error_size)
                 return ret;
         }
         if (flock(fd, LOCK_EX | LOCK_NB) < 0) {
-                ret = -errno;
+                ret = -ENOLCK;
                 snprintf(error, error_size, "data_dir \"%s\" is in use by another agent", path);
                 close(fd);
                 return ret;

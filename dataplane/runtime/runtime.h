@@ -133,6 +133,7 @@ struct runtime_choice {
         char interface[16];    /* "": there was none to choose for */
         unsigned worker_count; /* of AF_XDP; 0: sockets serve it */
         char reason[160];      /* why sockets do */
+        int error;             /* the negative errno behind that reason, or 0 */
 };
 
 /** returns  NULL from the number of choices on. */

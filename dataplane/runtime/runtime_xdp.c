@@ -43,7 +43,8 @@ static int try_interface(struct runtime *rt, const struct runtime_config *config
         snprintf(choice->interface, sizeof(choice->interface), "%s", interface->name);
         if (worker_max == 0)
                 return port_fail(&reason, 0, "all %u workers are in use", RUNTIME_WORKER_MAX);
-        if (xdp_port_open(interface, listeners_of(rt), worker_max, &port, &reason) < 0)
+        choice->error = xdp_port_open(interface, listeners_of(rt), worker_max, &port, &reason);
+        if (choice->error < 0)
                 return 0;
         xdp->ports[xdp->port_count++] = port;
         return add_workers(rt, config, port, choice);

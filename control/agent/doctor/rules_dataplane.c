@@ -1,5 +1,6 @@
 // The I/O mode that answers DNS, what keeps it from a faster one, and the rate to expect.
 
+#include <errno.h>
 #include <linux/capability.h>
 #include <sys/param.h>
 
@@ -57,11 +58,12 @@ static void judge_choice(struct doctor_report *report, const struct runtime_choi
         }
         doctor_find(report, DOCTOR_WARNING, "%s is served by sockets: %s.", choice->interface,
                     choice->reason);
-        if (strstr(choice->reason, "CAP_") != NULL || strstr(choice->reason, "family") != NULL)
+        if (choice->error == -EPERM || choice->error == -EACCES || choice->error == -ENOBUFS ||
+            choice->error == -EAFNOSUPPORT)
                 doctor_fix_capabilities(report);
-        else if (strstr(choice->reason, "MTU") != NULL)
+        else if (choice->error == -ERANGE)
                 doctor_fix(report, "sudo ip link set dev %s mtu 1500", choice->interface);
-        else if (strstr(choice->reason, "attached") != NULL)
+        else if (choice->error == -EBUSY)
                 doctor_fix(report,
                            "sudo ip link set dev %s xdp off  # or stop its owner, if unneeded",
                            choice->interface);

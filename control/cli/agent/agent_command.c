@@ -1,3 +1,4 @@
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
@@ -95,7 +96,7 @@ static void report_failure(const struct log *log, const char *error)
         successor_fail(error);
 }
 
-static void print_hint(const struct log *log, const struct config_ports *ports, const char *error)
+static void print_hint(const struct log *log, const struct config_ports *ports, int error)
 {
         char *hint = hint_second_agent(ports, error);
 
@@ -110,11 +111,12 @@ static int run_agent(const struct agent_options *options, const struct config_re
         const bool awaits_settings = auto_config_configures(options->config);
         struct agent *agent = calloc(1, sizeof(*agent));
         char error[1024] = "out of memory";
+        int ret = agent != NULL ? agent_prepare(agent, options, error, sizeof(error)) : -ENOMEM;
         int status = 1;
 
-        if (agent == NULL || agent_prepare(agent, options, error, sizeof(error)) < 0) {
+        if (ret < 0) {
                 report_failure(options->log, error);
-                print_hint(options->log, &ports, error);
+                print_hint(options->log, &ports, ret);
                 free(agent);
                 return 1;
         }
@@ -122,8 +124,8 @@ static int run_agent(const struct agent_options *options, const struct config_re
                 print_banner(agent);
         for (size_t i = 0; i < report->warning_count; i++)
                 log_warn(options->log, "agent", "%s", report->warnings[i]);
-        if (agent_start(agent, awaits_settings ? print_banner : NULL, error, sizeof(error)) == 0) {
-                error[0] = '\0';
+        ret = agent_start(agent, awaits_settings ? print_banner : NULL, error, sizeof(error));
+        if (ret == 0) {
                 status = agent_run(agent);
         } else {
                 successor_withdraw(agent);
@@ -133,7 +135,7 @@ static int run_agent(const struct agent_options *options, const struct config_re
                 log_stop(options->log, LAST_LINES_MS);
                 _exit(status);
         }
-        print_hint(options->log, &ports, error);
+        print_hint(options->log, &ports, ret);
         free(agent);
         return status;
 }

@@ -18,9 +18,9 @@ const char *hint_nearest_flag(const struct flag_set *set, const char *typed, siz
 /**
  * The flags with which an agent that failed to start can run beside the one that has its ports or
  * its data folder. Ports are tried by binding them, so the agent must have closed its own.
- * @error  why it failed.
+ * @error  the negative errno of its failure: -EADDRINUSE for a port, -ENOLCK for the folder.
  * returns  lines for the caller to print and free; NULL when nothing was in use.
  */
-char *hint_second_agent(const struct config_ports *ports, const char *error);
+char *hint_second_agent(const struct config_ports *ports, int error);
 
 #endif

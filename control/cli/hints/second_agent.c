@@ -88,16 +88,16 @@ static unsigned print_port_flags(const struct config_ports *ports, int *http_por
         return printed;
 }
 
-char *hint_second_agent(const struct config_ports *ports, const char *error)
+char *hint_second_agent(const struct config_ports *ports, int error)
 {
-        const bool shares_folder = strstr(error, "is in use by another agent") != NULL;
+        const bool shares_folder = error == -ENOLCK;
         char *text = NULL;
         unsigned moved;
         int http_port;
         size_t size;
         FILE *out;
 
-        if (!shares_folder && strcasestr(error, "address already in use") == NULL)
+        if (!shares_folder && error != -EADDRINUSE)
                 return NULL;
         out = open_memstream(&text, &size);
         if (out == NULL)

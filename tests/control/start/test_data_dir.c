@@ -37,7 +37,7 @@ Test(data_dir, missing_folders_are_made_and_a_second_agent_is_refused)
         int lock, second;
 
         cr_assert_eq(data_dir_open(path, &lock, error, sizeof(error)), 0, "%s", error);
-        cr_expect_lt(data_dir_open(path, &second, error, sizeof(error)), 0);
+        cr_expect_eq(data_dir_open(path, &second, error, sizeof(error)), -ENOLCK);
         cr_expect_not_null(strstr(error, "in use by another agent"), "%s", error);
         close(lock);
         cr_expect_eq(data_dir_open(path, &lock, error, sizeof(error)), 0, "%s", error);
