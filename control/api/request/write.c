@@ -172,17 +172,12 @@ bool api_parse_body(struct http_request *request, const struct schema_field *sch
                     bool list, json_t **out)
 {
         char error[SCHEMA_ERROR_MAX];
-        bool is_namespace;
         size_t len;
         const char *body = http_request_body(request, &len);
 
         if (schema_parse(schema, flags, body, len, list, out, error) == 0)
                 return true;
-        is_namespace = strcmp(error, "json: unknown field \"Namespace\"") == 0;
-        http_reply_text(request, 400, "Request decode failed: %s%s", error,
-                        is_namespace && (flags & API_EXPLAIN_NAMESPACE)
-                            ? " - Namespaces are a Consul Enterprise feature"
-                            : "");
+        http_reply_text(request, 400, "Request decode failed: %s", error);
         return false;
 }
 

@@ -10,9 +10,6 @@ struct api;
 struct http_request;
 struct local_result;
 
-// Beside the flags of schema_parse(): the refusal of a namespace says why.
-#define API_EXPLAIN_NAMESPACE (1u << 16)
-
 // Parse a body. @list  of objects. returns  false when the request has been refused, else *out is
 // the caller's.
 bool api_parse_body(struct http_request *request, const struct schema_field *schema, unsigned flags,

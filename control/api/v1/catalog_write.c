@@ -21,7 +21,7 @@ void api_catalog_register(struct http_request *request, void *app)
         struct command command;
         json_t *body;
 
-        if (!api_parse_body(request, api_register_schema, API_EXPLAIN_NAMESPACE, false, &body))
+        if (!api_parse_body(request, api_register_schema, SCHEMA_EXPLAIN_NAMESPACE, false, &body))
                 return;
         if (api_registers_import(body))
                 http_reply_text(request, 500, API_PEER_TEXT);
@@ -42,7 +42,7 @@ void api_catalog_deregister(struct http_request *request, void *app)
         struct api *api = app;
         json_t *body;
 
-        if (!api_parse_body(request, api_deregister_schema, API_EXPLAIN_NAMESPACE, false, &body))
+        if (!api_parse_body(request, api_deregister_schema, SCHEMA_EXPLAIN_NAMESPACE, false, &body))
                 return;
         command.dereg.node = json_schema_string(body, "Node");
         command.dereg.service_id = json_schema_string(body, "ServiceID");

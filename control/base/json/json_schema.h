@@ -77,6 +77,9 @@ enum schema_options {
         SCHEMA_KEEP_NULLS = 1 << 2,     /* members that are null stay, as null */
         SCHEMA_EMPTY_ITEMS = 1 << 3,    /* null in a list of objects is one, not dropped */
         SCHEMA_READ_UINT64 = 1 << 4,    /* parse with JSON_READ_UINT64 */
+        /* How an unknown key is refused. */
+        SCHEMA_EXPLAIN_NAMESPACE = 1 << 5, /* "Namespace" is said to need Consul Enterprise */
+        SCHEMA_INVALID_KEYS = 1 << 6,      /* in mapstructure's words */
 };
 
 #define SCHEMA_ERROR_MAX 192

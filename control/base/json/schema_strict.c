@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <math.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "control/base/bytes/ascii.h"
 #include "control/base/json/json_read.h"
@@ -118,10 +119,17 @@ static json_t *convert(struct schema_walk *walk, const struct schema_place *plac
 static bool unknown(struct schema_walk *walk, const struct schema_place *object, const char *key)
 {
         struct strict *strict = (struct strict *)walk;
+        const bool explains =
+            (strict->options & SCHEMA_EXPLAIN_NAMESPACE) && strcmp(key, "Namespace") == 0;
 
         if ((strict->options & SCHEMA_IGNORE_UNKNOWN) || (object->field->flags & SCHEMA_OPEN))
                 return true;
-        snprintf(strict->error, SCHEMA_ERROR_MAX, "json: unknown field \"%.60s\"", key);
+        if (strict->options & SCHEMA_INVALID_KEYS)
+                snprintf(strict->error, SCHEMA_ERROR_MAX,
+                         "1 error(s) decoding:\n\n* '' has invalid keys: %.60s", key);
+        else
+                snprintf(strict->error, SCHEMA_ERROR_MAX, "json: unknown field \"%.60s\"%s", key,
+                         explains ? " - Namespaces are a Consul Enterprise feature" : "");
         return false;
 }
 

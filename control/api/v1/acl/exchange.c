@@ -22,12 +22,10 @@ json_t *acl_http_body(struct http_request *request, const struct schema_field *s
         const char *body = http_request_body(request, &length);
         json_t *value;
 
-        if (schema_parse(schema, SCHEMA_EMPTY_ITEMS, body, length, false, &value, error) == 0)
+        if (schema_parse(schema, SCHEMA_EMPTY_ITEMS | SCHEMA_EXPLAIN_NAMESPACE, body, length, false,
+                         &value, error) == 0)
                 return value;
-        http_reply_text(request, 400, "%s: %s%s", context, error,
-                        strstr(error, "unknown field \"Namespace\"") != NULL
-                            ? " - Namespaces are a Consul Enterprise feature"
-                            : "");
+        http_reply_text(request, 400, "%s: %s", context, error);
         return NULL;
 }
 

@@ -146,16 +146,8 @@ json_t *auth_config_of(const json_t *method, struct error *error)
         {
                 json_object_set_new(given, name, convert_loose(type->schema, name, value));
         }
-        if (schema_apply(type->schema, 0, given, &config, text) < 0) {
-                char key[128];
-
-                if (sscanf(text, "json: unknown field \"%127[^\"]", key) == 1)
-                        auth_invalid(error,
-                                     "error decoding config: 1 error(s) decoding:\n\n* '' has "
-                                     "invalid keys: %s",
-                                     key);
-                else
-                        auth_invalid(error, "error decoding config: %s", text);
+        if (schema_apply(type->schema, SCHEMA_INVALID_KEYS, given, &config, text) < 0) {
+                auth_invalid(error, "error decoding config: %s", text);
                 config = NULL;
         }
         json_decref(given);
