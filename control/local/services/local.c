@@ -157,7 +157,7 @@ void local_register_with_sidecar(struct local_state *local, const json_t *defini
 
         touch_clock(local);
         if (definition_check_service(definition, &rules, &refusal) < 0 ||
-            (sidecar != NULL && sidecar_check(sidecar, &rules, &refusal) < 0)) {
+            (sidecar != NULL && definition_check_sidecar(sidecar, &rules, &refusal) < 0)) {
                 fail(done, arg, refusal.status, "%s", refusal.text);
                 return;
         }

@@ -131,7 +131,7 @@ static int add_sidecars(const struct local_state *local, const struct config *co
                 struct local_result refusal;
 
                 if (sidecar_split(parent, &context, &sidecar, &refusal) < 0 ||
-                    (sidecar != NULL && sidecar_check(sidecar, rules, &refusal) < 0)) {
+                    (sidecar != NULL && definition_check_sidecar(sidecar, rules, &refusal) < 0)) {
                         log_error(local->options.log, "agent",
                                   "Failed to validate sidecar, registering the service without it: "
                                   "service=%s error=\"%s\"",

@@ -68,13 +68,14 @@ static const char *find_obstacle(const json_t *definition, const struct probes *
 }
 
 static int check_kind(const json_t *definition, const struct definition_rules *rules,
-                      struct local_result *refusal)
+                      bool names_sidecar, struct local_result *refusal)
 {
         const char *contradiction = find_contradiction(definition), *missing;
+        const char *invalid = names_sidecar ? "Invalid check in sidecar_service" : "Invalid check";
         char text[OBSTACLE_SIZE];
 
         if (contradiction != NULL)
-                return refuse(refusal, 400, "Invalid check: %s", contradiction);
+                return refuse(refusal, 400, "%s: %s", invalid, contradiction);
         if (definition_is_script(definition) && !rules->scripts_enabled) {
                 if (rules->source == DEFINITION_REMOTE)
                         return refuse(refusal, 500,
@@ -85,7 +86,7 @@ static int check_kind(const json_t *definition, const struct definition_rules *r
                               "'enable_script_checks' or 'enable_local_script_checks' to true");
         }
         missing = find_obstacle(definition, rules->probes, text);
-        return missing != NULL ? refuse(refusal, 400, "Invalid check: %s", missing) : 0;
+        return missing != NULL ? refuse(refusal, 400, "%s: %s", invalid, missing) : 0;
 }
 
 static bool is_known_status(const char *status)
@@ -101,17 +102,18 @@ int definition_check_check(const json_t *definition, const struct definition_rul
                 return refuse(refusal, 400, "Missing check name");
         if (!is_known_status(json_schema_string(definition, "Status")))
                 return refuse(refusal, 400, "Bad check status");
-        return check_kind(definition, rules, refusal);
+        return check_kind(definition, rules, false, refusal);
 }
 
-static int check_meta(const json_t *definition, struct local_result *refusal)
+static int check_meta(const json_t *definition, bool is_sidecar, struct local_result *refusal)
 {
+        const char *invalid = is_sidecar ? "Invalid SidecarService" : "Invalid Service Meta";
         const json_t *meta = json_object_get(definition, "Meta");
         const char *key;
         json_t *value;
 
         if (json_object_size(meta) > META_PAIRS_MAX)
-                return refuse(refusal, 400, "Invalid Service Meta: " META_TOO_MANY);
+                return refuse(refusal, 400, "%s: " META_TOO_MANY, invalid);
         json_object_foreach((json_t *)(uintptr_t)meta, key, value)
         {
                 const char *fault = meta_fault(json_schema_string(definition, "Kind"), key,
@@ -119,9 +121,8 @@ static int check_meta(const json_t *definition, struct local_result *refusal)
 
                 if (fault != NULL)
                         return refuse(refusal, 400,
-                                      "Invalid Service Meta: Couldn't load metadata pair "
-                                      "('%.40s', '%.40s'): %s",
-                                      key, json_string_value(value), fault);
+                                      "%s: Couldn't load metadata pair ('%.40s', '%.40s'): %s",
+                                      invalid, key, json_string_value(value), fault);
         }
         return 0;
 }
@@ -172,11 +173,12 @@ static int check_tagged_addresses(const json_t *addresses, struct local_result *
 }
 
 static int check_one_of_service(const json_t *check, const struct definition_rules *rules,
-                                const char *service, struct local_result *refusal)
+                                const char *service, bool is_sidecar, struct local_result *refusal)
 {
+        const bool in_file = rules->source == DEFINITION_FILE;
         struct local_result problem = {0};
 
-        if (check_kind(check, rules, &problem) < 0 && rules->source == DEFINITION_FILE)
+        if (check_kind(check, rules, is_sidecar && !in_file, &problem) < 0 && in_file)
                 return refuse(refusal, problem.status,
                               "Failed to validate checks for service \"%.80s\": %.380s", service,
                               problem.text);
@@ -190,8 +192,8 @@ static int check_one_of_service(const json_t *check, const struct definition_rul
         return 0;
 }
 
-int definition_check_service(const json_t *definition, const struct definition_rules *rules,
-                             struct local_result *refusal)
+static int check_service(const json_t *definition, const struct definition_rules *rules,
+                         bool is_sidecar, struct local_result *refusal)
 {
         const json_t *single = json_object_get(definition, "Check");
         const char *name = json_schema_string(definition, "Name");
@@ -210,16 +212,29 @@ int definition_check_service(const json_t *definition, const struct definition_r
         if (is_any_address(json_schema_string(definition, "Address")))
                 return refuse(refusal, 400, "Invalid service address");
         if (check_weights(json_object_get(definition, "Weights"), refusal) < 0 ||
-            check_meta(definition, refusal) < 0)
+            check_meta(definition, is_sidecar, refusal) < 0)
                 return -EINVAL;
-        if (json_object_size(single) > 0 && check_one_of_service(single, rules, name, refusal) < 0)
+        if (json_object_size(single) > 0 &&
+            check_one_of_service(single, rules, name, is_sidecar, refusal) < 0)
                 return -EINVAL;
         json_array_foreach(json_object_get(definition, "Checks"), i, check)
         {
-                if (check_one_of_service(check, rules, name, refusal) < 0)
+                if (check_one_of_service(check, rules, name, is_sidecar, refusal) < 0)
                         return -EINVAL;
         }
         return check_tagged_addresses(json_object_get(definition, "TaggedAddresses"), refusal);
+}
+
+int definition_check_service(const json_t *definition, const struct definition_rules *rules,
+                             struct local_result *refusal)
+{
+        return check_service(definition, rules, false, refusal);
+}
+
+int definition_check_sidecar(const json_t *definition, const struct definition_rules *rules,
+                             struct local_result *refusal)
+{
+        return check_service(definition, rules, true, refusal);
 }
 
 // @service  the check's, or NULL. Both are spelled as in files.

@@ -30,6 +30,9 @@ struct definition_rules {
  */
 int definition_check_service(const json_t *definition, const struct definition_rules *rules,
                              struct local_result *refusal);
+/** definition_check_service(), with errors that name the sidecar. */
+int definition_check_sidecar(const json_t *definition, const struct definition_rules *rules,
+                             struct local_result *refusal);
 /** Check a check's definition; see definition_check_service(). */
 int definition_check_check(const json_t *definition, const struct definition_rules *rules,
                            struct local_result *refusal);

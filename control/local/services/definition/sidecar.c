@@ -279,20 +279,3 @@ int sidecar_split(json_t *parent, const struct sidecar_context *context, json_t 
         *out = sidecar;
         return 0;
 }
-
-int sidecar_check(const json_t *sidecar, const struct definition_rules *rules,
-                  struct local_result *refusal)
-{
-        static const char check[] = "Invalid check: ", meta[] = "Invalid Service Meta: ";
-        struct local_result plain = {0};
-
-        if (definition_check_service(sidecar, rules, &plain) == 0)
-                return 0;
-        *refusal = plain;
-        if (strncmp(plain.text, check, strlen(check)) == 0)
-                return REFUSE(refusal, "Invalid check in sidecar_service: %s",
-                              plain.text + strlen(check));
-        if (strncmp(plain.text, meta, strlen(meta)) == 0)
-                return REFUSE(refusal, "Invalid SidecarService: %s", plain.text + strlen(meta));
-        return -EINVAL;
-}

@@ -23,15 +23,11 @@ struct sidecar_context {
 
 /**
  * Take the sidecar out of a definition, and complete it with the parent's values, a free port and
- * default checks. sidecar_check() is still to be asked.
+ * default checks. definition_check_sidecar() is still to be asked.
  * @out     a new reference; NULL if no sidecar is asked for.
  * returns  0, or -EINVAL with @refusal.
  */
 int sidecar_split(json_t *parent, const struct sidecar_context *context, json_t **out,
-                  struct local_result *refusal);
-
-/** definition_check_service(), with errors that name the sidecar. */
-int sidecar_check(const json_t *sidecar, const struct definition_rules *rules,
                   struct local_result *refusal);
 
 /** As local_register_service(), for both or neither. @sidecar  may be NULL. */

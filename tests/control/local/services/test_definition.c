@@ -159,3 +159,18 @@ Test(definition, metadata_that_is_reserved_belongs_to_mesh_gateways)
         cr_expect_not_null(strstr(refusal.text, "reserved for internal use"));
         json_decref(service);
 }
+
+Test(definition, a_refusal_of_a_sidecar_names_it)
+{
+        const struct definition_rules rules = {.source = DEFINITION_REMOTE};
+        json_t *sidecar = json_pack("{ss s{si}}", "Name", "s", "Check", "TTL", 0);
+        struct local_result refusal;
+
+        cr_expect_eq(definition_check_sidecar(sidecar, &rules, &refusal), -EINVAL);
+        cr_expect_str_eq(refusal.text,
+                         "Invalid check in sidecar_service: TTL must be > 0 for TTL checks");
+        json_object_set_new(sidecar, "Meta", json_pack("{ss}", "consul-a", "1"));
+        cr_expect_eq(definition_check_sidecar(sidecar, &rules, &refusal), -EINVAL);
+        cr_expect_not_null(strstr(refusal.text, "Invalid SidecarService: Couldn't load"));
+        json_decref(sidecar);
+}
