@@ -18,6 +18,8 @@
 
 // A uint64 beyond 63 bits is a string of a NUL and its 8 bytes, which no text can be parsed into.
 #define UINT64_STRING_LEN (1 + sizeof(uint64_t))
+// Of a transaction's [{"KV": {"Flags": 1}}]. Deeper keys are the user's, as in Meta.
+#define UINT64_DEPTH_MAX 3
 
 struct reader {
         const char *at, *end;
@@ -360,7 +362,7 @@ static json_t *read_member(struct reader *r, json_t *object, unsigned depth)
         else if (!take_token(r, ':'))
                 value = fail_at(r, "after object key");
         else
-                value = read_value(r, &key, depth);
+                value = read_value(r, depth <= UINT64_DEPTH_MAX ? &key : NULL, depth);
         if (value != NULL && json_object_setn_new_nocheck(object, key.bytes, key.length, value) < 0)
                 value = fail_memory(r);
         string_fini(&key);
@@ -397,7 +399,7 @@ static json_t *read_container(struct reader *r, unsigned depth)
         return NULL;
 }
 
-// @key  of the member whose value this is; or NULL.
+// @key  of the member whose value this is, if that may be a uint64; or NULL.
 static json_t *read_value(struct reader *r, const struct string *key, unsigned depth)
 {
         struct string s;

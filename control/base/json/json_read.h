@@ -28,8 +28,8 @@
 enum json_read_flags {
         /* Refuse what would be mended, and all encodings but UTF-8: for credentials. */
         JSON_READ_STRICT = 1 << 8,
-        /* Members named Flags or Index, which are uint64 in Consul, keep all 64 bits. Only
-         * json_uint64_get() can read them. */
+        /* Members named Flags or Index, which are uint64 in Consul, keep all 64 bits within
+         * the outer three levels. Only json_uint64_get() can read them. */
         JSON_READ_UINT64 = 1 << 9,
         /* Give errors a line and a column, and jansson's words: for texts that people write. */
         JSON_READ_LOCATE = 1 << 10,

@@ -100,6 +100,8 @@ Test(json_read, flags_decide_what_is_taken_and_how_errors_are_told)
             {"{\"Flags\":18446744073709551615}", 0, "{\"Flags\":1.8446744073709552e19}"},
             {"{\"Flag\":18446744073709551615}", JSON_READ_UINT64,
              "{\"Flag\":1.8446744073709552e19}"},
+            {"[[[{\"Index\":18446744073709551615}]]]", JSON_READ_UINT64,
+             "[[[{\"Index\":1.8446744073709552e19}]]]"},
             {"[100000000000000000000]", 0, "[1e20]"},
             {"1", 0, "0:0: invalid character '1' looking for beginning of object or array"},
             {"1", JSON_DECODE_ANY, "1"},
