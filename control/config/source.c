@@ -137,14 +137,6 @@ enum config_format source_format(const char *path, enum config_format forced)
         return ends_with(path, ".json") ? CONFIG_FORMAT_JSON : CONFIG_FORMAT_BY_NAME;
 }
 
-// jansson quotes what it has found, which may be a secret.
-static int discreet_length(const char *error)
-{
-        const char *quote = strstr(error, " near '");
-
-        return (int)(quote != NULL ? (size_t)(quote - error) : strlen(error));
-}
-
 static json_t *parse_json(char *text, size_t length, char **error)
 {
         json_error_t where;
@@ -152,7 +144,8 @@ static json_t *parse_json(char *text, size_t length, char **error)
         int ret;
 
         json_text_blank_comments(text, length);
-        value = json_read(text, length, JSON_DECODE_ANY | JSON_READ_LOCATE, &where);
+        value = json_read(text, length, JSON_DECODE_ANY | JSON_READ_LOCATE | JSON_READ_DISCREET,
+                          &where);
         if (json_is_object(value))
                 return value;
         // A file that is just null sets nothing.
@@ -169,8 +162,7 @@ static json_t *parse_json(char *text, size_t length, char **error)
                                : json_is_boolean(value) ? "bool"
                                                         : "number");
         else
-                ret = asprintf(error, "%d:%d: %.*s", where.line, where.column,
-                               discreet_length(where.text), where.text);
+                ret = asprintf(error, "%d:%d: %s", where.line, where.column, where.text);
         if (ret < 0)
                 *error = NULL;
         json_decref(value);

@@ -455,16 +455,19 @@ static void locate(const struct encoded_text *text, size_t flags, json_error_t *
         // utf8_repair() takes no NUL, which jansson refuses in any case.
         const bool has_nul = memchr(text->bytes, '\0', text->length) != NULL;
         char *mended = has_nul ? NULL : utf8_repair(text->bytes, text->length);
+        size_t passed = flags & (JSON_DECODE_ANY | JSON_DISABLE_EOF_CHECK | JSON_REJECT_DUPLICATES);
         json_error_t located;
         json_t *value;
 
-        flags &= JSON_DECODE_ANY | JSON_DISABLE_EOF_CHECK | JSON_REJECT_DUPLICATES;
         // With these two flags jansson passes what is no mistake here.
-        flags |= JSON_ALLOW_NUL | JSON_DECODE_INT_AS_REAL;
-        value = mended != NULL ? json_loads(mended, flags, &located)
-                               : json_loadb(text->bytes, text->length, flags, &located);
+        passed |= JSON_ALLOW_NUL | JSON_DECODE_INT_AS_REAL;
+        value = mended != NULL ? json_loads(mended, passed, &located)
+                               : json_loadb(text->bytes, text->length, passed, &located);
         if (value == NULL)
                 *error = located;
+        // jansson appends the token to its words, and has no way to leave it out.
+        if ((flags & JSON_READ_DISCREET) && strstr(error->text, " near '") != NULL)
+                *strstr(error->text, " near '") = '\0';
         json_decref(value);
         free(mended);
 }

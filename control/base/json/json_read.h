@@ -33,6 +33,8 @@ enum json_read_flags {
         JSON_READ_UINT64 = 1 << 9,
         /* Give errors a line and a column, and jansson's words: for texts that people write. */
         JSON_READ_LOCATE = 1 << 10,
+        /* Those words do not quote the token at fault, which may be a secret. */
+        JSON_READ_DISCREET = 1 << 11,
 };
 
 /**

@@ -118,6 +118,7 @@ Test(json_read, flags_decide_what_is_taken_and_how_errors_are_told)
              "0:0: invalid character '\xc3\xaf' looking for beginning of value"},
             {"{\"\xe9\": 18446744073709551615,\n\"b\" 1}", JSON_READ_LOCATE,
              "2:5: ':' expected near '1'"},
+            {"{\"b\" 1}", JSON_READ_LOCATE | JSON_READ_DISCREET, "1:6: ':' expected"},
         };
 
         for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
