@@ -4,6 +4,7 @@
 #include <stdbool.h>
 #include <string.h>
 
+#include "control/base/json/json_schema.h"
 #include "control/base/msgpack/wire_json.h"
 #include "lictor/bytes.h"
 
@@ -20,12 +21,6 @@ static bool is_user_map(const char *name)
         return false;
 }
 
-static bool is_empty(const json_t *value)
-{
-        return !json_is_true(value) && json_number_value(value) == 0 &&
-               json_string_length(value) + json_array_size(value) + json_object_size(value) == 0;
-}
-
 // WIRE_DEPTH_MAX bounds the recursion. returns  false without memory.
 static bool drop_empty_members(json_t *value)
 {
@@ -38,7 +33,7 @@ static bool drop_empty_members(json_t *value)
         {
                 if (!is_user_map(name) && !drop_empty_members(item))
                         return false;
-                if (is_empty(item))
+                if (schema_is_zero(item))
                         json_object_del(value, name);
         }
         // Lists keep their empty items, as places count; a scalar among them becomes "".
@@ -46,7 +41,7 @@ static bool drop_empty_members(json_t *value)
         {
                 if (!drop_empty_members(item))
                         return false;
-                if (is_empty(item) && !json_is_object(item) && !json_is_array(item) &&
+                if (schema_is_zero(item) && !json_is_object(item) && !json_is_array(item) &&
                     json_array_set_new(value, i, json_string("")) < 0)
                         return false;
         }
@@ -59,7 +54,7 @@ int consul_json_read(struct msgpack_reader *r, json_t **out)
 
         if (ret == 0 && !drop_empty_members(*out))
                 ret = -ENOMEM;
-        if (ret < 0 || is_empty(*out)) {
+        if (ret < 0 || schema_is_zero(*out)) {
                 json_decref(*out);
                 *out = json_null();
         }

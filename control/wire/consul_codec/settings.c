@@ -5,18 +5,9 @@
 #include <string.h>
 
 #include "control/base/json/json_read.h"
+#include "control/base/json/json_schema.h"
 #include "control/base/text/duration.h"
 #include "control/wire/consul_codec/struct_codec.h"
-
-static bool is_zero(const json_t *value)
-{
-        return json_is_null(value) || json_is_false(value) ||
-               (json_is_string(value) && json_string_length(value) == 0) ||
-               (json_is_integer(value) && json_integer_value(value) == 0) ||
-               (json_is_real(value) && json_real_value(value) == 0) ||
-               (json_is_array(value) && json_array_size(value) == 0) ||
-               (json_is_object(value) && json_object_size(value) == 0);
-}
 
 // Removes members that Go omits from JSON because they are empty.
 static void drop_zeroes(json_t *object)
@@ -27,7 +18,7 @@ static void drop_zeroes(json_t *object)
 
         json_object_foreach_safe(object, next, key, value)
         {
-                if (is_zero(value))
+                if (schema_is_zero(value))
                         json_object_del(object, key);
         }
 }
