@@ -1,6 +1,7 @@
 lictor_core(ct_json
   SOURCES
     go_text.c
+    json_locate.c
     json_read.c
     json_writer.c
     schema_encode.c

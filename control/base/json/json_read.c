@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "control/base/bytes/ascii.h"
+#include "control/base/json/json_locate.h"
 #include "control/base/text/encoding.h"
 #include "control/base/text/utf8.h"
 #include "lictor/hex.h"
@@ -449,29 +450,6 @@ static json_t *read_document(struct reader *r)
         return fail(r, json_error_end_of_input_expected, "invalid data after top-level value");
 }
 
-// Lets jansson word and place the mistake in a text that was refused. What it builds is dropped.
-static void locate(const struct encoded_text *text, size_t flags, json_error_t *error)
-{
-        // utf8_repair() takes no NUL, which jansson refuses in any case.
-        const bool has_nul = memchr(text->bytes, '\0', text->length) != NULL;
-        char *mended = has_nul ? NULL : utf8_repair(text->bytes, text->length);
-        size_t passed = flags & (JSON_DECODE_ANY | JSON_DISABLE_EOF_CHECK | JSON_REJECT_DUPLICATES);
-        json_error_t located;
-        json_t *value;
-
-        // With these two flags jansson passes what is no mistake here.
-        passed |= JSON_ALLOW_NUL | JSON_DECODE_INT_AS_REAL;
-        value = mended != NULL ? json_loads(mended, passed, &located)
-                               : json_loadb(text->bytes, text->length, passed, &located);
-        if (value == NULL)
-                *error = located;
-        // jansson appends the token to its words, and has no way to leave it out.
-        if ((flags & JSON_READ_DISCREET) && strstr(error->text, " near '") != NULL)
-                *strstr(error->text, " near '") = '\0';
-        json_decref(value);
-        free(mended);
-}
-
 json_t *json_read(const char *text, size_t length, size_t flags, json_error_t *error)
 {
         struct encoded_text decoded = {.bytes = length > 0 ? text : "", .length = length};
@@ -486,7 +464,7 @@ json_t *json_read(const char *text, size_t length, size_t flags, json_error_t *e
         r.end = r.at + decoded.length;
         value = read_document(&r);
         if (value == NULL && error != NULL && (flags & JSON_READ_LOCATE))
-                locate(&decoded, flags, error);
+                json_locate(&decoded, flags, error);
         free(decoded.owned);
         return value;
 }

@@ -119,6 +119,7 @@ Test(json_read, flags_decide_what_is_taken_and_how_errors_are_told)
             {"{\"\xe9\": 18446744073709551615,\n\"b\" 1}", JSON_READ_LOCATE,
              "2:5: ':' expected near '1'"},
             {"{\"b\" 1}", JSON_READ_LOCATE | JSON_READ_DISCREET, "1:6: ':' expected"},
+            {"{\"\\u0000\":\"\\ud800\",\n\"b\" 1}", JSON_READ_LOCATE, "2:5: ':' expected near '1'"},
         };
 
         for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
