@@ -96,11 +96,11 @@ static void on_operated(void *arg, const struct operator_answer *answer)
 {
         struct error error;
 
-        error_format(&error, "%.*s", (int)answer->body_len, answer->body);
+        // The answer may be the leader's.
         if (answer->status == 200)
                 task_resume(arg, NULL, json_null());
         else
-                task_resume(arg, &error, NULL);
+                task_resume(arg, error_receive(&error, answer->body, answer->body_len), NULL);
 }
 
 static void answer_transferred(struct task *task)

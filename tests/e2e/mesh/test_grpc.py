@@ -10,6 +10,7 @@ import time
 from consul_peer import Consul, needs_consul
 from grpc_client import Client, fields, first, grpc, texts
 from lictor_e2e import BINARY, PATIENCE_S, Agent, TestCase, eventually, free_port, main
+from test_members import Agent as Member
 
 ROOT = "root"
 SERVERS = "serverdiscovery.ServerDiscoveryService/WatchServers"
@@ -160,6 +161,19 @@ class Services(TestCase):
                                  client.channel)
             self.assertRaises(grpc.RpcError, list, stream)
             self.assertIn(text, stream.details())
+
+
+class WithoutLeader(TestCase):
+    def test_a_transfer_of_leadership_is_unavailable(self):
+        agent = self.enterContext(Member("alone", {"bootstrap": False, "bootstrap_expect": 3,
+                                                   "performance": {"rpc_hold_timeout": "50ms"}}))
+        client = Client(agent.config["ports"]["server"])
+        self.addCleanup(client.close)
+        with self.assertRaises(grpc.RpcError) as raised:
+            client.channel.unary_unary("/hashicorp.consul.internal.operator.OperatorService/TransferLeader")(
+                b"", timeout=PATIENCE_S, wait_for_ready=True)
+        self.assertEqual((raised.exception.code().name, raised.exception.details()),
+                         ("UNAVAILABLE", "No cluster leader"))
 
 
 @needs_consul
