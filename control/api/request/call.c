@@ -1,20 +1,23 @@
 #include "control/api/request/call.h"
 
+#include "control/api/request/context.h"
 #include "control/api/request/read.h"
+#include "control/config/query_time.h"
 #include "control/wire/http/http.h"
 #include "lictor/units.h"
 
-bool api_call_add_options(struct http_request *request, json_t *args)
+bool api_call_add_options(const struct api *api, struct http_request *request, json_t *args)
 {
         const struct query_options *options = api_options(request);
         const uint64_t index = options->min_index;
+        const uint64_t wait_ms = query_time_ms(api->agent->config, options->max_wait_ns);
 
         if (!api_check_consistency(request) || !api_check_wait(request))
                 return false;
-        // The server that blocks adds the jitter.
+        // The server that blocks adds the jitter. To it, a wait of 0 would mean its default.
         json_object_update_new(args, json_pack("{sIsIsbsbsI}", "MinQueryIndex",
                                                (json_int_t)(index < INT64_MAX ? index : INT64_MAX),
-                                               "MaxQueryTime", (json_int_t)options->max_wait_ns,
+                                               "MaxQueryTime", (json_int_t)wait_ms * NS_PER_MS + 1,
                                                "AllowStale", options->stale, "RequireConsistent",
                                                options->consistent, "MaxStaleDuration",
                                                (json_int_t)options->max_stale_ns));

@@ -6,10 +6,11 @@
 #include <jansson.h>
 #include <stdbool.h>
 
+struct api;
 struct http_request;
 
 /** Add a read's options to the arguments. returns  false when the request has been refused. */
-bool api_call_add_options(struct http_request *request, json_t *args);
+bool api_call_add_options(const struct api *api, struct http_request *request, json_t *args);
 
 /** Send the headers of a blocking query, from the Index, KnownLeader and LastContact of a reply. */
 void api_call_reply_meta(struct http_request *request, const json_t *reply);

@@ -157,6 +157,15 @@ class QueryTimes(TestCase):
                 args = {"Key": "k", "MinQueryIndex": 999999, "MaxQueryTime": wait_s * 10**9}
                 self.assertEqual(plain.ask("KVS.Get", args)[0]["Error"], "")
 
+    def test_the_settings_of_a_client_hold_for_reads_that_its_servers_block(self):
+        acl = {"enabled": True, "tokens": {"initial_management": "root", "default": "root"}}
+        server = self.enterContext(Member("server", {"acl": acl}))
+        asking = self.enterContext(client("client", {"acl": acl, "retry_join": [server.lan],
+                                                     "default_query_time": "20ms"}))
+        for path in ("acl/policies", "connect/ca/roots"):
+            self.assertTrue(eventually(lambda path=path: asking.get(f"/v1/{path}")[0] == 200))
+            self.assertEqual(asking.get(f"/v1/{path}?index=999999")[0], 200)
+
 
 class Rejoin(TestCase):
     FILES = {"data/server_metadata.json": {"last_seen_unix": int(time.time()) - 200 * 3600}}

@@ -91,7 +91,8 @@ void acl_http_call(struct api *api, struct http_request *request, const char *me
 {
         struct acl_exchange *exchange;
 
-        if (http_request_method(request) == HTTP_GET && !api_call_add_options(request, take_args)) {
+        if (http_request_method(request) == HTTP_GET &&
+            !api_call_add_options(api, request, take_args)) {
                 json_decref(take_args);
                 return;
         }

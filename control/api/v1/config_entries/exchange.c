@@ -80,7 +80,7 @@ void api_mesh_ask(struct api *api, struct http_request *request, const struct me
 {
         struct exchange *exchange;
 
-        if (!(method->flags & MESH_WRITES) && !api_call_add_options(request, take_args)) {
+        if (!(method->flags & MESH_WRITES) && !api_call_add_options(api, request, take_args)) {
                 json_decref(take_args);
                 return;
         }

@@ -49,7 +49,7 @@ void connect_answer_by(struct api *api, struct http_request *request, task_step_
                                  "Token", api_secret(api, request));
         struct task *task;
 
-        if (!api_call_add_options(request, vars)) {
+        if (!api_call_add_options(api, request, vars)) {
                 json_decref(vars);
                 json_decref(take_vars);
                 return;
