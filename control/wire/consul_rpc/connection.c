@@ -120,12 +120,13 @@ static void on_ended(void *arg, int error, const char *text)
                 consul_connection_break(link, "");
 }
 
-// Takes the input that had to wait for output to be taken.
+// Takes the input that had to wait for output to be taken. During a backlog none is, and trying
+// would ask for another flush at once; the end of the backlog brings one.
 static void take_stash(struct consul_connection *link)
 {
         struct byte_buffer stash = link->stash;
 
-        if (stash.len == 0)
+        if (stash.len == 0 || connection_backlog(link->connection) > 0)
                 return;
         link->stash = (struct byte_buffer)BYTE_BUFFER_INIT;
         take_frames(link, stash.bytes, stash.len);

@@ -325,6 +325,49 @@ Test(consul_rpc, no_calls_are_read_while_answers_are_not)
         stop(s);
 }
 
+// Sends as many pings as the kernel takes. @sent  the bytes so far. returns  whether it took any.
+static bool send_pings(const struct client *c, size_t *sent)
+{
+        static uint8_t pings[1024][12];
+        const size_t at = *sent % sizeof(pings);
+        ssize_t len;
+
+        for (size_t i = 0; i < ARRAY_LEN(pings); i++)
+                memcpy(pings[i], (const uint8_t[]){0, 2, 0, 1}, 4);
+        len = send(c->fd, (uint8_t *)pings + at, sizeof(pings) - at, MSG_DONTWAIT | MSG_NOSIGNAL);
+        *sent += len > 0 ? (size_t)len : 0;
+        return len > 0;
+}
+
+Test(consul_rpc, the_loop_sleeps_while_a_peer_reads_no_answers_to_its_pings)
+{
+        struct server *s = start((struct consul_rpc_options){0});
+        struct client *c = client_start(s, true);
+        static uint8_t answers[65536];
+        size_t sent = 0, received = 0;
+        unsigned busy_turns = 0;
+
+        for (unsigned refused = 0; refused < 1000;) {
+                refused = send_pings(c, &sent) ? 0 : refused + 1;
+                uv_run(&s->loop, UV_RUN_NOWAIT);
+        }
+        for (unsigned i = 0; i < 100; i++) {
+                uv_run(&s->loop, UV_RUN_NOWAIT);
+                busy_turns += uv_backend_timeout(&s->loop) == 0;
+        }
+        cr_expect_lt(busy_turns, 50, "%u", busy_turns);
+        // An answer is as long as its ping.
+        while (received < sent - sent % 12 && counters(s).connections_open == 1) {
+                const ssize_t len = recv(c->fd, answers, sizeof(answers), MSG_DONTWAIT);
+
+                received += len > 0 ? (size_t)len : 0;
+                uv_run(&s->loop, UV_RUN_NOWAIT);
+        }
+        cr_expect_eq(counters(s).connections_open, 1);
+        client_stop(c);
+        stop(s);
+}
+
 Test(consul_rpc, connections_of_one_address_are_limited)
 {
         struct server *s = start((struct consul_rpc_options){.per_source_max = 2});
