@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
 
 #include "control/base/bytes/memory.h"
 #include "control/base/msgpack/msgpack.h"
@@ -63,16 +64,27 @@ static void fail_later(struct connection *c, int error)
         connection_wake(c);
 }
 
+// A peer may answer and close with input unread. Reading finds its answer, then the end.
+// returns  whether the failed write is reported after that end.
+static bool read_to_the_end(const struct connection *c)
+{
+        int fd;
+
+        if (!c->is_reading || (c->error != UV_EPIPE && c->error != UV_ECONNRESET))
+                return false;
+        // The peer of a Unix socket may have shut only its reading side, and would send no end.
+        if (uv_fileno((const uv_handle_t *)c->tcp, &fd) == 0)
+                (void)shutdown(fd, SHUT_RD);
+        return true;
+}
+
 static void on_wake(uv_idle_t *wake)
 {
         struct connection *c = wake->data;
-        // A peer may answer and close with input unread. Reading finds its answer, then the end.
-        const bool reading_will_end =
-            c->is_reading && (c->error == UV_EPIPE || c->error == UV_ECONNRESET);
 
         uv_idle_stop(wake);
         c->burst = 0;
-        if (c->error != 0 && !reading_will_end)
+        if (c->error != 0 && !read_to_the_end(c))
                 fail(c, c->error, NULL);
         if (c->phase != CLOSED && c->events.flush != NULL)
                 c->events.flush(c->events.arg);

@@ -400,3 +400,22 @@ Test(connection, a_response_is_received_although_the_request_was_cut_off)
         cr_expect_eq(client.received, 100);
         finish();
 }
+
+// Unlike a TCP peer, that of a Unix socket can refuse writes and stay connected.
+Test(connection, a_peer_that_shuts_its_reading_side_ends_it)
+{
+        const struct connection_events events = events_of(&client);
+        int fds[2];
+
+        cr_assert_eq(socketpair(AF_UNIX, SOCK_STREAM, 0, fds), 0);
+        cr_assert_eq(write(fds[1], message, 5), 5);
+        cr_assert_eq(shutdown(fds[1], SHUT_RD), 0);
+        client.connection = connection_adopt(listener_wrap(&loop, fds[0]), &events);
+        connection_write(client.connection, message, 1);
+        for (unsigned i = 0; i < 10; i++)
+                uv_run(&loop, UV_RUN_NOWAIT);
+        cr_expect_eq(client.received, 5);
+        cr_expect_eq(client.error, UV_EPIPE);
+        finish();
+        close(fds[1]);
+}
