@@ -7,7 +7,8 @@
 #include "control/wire/relay/relay_assembly.h"
 #include "control/wire/socket/connection.h"
 
-#define INPUT_SIZE (2 * (RELAY_PIECE_MAX + RELAY_HEAD_SIZE))
+/* A frame up to this size is parsed when it is whole, a larger one as it arrives. */
+#define WHOLE_FRAME_MAX (2 * (RELAY_PIECE_MAX + RELAY_HEAD_SIZE))
 /* Bytes handed to the kernel at a time; queued messages beyond it take turns. */
 #define IN_FLIGHT_MAX ((size_t)256 << 10)
 /* Small frames wait here for the end of the loop's turn, to go out together. */
@@ -66,7 +67,7 @@ static const char *complaint(int error)
                                          : "bytes that are no frame";
 }
 
-// Take one frame, or what has been received of a frame larger than the input buffer.
+// Take one frame, or what has been received of a frame larger than WHOLE_FRAME_MAX.
 // returns  the bytes used; 0 when more are needed; or a negative errno.
 static long take_frame(struct relay_stream *stream, const uint8_t *bytes, size_t len)
 {
@@ -83,7 +84,7 @@ static long take_frame(struct relay_stream *stream, const uint8_t *bytes, size_t
                         return ret;
                 skipped = framing->keeps_head ? 0 : framing->head_size;
                 if (len - skipped < stream->head.length &&
-                    skipped + stream->head.length <= INPUT_SIZE)
+                    skipped + stream->head.length <= WHOLE_FRAME_MAX)
                         return 0;
                 stream->rest = stream->head.length;
         }

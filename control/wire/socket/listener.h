@@ -31,8 +31,9 @@ struct listener_options {
         void (*accept)(void *arg, int take_fd, const struct sockaddr_storage *peer);
         /* Likewise while descriptors are used up; it must close @take_fd at once. May be NULL. */
         void (*refuse)(void *arg, int take_fd);
-        const struct unix_permissions *permissions; /* NULL: all are kept */
-        bool is_dual_stack;                         /* [::] takes IPv4 clients too */
+        /* Borrowed until listener_open() returns. NULL: all are kept. */
+        const struct unix_permissions *permissions;
+        bool is_dual_stack; /* [::] takes IPv4 clients too */
 };
 
 /**
