@@ -9,8 +9,13 @@ static void select_queries(const struct read *read, struct selection *out)
         const struct query_record *record;
         struct store_iter it;
 
+        if (out->is_barred) {
+                out->is_filtered = store_named_query_count(read->store) > 0 ||
+                                   store_catch_all_query(read->store) != NULL;
+                return;
+        }
         store_queries(read->store, &it);
-        while (selection_wants_more(out) && (record = store_next_query(&it)) != NULL) {
+        while ((record = store_next_query(&it)) != NULL) {
                 if (acl_sees(read->identity, &record->head))
                         selection_add(out, record);
                 else if (acl_governs_query(&record->query))

@@ -265,8 +265,9 @@ static void on_encode(uv_work_t *work)
         struct snapshot_job *job = (struct snapshot_job *)work;
 
         if (job->identity != NULL)
-                job->error = store_snapshot_encode_part(job->snapshot, feed_filter_keeps,
-                                                        job->identity, append_bytes, &job->item);
+                job->error = store_snapshot_encode_part(
+                    job->snapshot, feed_filter_keeps_any(job->identity) ? feed_filter_keeps : NULL,
+                    job->identity, append_bytes, &job->item);
         else
                 job->error = store_snapshot_encode_catalog(job->snapshot, append_bytes, &job->item);
 }

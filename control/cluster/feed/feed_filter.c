@@ -15,6 +15,12 @@ bool feed_filter_keeps(const void *identity, const struct record *record)
         return acl_sees(identity, record);
 }
 
+// A service or a check is hidden with its node.
+bool feed_filter_keeps_any(const struct acl_identity *identity)
+{
+        return acl_allows_any(identity, ACL_NODE, ACL_READ) || acl_sees_any_query(identity);
+}
+
 static bool is_sent(const struct acl_identity *identity, const struct record *record)
 {
         return record != NULL && feed_filter_keeps(identity, record);

@@ -9,6 +9,8 @@
 
 /** Whether a record is sent: a store_keep_fn whose argument is the identity. Any thread. */
 bool feed_filter_keeps(const void *identity, const struct record *record);
+/** Whether there can be such a record. */
+bool feed_filter_keeps_any(const struct acl_identity *identity);
 
 /**
  * Append the changes that an identity may see, as feed_rows_encode().

@@ -11,20 +11,6 @@ bool query_is_template(const struct query_record *record)
         return *record->query.template_type != '\0';
 }
 
-// The template with an empty name, which matches every name.
-static const struct query_record *find_catch_all(const struct store *s)
-{
-        const struct query_record *record;
-        struct store_iter it;
-
-        store_queries(s, &it);
-        while ((record = store_next_query(&it)) != NULL) {
-                if (query_is_template(record) && *record->query.name == '\0')
-                        return record;
-        }
-        return NULL;
-}
-
 const struct query_record *query_find(const struct store *s, const char *id_or_name)
 {
         const struct query_record *record = store_query_get(s, id_or_name);
@@ -44,7 +30,7 @@ const struct query_record *query_find(const struct store *s, const char *id_or_n
                 if (record != NULL && query_is_template(record))
                         return record;
         }
-        return store_count(s, STORE_QUERIES) > 0 ? find_catch_all(s) : NULL;
+        return store_catch_all_query(s);
 }
 
 bool query_fails_over(const json_t *definition)

@@ -55,6 +55,9 @@ const struct check_record *store_check_get(const struct store *s, const char *no
                                            const char *check_id);
 const struct query_record *store_query_get(const struct store *s, const char *id);
 const struct query_record *store_query_find(const struct store *s, const char *name);
+/** The template without a name, which matches every name. */
+const struct query_record *store_catch_all_query(const struct store *s);
+size_t store_named_query_count(const struct store *s);
 const struct setting_record *store_setting_get(const struct store *s, const char *name);
 const struct session_record *store_session_get(const struct store *s, const char *id);
 const struct kv_record *store_kv_get(const struct store *s, const char *key);
@@ -303,7 +306,8 @@ int store_snapshot_encode_catalog(const struct store_snapshot *snapshot, store_w
 /** Whether a record is wanted; with a service, its node must be too. */
 typedef bool (*store_keep_fn)(const void *arg, const struct record *record);
 
-/** Likewise, but only the wanted records. The checks of a service go with that service. */
+/** Likewise, but only the wanted records. The checks of a service go with that service. Without
+ * @keep none is wanted, and no row is visited. */
 int store_snapshot_encode_part(const struct store_snapshot *snapshot, store_keep_fn keep,
                                const void *keep_arg, store_write_fn write, void *arg);
 

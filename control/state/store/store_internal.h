@@ -33,6 +33,7 @@ struct store_tables {
         struct btree *queries;            /* by id */
         struct btree *queries_by_name;
         struct btree *queries_by_service;
+        struct btree *catch_all_queries;   /* by id */
         struct btree *sessions;            /* by id */
         struct btree *sessions_by_node;    /* by node, id */
         struct btree *kv;                  /* by key */

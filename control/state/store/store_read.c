@@ -123,6 +123,19 @@ void store_checks_of_service(const struct store *s, const char *service, struct 
         store_seek(s->tables.checks_by_service, &service, 1, it);
 }
 
+const struct query_record *store_catch_all_query(const struct store *s)
+{
+        struct store_iter it;
+
+        btree_seek(s->tables.catch_all_queries, NULL, 0, &it.cursor);
+        return store_next_query(&it);
+}
+
+size_t store_named_query_count(const struct store *s)
+{
+        return btree_count(s->tables.queries_by_name);
+}
+
 void store_queries(const struct store *s, struct store_iter *it)
 {
         btree_seek(s->tables.queries, NULL, 0, &it->cursor);

@@ -118,7 +118,7 @@ static int write_selected(struct sink *sink, const struct btree_frozen *rows)
         union store_row row;
         size_t count = 0;
 
-        while ((row.record = btree_frozen_next(rows, &c)) != NULL) {
+        while (sink->part->keep != NULL && (row.record = btree_frozen_next(rows, &c)) != NULL) {
                 if (!select_row(sink->part, row))
                         continue;
                 encode_row(&selected, &row);

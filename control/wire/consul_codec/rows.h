@@ -32,8 +32,6 @@ void consul_put_node_registration(struct byte_buffer *b, const struct node_recor
 void consul_put_service_node(struct byte_buffer *b, const struct node_record *node,
                              const struct service_record *record);
 
-/** Append the pair "Checks": all checks of a walk. */
-void consul_put_checks(struct byte_buffer *b, struct store_iter *it);
 /** Append a CheckServiceNode: an instance with its node and the checks of both. */
 void consul_put_instance(struct byte_buffer *b, const struct store *store,
                          const struct service_record *record);

@@ -17,19 +17,6 @@ void consul_end_list(struct byte_buffer *b, size_t at, uint32_t count)
                 b->bytes[at + 1 + i] = (uint8_t)(count >> (24 - 8 * i));
 }
 
-void consul_put_checks(struct byte_buffer *b, struct store_iter *it)
-{
-        size_t at = consul_begin_list(b, "Checks");
-        const struct check_record *check;
-        uint32_t count = 0;
-
-        while ((check = store_next_check(it)) != NULL) {
-                consul_put_check(b, check);
-                count++;
-        }
-        consul_end_list(b, at, count);
-}
-
 void consul_put_instance(struct byte_buffer *b, const struct store *store,
                          const struct service_record *record)
 {

@@ -189,6 +189,50 @@ Test(api_reads, options_and_rights_select_rows)
         store_destroy(store);
 }
 
+Test(api_reads, a_caller_without_rights_learns_only_of_queries_that_rules_govern)
+{
+        // Each row replaces the query before it.
+        static const struct {
+                const char *name, *template_type, *rows;
+                bool catches_all;
+        } cases[] = {
+            {"", "", "", false},
+            {"geo", "", "(filtered)", false},
+            {"", "name_prefix_match", "(filtered)", true},
+            {"geo", "name_prefix_match", "(filtered)", false},
+            {"", "", "", false},
+        };
+        struct acl_identity *identity = identity_of("", ACL_DEFAULT_DENY);
+        struct store *store = store_create();
+        const struct read read = {read_find_method("PreparedQuery.List"),
+                                  store,
+                                  "",
+                                  .options = QUERY_OPTIONS_INIT,
+                                  .identity = identity,
+                                  .tells_filtered = true};
+
+        for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+                struct catalog_query query = CATALOG_QUERY_INIT;
+                struct error error;
+                char *rows;
+
+                query.id = SESSION_ID;
+                query.service = "web";
+                query.name = cases[i].name;
+                query.template_type = cases[i].template_type;
+                store_begin(store, i + 1);
+                cr_assert_eq(store_set_query(store, &query, &error), 0);
+                store_commit(store);
+                rows = describe(&read);
+                cr_expect_str_eq(rows, cases[i].rows, "case %zu", i);
+                cr_expect_eq(store_catch_all_query(store) != NULL, cases[i].catches_all, "case %zu",
+                             i);
+                free(rows);
+        }
+        acl_identity_release(identity);
+        store_destroy(store);
+}
+
 static void count_firing(struct watch *watch)
 {
         (*(unsigned *)watch->arg)++;
