@@ -192,8 +192,8 @@ void call_propose(struct task *task, struct log_proposer *proposer, struct docum
         struct call *call = task->data;
 
         call->applied = applied;
-        // A change that overtook the queue might keep it in conflict for ever.
-        if (call->conflicts == 0 && *last_of_queue(call) != NULL)
+        if (call->family->all_changes_conflict && call->conflicts == 0 &&
+            *last_of_queue(call) != NULL)
                 retry(task);
         else
                 task_propose_by(task, proposer, ops, count, on_proposed);

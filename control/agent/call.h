@@ -25,6 +25,7 @@ struct call_family {
         json_t *(*read_reply)(const struct task *task, struct pack_slice body);
         task_step_fn release;         /* frees what the family has added to the call */
         const struct error *conflict; /* for a change that others overtake too often */
+        bool all_changes_conflict;    /* so none may overtake the queue, which would never end */
 };
 
 /* The first member of a family's own structure. */

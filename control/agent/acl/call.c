@@ -168,8 +168,8 @@ struct task *acl_call(struct agent *agent, const struct acl_method *method, json
                       task_done_fn done, void *arg)
 {
         static const struct error conflict = {.text = ERROR_ACL_BUSY_TEXT, .code = ERROR_ACL_BUSY};
-        static const struct call_family family = {CALL_QUEUE_ACL, route,   acl_call_run,
-                                                  read_reply,     release, &conflict};
+        static const struct call_family family = {
+            CALL_QUEUE_ACL, route, acl_call_run, read_reply, release, &conflict, true};
         struct acl_call *call = memory_get(sizeof(*call));
 
         *call = (struct acl_call){.call = {.family = &family, .reads = method->reads},

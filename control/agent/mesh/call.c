@@ -216,8 +216,8 @@ static struct call *create(const struct mesh_method *method, bool as_server)
 {
         static const struct error conflict = {
             .text = "too many concurrent changes of config entries, try again later"};
-        static const struct call_family family = {CALL_QUEUE_MESH, route,   run_method,
-                                                  read_reply,      release, &conflict};
+        static const struct call_family family = {
+            CALL_QUEUE_MESH, route, run_method, read_reply, release, &conflict, false};
         struct mesh_call *call = memory_get(sizeof(*call));
 
         *call = (struct mesh_call){.call = {.family = &family,

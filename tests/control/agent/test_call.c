@@ -156,8 +156,8 @@ static void on_done(void *arg, const struct error *error, json_t *reply)
 static struct task *start(struct call call, json_t *take_args, struct outcome *outcome)
 {
         static const struct error conflict = {.text = "too many conflicts"};
-        static const struct call_family family = {CALL_QUEUE_MESH, route,   run,
-                                                  read_reply,      release, &conflict};
+        static const struct call_family family = {CALL_QUEUE_MESH, route,     run, read_reply,
+                                                  release,         &conflict, true};
         struct call *copy = memory_get(sizeof(*copy));
 
         *outcome = (struct outcome){0};
