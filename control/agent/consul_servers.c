@@ -19,7 +19,7 @@
 struct consul_servers {
         struct agent *agent;
         uv_timer_t coordinate_timer;
-        struct consul_client *upstream;
+        struct consul_client *client;
         struct rpc_source *rpc_source;
         struct log_proposer proposer;
         struct local_catalog catalog;
@@ -87,7 +87,7 @@ bool consul_servers_have_acls(const struct consul_servers *servers)
 
 struct consul_client *consul_servers_client(struct consul_servers *servers)
 {
-        return servers->upstream;
+        return servers->client;
 }
 
 // --- Changes.
@@ -97,7 +97,7 @@ static int propose(struct log_proposer *self, const struct command *command, pro
 {
         struct consul_servers *servers =
             (struct consul_servers *)((char *)self - offsetof(struct consul_servers, proposer));
-        struct log_proposer *to = servers->in_use ? consul_client_proposer(servers->upstream)
+        struct log_proposer *to = servers->in_use ? consul_client_proposer(servers->client)
                                                   : relay_proposer(servers->agent->relay);
 
         if (!servers->in_use && acl_need_tokens(servers->agent))
@@ -206,7 +206,7 @@ static void read_node_as(struct local_catalog *self, const char *token, const ch
         }
         reading = malloc(sizeof(*reading));
         if (reading != NULL) {
-                *reading = (struct reading){done, arg, consul_client_datacenter(servers->upstream)};
+                *reading = (struct reading){done, arg, consul_client_datacenter(servers->client)};
                 question.arg = reading;
                 query.options.datacenter = reading->datacenter;
                 query.node = node;
@@ -279,9 +279,9 @@ struct consul_servers *consul_servers_create(struct agent *agent, const struct r
         servers->proposer.take = propose;
         servers->catalog = (struct local_catalog){
             .read_node = read_node, .listen = listen_store, .read_node_as = read_node_as};
-        servers->upstream = consul_client_create(calls, agent->config->datacenter);
-        options.upstream = servers->upstream;
-        if (servers->upstream != NULL)
+        servers->client = consul_client_create(calls, agent->config->datacenter);
+        options.client = servers->client;
+        if (servers->client != NULL)
                 servers->rpc_source = rpc_source_create(&options);
         if (servers->rpc_source != NULL) {
                 uv_timer_init(following->loop, &servers->coordinate_timer);
@@ -290,7 +290,7 @@ struct consul_servers *consul_servers_create(struct agent *agent, const struct r
                 consul_servers_look(servers);
                 return servers;
         }
-        consul_client_close(servers->upstream);
+        consul_client_close(servers->client);
         free(servers);
         return NULL;
 }
@@ -305,6 +305,6 @@ void consul_servers_destroy(struct consul_servers *take_servers)
         if (take_servers == NULL)
                 return;
         rpc_source_destroy(take_servers->rpc_source);
-        consul_client_close(take_servers->upstream);
+        consul_client_close(take_servers->client);
         uv_close((uv_handle_t *)&take_servers->coordinate_timer, on_closed);
 }

@@ -14,9 +14,8 @@
 struct acl_hold;
 
 /**
- * Make agent->relay, and a client's agent->proposer with agent->follower and agent->consul_servers,
- * or with agent->front.
- * returns  0 or a negative errno.
+ * Make agent->relay, and a client's agent->proposer with agent->feed_client and
+ * agent->consul_servers, or with agent->front. returns  0 or a negative errno.
  */
 int rpc_client_start(struct agent *agent);
 /** End them. Their memory is freed in the loop's next turns. */

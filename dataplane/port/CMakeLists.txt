@@ -2,7 +2,7 @@ add_subdirectory(handover)
 
 lictor_shell(dp_port
   SOURCES net_address.c port_error.c rx_interrupt.c
-          ethdev/device_backing.c ethdev/exception.c ethdev/taps.c ethdev/xdp_queues.c
+          ethdev/device_backing.c ethdev/exception_path.c ethdev/taps.c ethdev/xdp_queues.c
           kernel/interface_monitor.c kernel/interface_watch.c kernel/kernel_interface.c
           kernel/kernel_network.c kernel/netlink.c kernel/packet_guard.c kernel/hugepages.c
           memif/memif_device.c memif/memif_queue.c memif/port_memif.c
@@ -22,11 +22,11 @@ if(LICTOR_DPDK)
   lictor_shell(dp_ethdev
     SOURCES ethdev/bond.c ethdev/eal.c ethdev/ethdev_device.c ethdev/ethdev_handover.c
             ethdev/ethdev_interrupt.c ethdev/ethdev_mtu.c ethdev/ethdev_probe.c ethdev/ethdev_queue.c
-            ethdev/ethdev_rss.c ethdev/ethdev_vlan.c ethdev/port_ethdev.c ethdev/present.c
+            ethdev/ethdev_rss.c ethdev/ethdev_vlan.c ethdev/port_ethdev.c ethdev/with_dpdk.c
     DEPENDS PkgConfig::URCU)
   target_link_libraries(dp_ethdev PRIVATE PkgConfig::DPDK)
 else()
-  lictor_shell(dp_ethdev SOURCES ethdev/absent.c DEPENDS PkgConfig::URCU)
+  lictor_shell(dp_ethdev SOURCES ethdev/without_dpdk.c DEPENDS PkgConfig::URCU)
 endif()
 
 lictor_shell(dp_xdp

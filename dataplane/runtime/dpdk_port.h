@@ -9,7 +9,7 @@
 
 #include "dataplane/packet/announce_timer.h"
 #include "dataplane/packet/frame.h"
-#include "dataplane/port/ethdev/exception.h"
+#include "dataplane/port/ethdev/exception_path.h"
 #include "dataplane/port/handover/devices.h"
 #include "dataplane/port/kernel/interface_watch.h"
 #include "dataplane/port/memif/port_memif.h"

@@ -43,7 +43,7 @@ json_t *auto_config_load(const struct config *config)
 static json_t *write_file(json_t *vars, struct error *error)
 {
         json_t *enrollment = json_object_get(vars, "Enrollment");
-        const char *path = json_schema_string(vars, "Path");
+        const char *path = json_text(vars, "Path");
         char *text = json_dumps(enrollment, JSON_INDENT(1));
         int ret = text != NULL ? 0 : -ENOMEM;
 
@@ -103,7 +103,7 @@ void auto_config_request(struct task *task, task_step_fn next)
 
 static json_t *read_intro_token(json_t *vars, struct error *error)
 {
-        FILE *file = fopen(json_schema_string(vars, "TokenFile"), "re");
+        FILE *file = fopen(json_text(vars, "TokenFile"), "re");
         char token[INTRO_TOKEN_MAX];
         size_t len;
 

@@ -87,7 +87,7 @@ static void return_settings(struct task *task)
                       config->primary_datacenter, "node_name", task_text(task, "Node"),
                       "retry_join", auto_config_known_servers(agent, false));
         int ret = json_object_update_new(
-            settings, acl_settings(&config->acl, json_schema_string(task->result, "SecretID")));
+            settings, acl_settings(&config->acl, json_text(task->result, "SecretID")));
 
         ret |= json_object_update_new(settings, gossip_settings(agent));
         ret |= json_object_update_new(settings,

@@ -1,7 +1,7 @@
 #include <stdlib.h>
 
 #include "control/agent/auto_config/auto_config_internal.h"
-#include "control/agent/connect/ca.h"
+#include "control/agent/connect/ca_tasks.h"
 #include "control/base/bytes/memory.h"
 #include "control/state/store/store.h"
 #include "control/wire/tls/context.h"
@@ -17,9 +17,9 @@ void auto_config_apply(struct agent *agent, const json_t *enrollment)
         const json_t *leaf = json_object_get(enrollment, "Leaf");
         json_t *roots = ca_trusted_pem(json_object_get(enrollment, "Roots"));
         const struct tls_automatic automatic = {
-            .certificate = json_schema_string(leaf, "CertPEM"),
-            .key = json_schema_string(leaf, "PrivateKeyPEM"),
-            .authorities = json_schema_string(enrollment, "Authorities"),
+            .certificate = json_text(leaf, "CertPEM"),
+            .key = json_text(leaf, "PrivateKeyPEM"),
+            .authorities = json_text(enrollment, "Authorities"),
             .mesh_authorities = json_string_value(roots),
             .verify_server_hostname = json_schema_bool(enrollment, "VerifyServerHostname")};
         char error[TLS_ERROR_MAX];
@@ -29,7 +29,7 @@ void auto_config_apply(struct agent *agent, const json_t *enrollment)
                           error);
         else if (leaf != NULL)
                 log_info(agent->log, AUTO_CONFIG_LOG, "automatically upgraded to TLS: serial=%s",
-                         json_schema_string(leaf, "SerialNumber"));
+                         json_text(leaf, "SerialNumber"));
         json_decref(roots);
 }
 

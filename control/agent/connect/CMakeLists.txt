@@ -1,7 +1,7 @@
 lictor_shell(ct_connect
   SOURCES
-    ca.c
-    ca_sign.c
+    ca_tasks.c
+    ca_sign_task.c
     cache.c
     connect.c
     leaves.c

@@ -1,7 +1,7 @@
 #include <errno.h>
 #include <stdlib.h>
 
-#include "control/agent/connect/ca.h"
+#include "control/agent/connect/ca_tasks.h"
 #include "control/agent/connect/connect_internal.h"
 
 int connect_create(struct agent *agent, connect_serve_fn serve, void (*cancel)(void *take_call))

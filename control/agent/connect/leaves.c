@@ -31,8 +31,8 @@ json_t *leaf_request(json_t *vars, struct error *error)
 {
         if (json_object_set_new(vars, "Key", pki_key_create("ec", 256, error)) < 0)
                 return NULL;
-        return pki_request_create(json_schema_string(vars, "Key"), json_object_get(vars, "Names"),
-                                  NULL, error);
+        return pki_request_create(json_text(vars, "Key"), json_object_get(vars, "Names"), NULL,
+                                  error);
 }
 
 json_t *leaf_create(const json_t *issued, json_t *key, const json_t *roots)
@@ -41,15 +41,15 @@ json_t *leaf_create(const json_t *issued, json_t *key, const json_t *roots)
         struct pki_facts facts;
         json_t *leaf;
 
-        if (!pki_inspect(json_schema_string(issued, "CertPEM"), &facts))
+        if (!pki_inspect(json_text(issued, "CertPEM"), &facts))
                 return NULL;
         // The fingerprint's first byte serves as a random number.
         percent = 60 + strtol(facts.fingerprint, NULL, 16) * 30 / 255;
         delay_s = (facts.not_after_s - now_s) * percent / 100;
         leaf = json_pack("{sO sI ss ss sI sI}", "PrivateKeyPEM", key, "Index",
                          json_schema_int(issued, "ModifyIndex"), "SigningKeyID",
-                         facts.issuer_key_id, "RootID", json_schema_string(roots, "ActiveRootID"),
-                         "RenewAt", now_s + (delay_s > 1 ? delay_s : 1), "ExpiresAt",
+                         facts.issuer_key_id, "RootID", json_text(roots, "ActiveRootID"), "RenewAt",
+                         now_s + (delay_s > 1 ? delay_s : 1), "ExpiresAt",
                          (json_int_t)facts.not_after_s);
         json_object_update_missing(leaf, (json_t *)(uintptr_t)issued);
         return leaf;
@@ -65,9 +65,8 @@ static bool is_rotated_out(const json_t *leaf, const json_t *roots)
         const json_t *root = ca_active_root(roots);
 
         return root != NULL &&
-               (strcmp(json_schema_string(leaf, "SigningKeyID"),
-                       json_schema_string(root, "SigningKeyID")) != 0 ||
-                strcmp(json_schema_string(leaf, "RootID"), json_schema_string(root, "ID")) != 0);
+               (strcmp(json_text(leaf, "SigningKeyID"), json_text(root, "SigningKeyID")) != 0 ||
+                strcmp(json_text(leaf, "RootID"), json_text(root, "ID")) != 0);
 }
 
 // --- Waiting for the time to renew.
@@ -143,7 +142,7 @@ static void on_requested(struct task *task)
 
 static void on_roots(struct task *task)
 {
-        const char *domain = json_schema_string(task->result, "TrustDomain");
+        const char *domain = json_text(task->result, "TrustDomain");
         char uri[SPIFFE_URI_SIZE];
 
         if (*domain == '\0') {
@@ -177,10 +176,9 @@ static void fetch(struct task *task)
 static bool is_outdated(struct agent *agent, const json_t *key, const json_t *leaf)
 {
         return leaf_has_expired(leaf) ||
-               is_rotated_out(leaf,
-                              connect_cache_peek(agent, &roots_kind,
-                                                 json_pack("{ss}", "Datacenter",
-                                                           json_schema_string(key, "Datacenter"))));
+               is_rotated_out(leaf, connect_cache_peek(agent, &roots_kind,
+                                                       json_pack("{ss}", "Datacenter",
+                                                                 json_text(key, "Datacenter"))));
 }
 
 const struct connect_cache_kind leaves = {"leaf", fetch, is_outdated};

@@ -100,8 +100,8 @@ static void choose(struct query_failover *query, const json_t *wishes)
         }
         json_array_foreach(json_object_get(wishes, "Targets"), i, target)
         {
-                if (json_schema_string(target, "Peer")[0] == '\0')
-                        add(query, json_schema_string(target, "Datacenter"));
+                if (json_text(target, "Peer")[0] == '\0')
+                        add(query, json_text(target, "Datacenter"));
                 else if (query->count < DATACENTERS_MAX)
                         query->datacenters[query->count++] = NULL;
         }
@@ -299,15 +299,15 @@ struct query_source query_failover_source(const struct agent *agent, const json_
                                           bool found)
 {
         struct query_source source = {
-            .peer = json_schema_string(json_object_get(definition, "Service"), "Peer")};
+            .peer = json_text(json_object_get(definition, "Service"), "Peer")};
         const json_t *target;
         size_t i;
 
         json_array_foreach(json_object_get(wishes_of(definition), "Targets"), i, target)
         {
-                if (found || *json_schema_string(target, "Peer") == '\0')
+                if (found || *json_text(target, "Peer") == '\0')
                         continue;
-                source.peer = json_schema_string(target, "Peer");
+                source.peer = json_text(target, "Peer");
                 source.failovers++;
         }
         source.datacenter = *source.peer == '\0' ? agent->config->datacenter : "";

@@ -1,7 +1,7 @@
 lictor_shell(ct_follow
   SOURCES
     datacenters.c
-    follow.c
+    consul_mirrors.c
     queries.c
     remote_settings.c
     virtual_ips.c

@@ -1,14 +1,15 @@
 #ifndef LICTOR_FOLLOW_INTERNAL_H
 #define LICTOR_FOLLOW_INTERNAL_H
 
-/* follow.c has this datacenter's copy, remote_settings.c reads Consul's settings and datacenters,
-   datacenters.c has the copies of those, queries.c lets Consul execute prepared queries. */
+/* consul_mirrors.c has this datacenter's copy, remote_settings.c reads Consul's settings and
+   datacenters, datacenters.c has the copies of those, queries.c lets Consul execute prepared
+   queries. */
 
 #include <sys/queue.h>
 
 #include "control/agent/dns/datacenter_tables.h"
 #include "control/agent/follow/follow.h"
-#include "control/cluster/consul_mirror/http/client.h"
+#include "control/cluster/consul_mirror/follow_http/client.h"
 #include "control/dns/resolver.h"
 
 // The copy of one datacenter's catalog.

@@ -5,7 +5,7 @@
 
 #include "control/agent/follow/follow_internal.h"
 #include "control/base/text/uri.h"
-#include "control/cluster/consul_mirror/http/answer.h"
+#include "control/cluster/consul_mirror/follow_http/answer.h"
 
 #define RUNNING_MAX 8u /* each takes a connection */
 #define WAITING_MAX 256u

@@ -4,7 +4,7 @@
 #include <sys/random.h>
 
 #include "control/agent/call.h"
-#include "control/agent/connect/ca.h"
+#include "control/agent/connect/ca_tasks.h"
 #include "control/agent/limits/request_limits.h"
 #include "control/agent/mesh/mesh.h"
 #include "control/base/bytes/memory.h"

@@ -2,7 +2,7 @@
 #include <string.h>
 
 #include "control/agent/acl/caller.h"
-#include "control/agent/connect/ca.h"
+#include "control/agent/connect/ca_tasks.h"
 #include "control/agent/mesh/mesh.h"
 #include "control/agent/task/remote_watch.h"
 #include "control/base/bytes/ascii.h"

@@ -104,7 +104,7 @@ static inline json_t *task_var(const struct task *task, const char *name)
 
 static inline const char *task_text(const struct task *task, const char *name)
 {
-        return json_schema_string(task->vars, name);
+        return json_text(task->vars, name);
 }
 
 static inline json_int_t task_int(const struct task *task, const char *name)

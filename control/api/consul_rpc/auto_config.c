@@ -1,7 +1,7 @@
 #include <string.h>
 
 #include "control/agent/auto_config/server.h"
-#include "control/agent/connect/ca.h"
+#include "control/agent/connect/ca_tasks.h"
 #include "control/api/consul_rpc/connect_ca.h"
 #include "control/config/blocks/connect.h"
 #include "control/config/settings.h"

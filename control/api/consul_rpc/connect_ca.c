@@ -1,6 +1,6 @@
 #include "control/api/consul_rpc/connect_ca.h"
 
-#include "control/agent/connect/ca.h"
+#include "control/agent/connect/ca_tasks.h"
 #include "control/agent/connect/connect.h"
 #include "control/api/v1/connect/render.h"
 #include "control/config/blocks/connect.h"
@@ -89,8 +89,8 @@ static void write_roots(struct consul_read *read, struct byte_buffer *b)
 {
         json_t *roots = consul_ca_stored_roots(read->base.store, consul_ca_time);
 
-        wire_pair_text(b, "ActiveRootID", json_schema_string(roots, "ActiveRootID"));
-        wire_pair_text(b, "TrustDomain", json_schema_string(roots, "TrustDomain"));
+        wire_pair_text(b, "ActiveRootID", json_text(roots, "ActiveRootID"));
+        wire_pair_text(b, "TrustDomain", json_text(roots, "TrustDomain"));
         wire_put_name(b, "Roots");
         wire_put_json(b, json_object_get(roots, "Roots"));
         json_decref(roots);

@@ -62,7 +62,7 @@ static void write_topology(struct consul_read *read, struct byte_buffer *b)
 
         wire_put_name(b, "ServiceTopology");
         pack_put_map(b, 2 + 3 * UI_SIDE_COUNT);
-        wire_pair_text(b, "MetricsProtocol", json_schema_string(topology, "Protocol"));
+        wire_pair_text(b, "MetricsProtocol", json_text(topology, "Protocol"));
         wire_pair_bool(b, "TransparentProxy", json_schema_bool(topology, "TransparentProxy"));
         for (size_t i = 0; i < UI_SIDE_COUNT; i++)
                 put_side(read, b, topology, &ui_sides[i]);

@@ -1,6 +1,6 @@
 // ConnectCAService, by the methods ConnectCA.Roots and ConnectCA.Sign.
 
-#include "control/agent/connect/ca.h"
+#include "control/agent/connect/ca_tasks.h"
 #include "control/agent/connect/connect.h"
 #include "control/api/grpc/services.h"
 #include "control/base/text/timestamp.h"
@@ -32,11 +32,11 @@ static void put_root(struct byte_buffer *b, const json_t *state, const json_t *r
         size_t begun = pb_begin(b, ROOTS_ROOT), i;
         const json_t *pem;
 
-        pb_put_text(b, ROOT_ID, json_schema_string(root, "ID"));
-        pb_put_text(b, ROOT_NAME, json_schema_string(root, "Name"));
+        pb_put_text(b, ROOT_ID, json_text(root, "ID"));
+        pb_put_text(b, ROOT_NAME, json_text(root, "Name"));
         pb_put_int(b, ROOT_SERIAL, json_schema_int(root, "SerialNumber"));
-        pb_put_text(b, ROOT_KEY_ID, json_schema_string(root, "SigningKeyID"));
-        pb_put_text(b, ROOT_PEM, json_schema_string(root, "RootCert"));
+        pb_put_text(b, ROOT_KEY_ID, json_text(root, "SigningKeyID"));
+        pb_put_text(b, ROOT_PEM, json_text(root, "RootCert"));
         json_array_foreach(json_object_get(root, "IntermediateCerts"), i, pem)
         {
                 pb_put_bytes(b, ROOT_INTERMEDIATE, json_string_value(pem), json_string_length(pem));
@@ -53,8 +53,8 @@ static void send_roots(struct task *task)
         const json_t *root;
         size_t i;
 
-        pb_put_text(&message, ROOTS_ACTIVE_ID, json_schema_string(task->result, "ActiveRootID"));
-        pb_put_text(&message, ROOTS_TRUST_DOMAIN, json_schema_string(task->result, "TrustDomain"));
+        pb_put_text(&message, ROOTS_ACTIVE_ID, json_text(task->result, "ActiveRootID"));
+        pb_put_text(&message, ROOTS_TRUST_DOMAIN, json_text(task->result, "TrustDomain"));
         json_array_foreach(json_object_get(task->result, "Roots"), i, root)
             put_root(&message, state, root);
         json_decref(state);
@@ -75,7 +75,7 @@ static void send_certificate(struct task *task)
 {
         struct byte_buffer message = BYTE_BUFFER_INIT;
 
-        pb_put_text(&message, SIGN_CERTIFICATE, json_schema_string(task->result, "CertPEM"));
+        pb_put_text(&message, SIGN_CERTIFICATE, json_text(task->result, "CertPEM"));
         grpc_answer(task, &message);
 }
 

@@ -40,8 +40,8 @@ static void send_token(struct task *task)
         struct byte_buffer message = BYTE_BUFFER_INIT;
         size_t begun = pb_begin(&message, ANSWER_TOKEN);
 
-        pb_put_text(&message, TOKEN_ACCESSOR, json_schema_string(task->result, "AccessorID"));
-        pb_put_text(&message, TOKEN_SECRET, json_schema_string(task->result, "SecretID"));
+        pb_put_text(&message, TOKEN_ACCESSOR, json_text(task->result, "AccessorID"));
+        pb_put_text(&message, TOKEN_SECRET, json_text(task->result, "SecretID"));
         pb_end(&message, begun);
         grpc_answer(task, &message);
 }

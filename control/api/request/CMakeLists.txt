@@ -15,7 +15,7 @@ lictor_shell(ct_api_request
     service_counts.c
     translate.c
     write.c
-    acl/admit.c
+    acl/check_token.c
     acl/local_state.c
     acl/permission.c
     acl/require.c

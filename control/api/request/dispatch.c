@@ -1,6 +1,6 @@
 #include "control/api/request/dispatch.h"
 
-#include "control/api/request/acl/admit.h"
+#include "control/api/request/acl/check_token.h"
 #include "control/api/request/context.h"
 #include "control/api/request/follow_mode.h"
 #include "control/api/request/forward.h"

@@ -317,7 +317,7 @@ static bool knows_datacenter(const struct api *api, const char *datacenter)
 
 bool api_is_own_datacenter(const struct api *api, struct http_request *request, const json_t *body)
 {
-        const char *datacenter = json_schema_string(body, "Datacenter");
+        const char *datacenter = json_text(body, "Datacenter");
 
         if (!api_is_elsewhere(api, datacenter) || agent_asks_consul(api->agent, datacenter))
                 return true;

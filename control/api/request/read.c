@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "control/agent/acl/caller.h"
-#include "control/api/request/acl/admit.h"
+#include "control/api/request/acl/check_token.h"
 #include "control/api/request/cache.h"
 #include "control/api/request/context.h"
 #include "control/api/request/dispatch.h"

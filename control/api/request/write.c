@@ -134,7 +134,7 @@ void api_propose(struct api *api, struct http_request *request, struct command *
 void api_propose_for(struct api *api, struct http_request *request, const json_t *body,
                      struct command *command, api_answer_fn answer)
 {
-        const char *datacenter = json_schema_string(body, "Datacenter");
+        const char *datacenter = json_text(body, "Datacenter");
 
         propose(api, request, *datacenter != '\0' ? datacenter : api->agent->config->datacenter,
                 command, answer, "");
@@ -185,7 +185,7 @@ void api_take_token(const struct http_request *request, json_t *definition)
 {
         const char *token = api_sent_secret(request);
 
-        if (*token == '\0' || json_schema_string(definition, "Token")[0] != '\0')
+        if (*token == '\0' || json_text(definition, "Token")[0] != '\0')
                 return;
         // A token that is not UTF-8 cannot be a valid one, and is left out.
         json_object_set_new(definition, "Token", json_string(token));

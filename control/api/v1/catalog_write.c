@@ -44,11 +44,11 @@ void api_catalog_deregister(struct http_request *request, void *app)
 
         if (!api_parse_body(request, api_deregister_schema, SCHEMA_EXPLAIN_NAMESPACE, false, &body))
                 return;
-        command.dereg.node = json_schema_string(body, "Node");
-        command.dereg.service_id = json_schema_string(body, "ServiceID");
-        command.dereg.check_id = json_schema_string(body, "CheckID");
+        command.dereg.node = json_text(body, "Node");
+        command.dereg.service_id = json_text(body, "ServiceID");
+        command.dereg.check_id = json_text(body, "CheckID");
         // Nothing is imported, and what is unknown is deregistered without an error.
-        if (json_schema_string(body, "PeerName")[0] != '\0')
+        if (json_text(body, "PeerName")[0] != '\0')
                 api_answer_true(api, request, NULL);
         else if (api_is_own_datacenter(api, request, body))
                 api_propose_for(api, request, body, &command, api_answer_true);

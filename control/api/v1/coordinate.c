@@ -132,8 +132,8 @@ void api_coordinate_update(struct http_request *request, void *app)
 
         if (!api_parse_body(request, api_coordinate_schema, 0, false, &body))
                 return;
-        update.node = json_schema_string(body, "Node");
-        update.segment = json_schema_string(body, "Segment");
+        update.node = json_text(body, "Node");
+        update.segment = json_text(body, "Segment");
         command.coordinates.items = &update;
         command.coordinates.count = 1;
         if (api_check_datacenter(api, request) && api_is_own_datacenter(api, request, body) &&
@@ -141,7 +141,7 @@ void api_coordinate_update(struct http_request *request, void *app)
                 // Coordinates of unknown nodes are ignored, and so are those without a name.
                 if (update.node[0] == '\0')
                         http_reply_empty(request, 200);
-                else if (api_is_elsewhere(api, json_schema_string(body, "Datacenter")))
+                else if (api_is_elsewhere(api, json_text(body, "Datacenter")))
                         api_propose_for(api, request, body, &command, answer_updated);
                 else
                         api_propose(api, request, &command, answer_updated);

@@ -1,4 +1,4 @@
-#include "control/api/request/acl/admit.h"
+#include "control/api/request/acl/check_token.h"
 #include "control/api/v1/handlers.h"
 #include "control/api/v1/rows.h"
 #include "control/base/json/json_key.h"

@@ -268,7 +268,7 @@ static void add_instance(const struct store *store, const struct service_record 
 static bool is_transparent(const struct service_record *proxy)
 {
         json_t *json = json_read_text(proxy->service.proxy_json);
-        bool transparent = strcmp(json_schema_string(json, "Mode"), "transparent") == 0;
+        bool transparent = strcmp(json_text(json, "Mode"), "transparent") == 0;
 
         json_decref(json);
         return transparent;

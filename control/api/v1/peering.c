@@ -65,10 +65,10 @@ json_t *api_peering_body(struct http_request *request, bool establishes)
 
         if (schema_parse(schema, 0, text, len, 0, &body, error) < 0)
                 http_reply_text(request, 400, "Body decoding failed: %s", error);
-        else if (*json_schema_string(body, "PeerName") == '\0')
+        else if (*json_text(body, "PeerName") == '\0')
                 http_reply_text(request, 400, "PeerName is required in the payload when %s.",
                                 doing);
-        else if (establishes && *json_schema_string(body, "PeeringToken") == '\0')
+        else if (establishes && *json_text(body, "PeeringToken") == '\0')
                 http_reply_text(request, 400, "PeeringToken is required in the payload when %s.",
                                 doing);
         else

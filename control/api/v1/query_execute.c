@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "control/agent/dns/query_failover.h"
-#include "control/api/request/acl/admit.h"
+#include "control/api/request/acl/check_token.h"
 #include "control/api/request/acl/require.h"
 #include "control/api/request/cache.h"
 #include "control/api/request/dispatch.h"
@@ -80,7 +80,7 @@ static void answer_nodes(struct api *api, struct http_request *request,
         json_writer_end_array(&w);
         json_writer_key(&w, "DNS");
         json_writer_begin_object(&w);
-        json_writer_put_string(&w, "TTL", json_schema_string(dns, "TTL"));
+        json_writer_put_string(&w, "TTL", json_text(dns, "TTL"));
         json_writer_end_object(&w);
         json_writer_put_string(&w, "Datacenter", source.datacenter);
         json_writer_put_string(&w, "PeerName", source.peer);

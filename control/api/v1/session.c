@@ -244,10 +244,10 @@ static bool fill_session(const struct api *api, struct http_request *request, co
         *out = (struct catalog_session)CATALOG_SESSION_INIT;
         if (!parse_lock_delay(request, json_object_get(body, "LockDelay"), &out->lock_delay_ns))
                 return false;
-        out->name = json_schema_string(body, "Name");
+        out->name = json_text(body, "Name");
         out->node = json_is_string(node) ? json_string_value(node) : api_asking_node(api, request);
-        out->behavior = json_schema_string(body, "Behavior");
-        out->ttl = json_schema_string(body, "TTL");
+        out->behavior = json_text(body, "Behavior");
+        out->ttl = json_text(body, "TTL");
         out->service_checks_given = json_is_array(services);
         api_decode_service_checks(services, arena, out);
         fill_node_checks(body, arena, out);

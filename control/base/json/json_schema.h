@@ -17,6 +17,8 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+#include "control/base/json/json_text.h"
+
 struct error;
 
 enum schema_type {
@@ -105,7 +107,6 @@ int schema_parse(const struct schema_field *schema, unsigned options, const char
                  int list, json_t **out, char error[SCHEMA_ERROR_MAX]);
 
 /** Members of a canonical object, with the zero value of the type when absent. */
-const char *json_schema_string(const json_t *object, const char *name);
 json_int_t json_schema_int(const json_t *object, const char *name);
 int json_schema_bool(const json_t *object, const char *name);
 

@@ -183,13 +183,6 @@ int schema_parse(const struct schema_field *schema, unsigned options, const char
         return ret;
 }
 
-const char *json_schema_string(const json_t *object, const char *name)
-{
-        const char *text = json_string_value(json_object_get(object, name));
-
-        return text != NULL ? text : "";
-}
-
 json_int_t json_schema_int(const json_t *object, const char *name)
 {
         return json_integer_value(json_object_get(object, name));

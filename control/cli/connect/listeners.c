@@ -32,7 +32,7 @@ static void on_connection(void *arg, int take_fd, const struct sockaddr_storage 
 
 static int listen_at(struct route_listener *listener, const void *address)
 {
-        const char *mode = json_schema_string(listener->route, "LocalBindSocketMode");
+        const char *mode = json_text(listener->route, "LocalBindSocketMode");
         const struct unix_permissions permissions = {
             UNIX_PERMISSION_KEEP, UNIX_PERMISSION_KEEP,
             *mode != '\0' ? (uint32_t)strtoul(mode, NULL, 8) : UNIX_PERMISSION_KEEP};
@@ -78,8 +78,8 @@ static int listen_at_port(struct route_listener *listener, const char *host, jso
 
 static bool open_listener(struct proxy *proxy, json_t *route)
 {
-        const char *path = json_schema_string(route, "LocalBindSocketPath"),
-                   *host = json_schema_string(route, "LocalBindAddress");
+        const char *path = json_text(route, "LocalBindSocketPath"),
+                   *host = json_text(route, "LocalBindAddress");
         json_int_t port = json_schema_int(route, "LocalBindPort");
         struct route_listener *listener = memory_get_zeroed(1, sizeof(*listener));
         int ret;
@@ -103,11 +103,11 @@ static json_t *public_route(const json_t *service)
 {
         json_t *route = json_copy(json_object_get(service, "Proxy"));
         const json_t *config = json_object_get(route, "Config");
-        const char *host = json_schema_string(config, "bind_address");
+        const char *host = json_text(config, "bind_address");
         json_int_t port = (json_int_t)json_number_value(json_object_get(config, "bind_port"));
 
         if (*host == '\0')
-                host = json_schema_string(service, "Address");
+                host = json_text(service, "Address");
         json_object_del(route, "Upstreams");
         json_object_del(route, "DestinationName");
         json_object_update_new(
@@ -128,7 +128,7 @@ static json_t *routes_of(const json_t *service)
                            upstream)
         {
                 if (json_schema_int(upstream, "LocalBindPort") != 0 ||
-                    *json_schema_string(upstream, "LocalBindSocketPath") != '\0')
+                    *json_text(upstream, "LocalBindSocketPath") != '\0')
                         json_array_append(routes, upstream);
         }
         return routes;

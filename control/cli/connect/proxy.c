@@ -60,8 +60,7 @@ static void send_heartbeat(uv_timer_t *timer)
         proxy->heartbeat =
             (struct proxy_request){.done = on_heartbeat, .arg = proxy, .method = "PUT"};
         proxy_ask(proxy, &proxy->heartbeat,
-                  proxy_path("/v1/agent/check/pass/", json_schema_string(proxy->registration, "ID"),
-                             "-ttl"),
+                  proxy_path("/v1/agent/check/pass/", json_text(proxy->registration, "ID"), "-ttl"),
                   NULL);
 }
 
@@ -83,8 +82,8 @@ static void begin_serving(struct proxy *proxy)
 
 static void take_certificates(struct proxy *proxy, const json_t *roots, const json_t *leaf)
 {
-        struct tls_material material = {.certificate = json_schema_string(leaf, "CertPEM"),
-                                        .key = json_schema_string(leaf, "PrivateKeyPEM")};
+        struct tls_material material = {.certificate = json_text(leaf, "CertPEM"),
+                                        .key = json_text(leaf, "PrivateKeyPEM")};
         struct tls_credentials *credentials;
         bool is_first = proxy->credentials == NULL;
         json_t *trusted = ca_trusted_pem(roots);
@@ -101,15 +100,14 @@ static void take_certificates(struct proxy *proxy, const json_t *roots, const js
         tls_credentials_release(proxy->credentials);
         proxy->credentials = credentials;
         log_info(&proxy->log, "proxy", "Parsed TLS identity: uri=%s serial=%s",
-                 json_schema_string(leaf, "ServiceURI"), json_schema_string(leaf, "SerialNumber"));
+                 json_text(leaf, "ServiceURI"), json_text(leaf, "SerialNumber"));
         if (is_first)
                 begin_serving(proxy);
 }
 
 static void take_service(struct proxy *proxy, json_t *service)
 {
-        const char *name =
-            json_schema_string(json_object_get(service, "Proxy"), "DestinationServiceName");
+        const char *name = json_text(json_object_get(service, "Proxy"), "DestinationServiceName");
 
         if (*name == '\0') {
                 log_error(&proxy->log, "proxy", "service is not a valid connect proxy");
@@ -149,7 +147,7 @@ static void on_answer(void *arg, const char *error, json_t *answer)
 static void ask_again(uv_timer_t *timer)
 {
         struct follow *follow = timer->data;
-        const char *hash = json_schema_string(follow->value, "ContentHash");
+        const char *hash = json_text(follow->value, "ContentHash");
         char query[80] = "";
 
         if (*hash != '\0' && !follow->has_failed)

@@ -126,8 +126,7 @@ static bool find_sidecar(const struct options *options, const char *parent)
                 return false;
         json_object_foreach(services, id, service)
         {
-                if (strcasecmp(json_schema_string(json_object_get(service, "Proxy"),
-                                                  "DestinationServiceID"),
+                if (strcasecmp(json_text(json_object_get(service, "Proxy"), "DestinationServiceID"),
                                parent) == 0)
                         count +=
                             json_object_set_new(options->given, "proxy-id", json_string(id)) == 0;
@@ -140,9 +139,8 @@ static bool find_sidecar(const struct options *options, const char *parent)
 
 static json_t *registration_of(const json_t *given, const json_t *service)
 {
-        const char *name = json_schema_string(given, "service"),
-                   *suffix = json_schema_string(given, "register-id"),
-                   *host = json_schema_string(service, "Address");
+        const char *name = json_text(given, "service"), *suffix = json_text(given, "register-id"),
+                   *host = json_text(service, "Address");
         const char *middle = *suffix != '\0' ? "-proxy-" : "-proxy";
 
         // An unspecified address stands for the node's.
@@ -157,9 +155,8 @@ static json_t *registration_of(const json_t *given, const json_t *service)
 
 static bool configure_by_flags(const json_t *given, struct proxy *proxy)
 {
-        const char *name = json_schema_string(given, "service"),
-                   *listen = json_schema_string(given, "listen"),
-                   *local = json_schema_string(given, "service-addr");
+        const char *name = json_text(given, "service"), *listen = json_text(given, "listen"),
+                   *local = json_text(given, "service-addr");
 
         if (*name == '\0')
                 return refuse(
@@ -188,19 +185,19 @@ static bool configure_by_flags(const json_t *given, struct proxy *proxy)
 static bool configure(const struct options *options, struct proxy *proxy)
 {
         const json_t *given = options->given;
-        const char *parent = json_schema_string(given, "sidecar-for"),
-                   *level = json_schema_string(given, "log-level");
+        const char *parent = json_text(given, "sidecar-for"),
+                   *level = json_text(given, "log-level");
 
         proxy->client = options->client;
         proxy->log = (struct log){.stream = stdout, .json = json_schema_bool(given, "log-json")};
         if (log_level_parse(level, &proxy->log.level) < 0)
                 return refuse("Invalid log level: ", level);
         puts("==> Lictor Connect proxy starting...");
-        if (*json_schema_string(given, "proxy-id") == '\0' && *parent != '\0' &&
+        if (*json_text(given, "proxy-id") == '\0' && *parent != '\0' &&
             !find_sidecar(options, parent))
                 return false;
-        if (*json_schema_string(given, "proxy-id") != '\0') {
-                proxy->id = json_schema_string(given, "proxy-id");
+        if (*json_text(given, "proxy-id") != '\0') {
+                proxy->id = json_text(given, "proxy-id");
                 printf("    Configuration mode: Agent API\n              Proxy ID: %s\n",
                        proxy->id);
         } else if (!configure_by_flags(given, proxy)) {
@@ -223,13 +220,12 @@ static int run(const struct options *options)
                 log_stop(&proxy->log, LOG_FLUSH_MS);
         }
         if (status == 0 && proxy->registration != NULL)
-                json_decref(fetch_json(
-                    &proxy->client,
-                    &(struct fetch){.method = "PUT",
-                                    .path = "/v1/agent/service/deregister/",
-                                    .name = json_schema_string(proxy->registration, "ID"),
-                                    .what = "Failed to deregister",
-                                    .absent = true}));
+                json_decref(fetch_json(&proxy->client,
+                                       &(struct fetch){.method = "PUT",
+                                                       .path = "/v1/agent/service/deregister/",
+                                                       .name = json_text(proxy->registration, "ID"),
+                                                       .what = "Failed to deregister",
+                                                       .absent = true}));
         json_decref(proxy->registration);
         json_decref(proxy->service);
         free(proxy);

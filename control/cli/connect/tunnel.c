@@ -97,8 +97,8 @@ static void fail(struct tunnel *tunnel, const char *why)
 {
         log_warn(&tunnel->proxy->log, is_inbound(tunnel) ? "proxy.inbound" : "proxy.upstream",
                  "connection failed: service=%s error=\"%s\"",
-                 json_schema_string(tunnel->route, is_inbound(tunnel) ? "DestinationServiceName"
-                                                                      : "DestinationName"),
+                 json_text(tunnel->route,
+                           is_inbound(tunnel) ? "DestinationServiceName" : "DestinationName"),
                  why);
         if (json_array_size(tunnel->instances) > 0 && tunnel->attempts < ATTEMPTS_MAX)
                 hang_up(tunnel);
@@ -155,18 +155,16 @@ static json_t *peer_service(const struct tunnel_end *end, struct spiffe_id *id)
 static bool is_expected(const struct tunnel *tunnel)
 {
         const json_t *service = json_object_get(tunnel->instance, "Service");
-        const char *name =
-            json_schema_string(json_object_get(service, "Proxy"), "DestinationServiceName");
-        const char *datacenter =
-            json_schema_string(json_object_get(tunnel->instance, "Node"), "Datacenter");
+        const char *name = json_text(json_object_get(service, "Proxy"), "DestinationServiceName");
+        const char *datacenter = json_text(json_object_get(tunnel->instance, "Node"), "Datacenter");
         struct spiffe_id id;
         json_t *uri = peer_service(&tunnel->dialed, &id);
 
         if (uri == NULL)
                 return false;
         json_decref(uri);
-        if (strcmp(json_schema_string(service, "Kind"), "connect-proxy") != 0)
-                name = json_schema_string(service, "Service");
+        if (strcmp(json_text(service, "Kind"), "connect-proxy") != 0)
+                name = json_text(service, "Service");
         return strcmp(id.name, name) == 0 &&
                (*datacenter == '\0' || strcasecmp(id.datacenter, datacenter) == 0);
 }
@@ -240,9 +238,9 @@ static void try_instance(struct tunnel *tunnel)
         json_array_remove(tunnel->instances, chosen);
         tunnel->attempts++;
         service = json_object_get(tunnel->instance, "Service");
-        host = json_schema_string(service, "Address");
+        host = json_text(service, "Address");
         if (*host == '\0')
-                host = json_schema_string(json_object_get(tunnel->instance, "Node"), "Address");
+                host = json_text(json_object_get(tunnel->instance, "Node"), "Address");
         set_deadline(tunnel, "connect_timeout_ms");
         dial(tunnel, "", host, json_schema_int(service, "Port"));
 }
@@ -262,11 +260,11 @@ static void on_instances(void *arg, const char *error, json_t *answer)
 static void find_instances(struct tunnel *tunnel)
 {
         const json_t *route = tunnel->route;
-        const char *datacenter = json_schema_string(route, "Datacenter");
-        bool is_query = strcmp(json_schema_string(route, "DestinationType"), "prepared_query") == 0;
+        const char *datacenter = json_text(route, "Datacenter");
+        bool is_query = strcmp(json_text(route, "DestinationType"), "prepared_query") == 0;
         json_t *query;
 
-        if (*json_schema_string(route, "DestinationPeer") != '\0') {
+        if (*json_text(route, "DestinationPeer") != '\0') {
                 fail(tunnel, "upstreams in peered clusters need gateways");
                 return;
         }
@@ -276,8 +274,7 @@ static void find_instances(struct tunnel *tunnel)
             (struct proxy_request){.done = on_instances, .arg = tunnel, .method = "GET"};
         proxy_ask(tunnel->proxy, &tunnel->request,
                   proxy_path(is_query ? "/v1/query/" : "/v1/health/connect/",
-                             json_schema_string(route, "DestinationName"),
-                             json_string_value(query)),
+                             json_text(route, "DestinationName"), json_string_value(query)),
                   NULL);
         json_decref(query);
 }
@@ -290,13 +287,12 @@ static void on_authorized(void *arg, const char *error, json_t *answer)
         const json_t *route = tunnel->route;
 
         if (!json_schema_bool(answer, "Authorized")) {
-                fail(tunnel, error != NULL ? error : json_schema_string(answer, "Reason"));
+                fail(tunnel, error != NULL ? error : json_text(answer, "Reason"));
                 return;
         }
         set_deadline(tunnel, "local_connect_timeout_ms");
-        dial(tunnel, json_schema_string(route, "LocalServiceSocketPath"),
-             json_schema_string(route, "LocalServiceAddress"),
-             json_schema_int(route, "LocalServicePort"));
+        dial(tunnel, json_text(route, "LocalServiceSocketPath"),
+             json_text(route, "LocalServiceAddress"), json_schema_int(route, "LocalServicePort"));
 }
 
 static void on_client_secured(void *arg, const char *error)
@@ -320,8 +316,7 @@ static void on_client_secured(void *arg, const char *error)
         tunnel->request =
             (struct proxy_request){.done = on_authorized, .arg = tunnel, .method = "POST"};
         proxy_ask(tunnel->proxy, &tunnel->request, json_string("/v1/agent/connect/authorize"),
-                  json_pack("{ss so}", "Target",
-                            json_schema_string(tunnel->route, "DestinationServiceName"),
+                  json_pack("{ss so}", "Target", json_text(tunnel->route, "DestinationServiceName"),
                             "ClientCertURI", uri));
 }
 

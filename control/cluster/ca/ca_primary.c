@@ -19,7 +19,7 @@ struct rotation {
 
 static int found_cluster(json_t *state, struct error *error)
 {
-        const char *given = json_schema_string(json_object_get(state, "Config"), "cluster_id");
+        const char *given = json_text(json_object_get(state, "Config"), "cluster_id");
         uint8_t random[16];
         char id[UUID_SIZE];
 
@@ -79,8 +79,8 @@ static int cross_sign(struct rotation *r, struct error *error)
 {
         const struct pki_order order = {.role = PKI_CROSS_SIGNED,
                                         .subject = json_string_value(r->certificate),
-                                        .issuer = json_schema_string(r->state, "SigningCert"),
-                                        .issuer_key = json_schema_string(r->state, "SigningKey"),
+                                        .issuer = json_text(r->state, "SigningCert"),
+                                        .issuer_key = json_text(r->state, "SigningKey"),
                                         .not_before_s = r->now_s - CA_BACKDATED_S,
                                         .not_after_s =
                                             r->now_s + CROSS_SIGNED_MIN_S + r->settings.leaf_ttl_s};
@@ -104,8 +104,7 @@ static void prune(json_t *roots, const char *id, int64_t now_s)
                 int64_t until_s = json_schema_int(root, "TrustedUntil");
 
                 if (!json_schema_bool(root, "Active") &&
-                    ((until_s != 0 && until_s < now_s) ||
-                     strcmp(json_schema_string(root, "ID"), id) == 0))
+                    ((until_s != 0 && until_s < now_s) || strcmp(json_text(root, "ID"), id) == 0))
                         json_array_remove(roots, i);
         }
 }
@@ -128,7 +127,7 @@ static int activate(const struct rotation *r, struct error *error)
             json_pack("{ss ss sI ss ss sO sO? sb ss si}", "ID", r->facts.fingerprint, "Name",
                       "Consul CA Primary Cert", "SerialNumber", (json_int_t)r->facts.serial_number,
                       "SigningKeyID", r->facts.key_id, "ExternalTrustDomain",
-                      json_schema_string(r->state, "ClusterID"), "RootCert", r->certificate,
+                      json_text(r->state, "ClusterID"), "RootCert", r->certificate,
                       "IntermediateCerts", r->chain, "Active", true, "PrivateKeyType",
                       r->facts.key_type, "PrivateKeyBits", (int)r->facts.key_bits));
         ret |= json_object_set(r->state, "SigningKey", r->key);
@@ -143,7 +142,7 @@ static int rotate(struct rotation *r, struct error *error)
 
         if (make_root(r, &why) < 0)
                 return error_format(error, "error generating CA root certificate: %s", why.text);
-        if (strcmp(json_schema_string(old, "ID"), r->facts.fingerprint) == 0)
+        if (strcmp(json_text(old, "ID"), r->facts.fingerprint) == 0)
                 return 0;
         if (old != NULL && cross_sign(r, error) < 0)
                 return -EINVAL;

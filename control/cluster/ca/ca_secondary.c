@@ -12,7 +12,7 @@ static bool needs_intermediate(const json_t *state, const json_t *primary, int64
         return json_schema_bool(state, CA_ROTATES) ||
                !json_equal(json_object_get(ca_active_root(state), "ID"),
                            json_object_get(ca_active_root(primary), "ID")) ||
-               !pki_inspect(json_schema_string(state, "SigningCert"), &facts) ||
+               !pki_inspect(json_text(state, "SigningCert"), &facts) ||
                now_s > (facts.not_before_s + CA_BACKDATED_S + facts.not_after_s) / 2;
 }
 
@@ -46,7 +46,7 @@ static json_t *adopt_root(const json_t *state, const json_t *theirs)
 
 static int adopt_roots(json_t *state, const json_t *primary)
 {
-        const char *domain = json_schema_string(primary, "TrustDomain");
+        const char *domain = json_text(primary, "TrustDomain");
         json_t *roots = json_array();
         const json_t *root;
         size_t i;
@@ -67,7 +67,7 @@ static int publish_intermediate(json_t *state, struct error *error)
         struct pki_facts facts;
         int ret;
 
-        pki_inspect(json_schema_string(state, "SigningCert"), &facts);
+        pki_inspect(json_text(state, "SigningCert"), &facts);
         ret = json_object_set_new(root, "SigningKeyID", json_string(facts.key_id));
         if (!json_is_array(json_object_get(root, "IntermediateCerts")))
                 ret |= json_object_set_new(root, "IntermediateCerts", json_array());
@@ -86,7 +86,7 @@ static int request_intermediate(json_t *state, struct error *error)
             json_object_set_new(state, "SigningKey", ca_key_for(&settings, error)) < 0)
                 return -EINVAL;
         names = ca_own_names(state);
-        request = pki_request_create(json_schema_string(state, "SigningKey"), names,
+        request = pki_request_create(json_text(state, "SigningKey"), names,
                                      ca_common_name(state, "sec", name), error);
         json_decref(names);
         return json_object_set_new(state, "CSR", request) < 0 ? -EINVAL : 0;
@@ -110,9 +110,8 @@ int ca_secondary_finish(json_t *state, const char *intermediate, struct error *e
 {
         json_object_del(state, "CSR");
         // The primary may have rotated its root between the two calls.
-        if (!pki_is_signed_by(intermediate,
-                              json_schema_string(ca_active_root(state), "RootCert")) ||
-            !pki_key_matches(intermediate, json_schema_string(state, "SigningKey")))
+        if (!pki_is_signed_by(intermediate, json_text(ca_active_root(state), "RootCert")) ||
+            !pki_key_matches(intermediate, json_text(state, "SigningKey")))
                 return error_format(error, "could not verify intermediate cert against root");
         if (ca_stored(json_object_set_new(state, "SigningCert", json_string(intermediate)), error) <
             0)

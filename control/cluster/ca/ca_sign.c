@@ -77,8 +77,8 @@ static json_t *issue(const json_t *state, struct pki_order *order, int64_t now_s
         struct ca_settings settings;
         struct pki_facts issuer;
 
-        order->issuer = json_schema_string(state, "SigningCert");
-        order->issuer_key = json_schema_string(state, "SigningKey");
+        order->issuer = json_text(state, "SigningCert");
+        order->issuer_key = json_text(state, "SigningKey");
         if (ca_settings_of(state, &settings, error) < 0)
                 return NULL;
         if (pki_inspect(order->issuer, &issuer) && issuer.not_after_s <= now_s) {

@@ -20,7 +20,7 @@ json_t *ca_active_root(const json_t *state)
 
 const char *ca_trust_domain(const json_t *state, char out[SPIFFE_PART_SIZE])
 {
-        snprintf(out, SPIFFE_PART_SIZE, "%.200s.consul", json_schema_string(state, "ClusterID"));
+        snprintf(out, SPIFFE_PART_SIZE, "%.200s.consul", json_text(state, "ClusterID"));
         return out;
 }
 
@@ -45,7 +45,7 @@ json_t *ca_trusted_pem(const json_t *state)
         json_t *text = json_string("");
 
         for (size_t i = 0; i < json_array_size(roots); i++)
-                ca_append_pem(text, json_schema_string(json_array_get(roots, i), "RootCert"));
+                ca_append_pem(text, json_text(json_array_get(roots, i), "RootCert"));
         return text;
 }
 
@@ -79,7 +79,7 @@ const char *ca_common_name(const json_t *state, const char *prefix, char out[CA_
 
         gnutls_rnd(GNUTLS_RND_NONCE, &unique, sizeof(unique));
         snprintf(out, CA_COMMON_NAME_SIZE, "%.3s-%08x.consul.ca.%.8s.consul", prefix, unique,
-                 json_schema_string(state, "ClusterID"));
+                 json_text(state, "ClusterID"));
         return out;
 }
 
@@ -126,7 +126,7 @@ int ca_configure(json_t *state, const json_t *configuration, struct error *error
             !json_equal(given_state, json_object_get(state, "State")))
                 return error_raise(error, ERROR_CA_READ_ONLY, "%s",
                                    error_of(ERROR_CA_READ_ONLY)->text);
-        if (check_provider(json_schema_string(configuration, "Provider"), error) < 0 ||
+        if (check_provider(json_text(configuration, "Provider"), error) < 0 ||
             ca_settings_of(configuration, &after, error) < 0)
                 return -EINVAL;
         // Settings that came with an archive may be invalid here, and must be replaceable.

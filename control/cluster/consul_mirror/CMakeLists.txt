@@ -2,7 +2,7 @@ lictor_core(ct_consul_mirror_core
   SOURCES
     rows.c
     rows_queries.c
-    http/answer.c
+    follow_http/answer.c
     rpc/dump.c
     rpc/stream_events.c
   DEPENDS PkgConfig::JANSSON)
@@ -13,8 +13,8 @@ lictor_shell(ct_consul_mirror
     part.c
     part_answer.c
     sweep.c
-    http/client.c
-    http/source.c
+    follow_http/client.c
+    follow_http/source.c
     rpc/calls.c
     rpc/source.c
     rpc/stream_link.c

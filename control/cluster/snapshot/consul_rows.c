@@ -128,11 +128,11 @@ int consul_rows_session(struct consul_rows *rows, const json_t *value)
         struct error error;
         int ret;
 
-        session.id = json_schema_string(value, "ID");
-        session.name = json_schema_string(value, "Name");
-        session.node = json_schema_string(value, "Node");
-        session.behavior = json_schema_string(value, "Behavior");
-        session.ttl = json_schema_string(value, "TTL");
+        session.id = json_text(value, "ID");
+        session.name = json_text(value, "Name");
+        session.node = json_text(value, "Node");
+        session.behavior = json_text(value, "Behavior");
+        session.ttl = json_text(value, "TTL");
         session.lock_delay_ns = json_integer_value(json_object_get(value, "LockDelay"));
         if (store_session_check_id(session.id, &error) < 0 ||
             !is_text_list(json_object_get(value, "NodeChecks")) ||
@@ -146,7 +146,7 @@ int consul_rows_session(struct consul_rows *rows, const json_t *value)
 
 static int load_query(struct consul_rows *rows, const json_t *value, const json_t *definition)
 {
-        const char *ttl = json_schema_string(json_object_get(definition, "DNS"), "TTL");
+        const char *ttl = json_text(json_object_get(definition, "DNS"), "TTL");
         struct arena arena = ARENA_INIT;
         struct catalog_query query;
         char error[QUERY_ERROR_MAX];
@@ -174,7 +174,7 @@ int consul_rows_query(struct consul_rows *rows, const json_t *value)
 
         if (ret < 0)
                 return ret;
-        definition = api_complete_query(body, json_schema_string(value, "ID"));
+        definition = api_complete_query(body, json_text(value, "ID"));
         // A text that is not UTF-8 cannot be a JSON string.
         ret = definition != NULL ? load_query(rows, value, definition) : -EINVAL;
         json_decref(definition);
@@ -228,8 +228,8 @@ static int load_coordinate(struct consul_rows *rows, const json_t *value)
 {
         const json_t *at = json_object_get(value, "Coord"), *vec = json_object_get(at, "Vec");
         struct catalog_coordinate coordinate = {
-            .node = json_schema_string(value, "Node"),
-            .segment = json_schema_string(value, "Segment"),
+            .node = json_text(value, "Node"),
+            .segment = json_text(value, "Segment"),
             .at = {.error = json_number_value(json_object_get(at, "Error")),
                    .adjustment = json_number_value(json_object_get(at, "Adjustment")),
                    .height = json_number_value(json_object_get(at, "Height"))},

@@ -4,7 +4,7 @@
 /** Encode JSON of the catalog as protobuf: a proxy's settings, and a check's definition. Pure. */
 
 #include "control/base/bytes/byte_buffer.h"
-#include "control/base/catalog/catalog_schema.h"
+#include "control/base/catalog_fields/catalog_schema.h"
 
 /**
  * Append the fields of a message. Members without a number in the schema are left out.

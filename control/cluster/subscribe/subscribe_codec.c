@@ -3,10 +3,10 @@
 #include <errno.h>
 #include <string.h>
 
-#include "control/base/catalog/catalog_fields.h"
+#include "control/base/catalog_fields/catalog_fields.h"
 #include "control/base/protobuf/protobuf.h"
 #include "control/cluster/subscribe/settings_codec.h"
-#include "control/state/records/record_fields.h"
+#include "control/state/records/record_tables.h"
 #include "lictor/bytes.h"
 
 // Field numbers are those of Consul's proto/pbsubscribe and proto/pbservice, up to 1.16.

@@ -1,4 +1,4 @@
-#include "control/base/catalog/catalog_schema.h"
+#include "control/base/catalog_fields/catalog_schema.h"
 #include "control/config/schema/macros.h"
 
 static const struct schema_field acl_token_fields[] = {

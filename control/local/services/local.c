@@ -181,7 +181,7 @@ void local_register_check(struct local_state *local, const json_t *definition, l
 {
         const struct definition_rules rules = {DEFINITION_REMOTE, local->scripts_remote,
                                                local->options.probes};
-        const char *service_id = json_schema_string(definition, "ServiceID");
+        const char *service_id = json_text(definition, "ServiceID");
         const char *id = definition_check_id(definition);
         struct local_result refusal = {0};
         struct local_ack *receipt;

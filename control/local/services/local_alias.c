@@ -13,12 +13,12 @@
 
 static const char *node_of(const struct local_check_entry *entry)
 {
-        return json_schema_string(entry->definition, "AliasNode");
+        return json_text(entry->definition, "AliasNode");
 }
 
 static const char *service_of(const struct local_check_entry *entry)
 {
-        return json_schema_string(entry->definition, "AliasService");
+        return json_text(entry->definition, "AliasService");
 }
 
 static void arm(struct local_state *local, struct local_check_entry *entry, uint64_t after_ms)

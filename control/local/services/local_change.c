@@ -120,7 +120,7 @@ static int put_check(struct local_state *local, const json_t *definition, bool f
                      bool untyped)
 {
         const char *id = definition_check_id(definition);
-        const char *service_id = json_schema_string(definition, "ServiceID");
+        const char *service_id = json_text(definition, "ServiceID");
         const struct local_check_entry *old = local_find_check(local, id);
         struct definition_check_context context = {
             .node = local->node->node.name,
@@ -139,8 +139,8 @@ static int put_check(struct local_state *local, const json_t *definition, bool f
                 context.status = old->record->check.status;
                 context.output = old->record->check.output;
         } else if (inherited != NULL) {
-                context.status = json_schema_string(inherited, "Status");
-                context.output = json_schema_string(inherited, "Output");
+                context.status = json_text(inherited, "Status");
+                context.output = json_text(inherited, "Output");
         } else if (!local->configured && local_files_load_state(local, id, &status, &output)) {
                 context.status = status;
                 context.output = output;

@@ -27,7 +27,7 @@ static void free_definitions(struct definitions *definitions)
 static int check_service(const json_t *definition, const struct definition_rules *rules,
                          char *error, size_t error_size)
 {
-        const char *name = json_schema_string(definition, "Name");
+        const char *name = json_text(definition, "Name");
         json_t *bare = json_copy((json_t *)(uintptr_t)definition);
         struct local_result refusal = {0};
         int ret;
@@ -58,7 +58,7 @@ static int check_check(const json_t *definition, const struct definition_rules *
 
         if (ret < 0)
                 snprintf(error, error_size, "Failed to register check \"%.80s\": %s",
-                         json_schema_string(definition, "Name"), refusal.text);
+                         json_text(definition, "Name"), refusal.text);
         return ret;
 }
 
@@ -102,7 +102,7 @@ static int check_owners(const struct local_state *local, const struct definition
 
         json_array_foreach(definitions->checks, i, check)
         {
-                const char *id = json_schema_string(check, "ServiceID");
+                const char *id = json_text(check, "ServiceID");
                 bool known = id[0] == '\0' || local_find_service(local, id) != NULL;
 
                 json_array_foreach(definitions->services, n, service) known =
@@ -111,7 +111,7 @@ static int check_owners(const struct local_state *local, const struct definition
                         snprintf(error, error_size,
                                  "Failed to register check \"%.80s\": ServiceID \"%.80s\" does "
                                  "not exist",
-                                 json_schema_string(check, "Name"), id);
+                                 json_text(check, "Name"), id);
                         return -EINVAL;
                 }
         }

@@ -205,12 +205,12 @@ bool local_files_load_state(const struct local_state *local, const char *id, cha
 
         if (path != NULL)
                 (void)read_file(path, &state);
-        usable = state != NULL && strcmp(json_schema_string(state, "CheckID"), id) == 0 &&
+        usable = state != NULL && strcmp(json_text(state, "CheckID"), id) == 0 &&
                  (expires_s == 0 || expires_s > time(NULL));
 
         if (usable) {
-                *status = strdup(json_schema_string(state, "Status"));
-                *output = strdup(json_schema_string(state, "Output"));
+                *status = strdup(json_text(state, "Status"));
+                *output = strdup(json_text(state, "Output"));
                 usable = *status != NULL && *output != NULL;
                 if (!usable) {
                         free(*status);
@@ -233,8 +233,8 @@ static void load_service(struct local_state *local, const json_t *definition)
 static void load_check(struct local_state *local, const json_t *definition)
 {
         const char *id = definition_check_id(definition);
-        const char *service_id = json_schema_string(definition, "ServiceID");
-        const char *reason = json_schema_string(definition, "Notes");
+        const char *service_id = json_text(definition, "ServiceID");
+        const char *reason = json_text(definition, "Notes");
 
         if (local_find_check(local, id) != NULL)
                 return;
@@ -244,7 +244,7 @@ static void load_check(struct local_state *local, const json_t *definition)
                 local_put_check(local, definition, false);
         else
                 local_put_maintenance(local, id, service_id, reason,
-                                      json_schema_string(definition, "Token"));
+                                      json_text(definition, "Token"));
 }
 
 struct kept_kind {

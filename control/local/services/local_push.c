@@ -37,7 +37,7 @@ bool local_has_acls(const struct local_state *local)
 static const char *token_of(const struct local_state *local, const json_t *definition,
                             bool from_config)
 {
-        const char *token = json_schema_string(definition, "Token");
+        const char *token = json_text(definition, "Token");
 
         return *token != '\0'
                    ? token
@@ -49,7 +49,7 @@ const char *local_token_of_check(const struct local_state *local,
 {
         // A check that was added later must not borrow the token of its service.
         if (entry->service != NULL && json_schema_bool(entry->definition, DEFINITION_OF_SERVICE) &&
-            *json_schema_string(entry->definition, "Token") == '\0')
+            *json_text(entry->definition, "Token") == '\0')
                 return token_of(local, entry->service->definition, entry->service->from_config);
         return token_of(local, entry->definition, entry->view.from_config);
 }

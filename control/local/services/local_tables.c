@@ -227,13 +227,13 @@ const char *local_service_token(const struct local_state *local, const char *id)
 {
         const struct local_service_entry *entry = local_find_service(local, id);
 
-        return entry != NULL ? json_schema_string(entry->definition, "Token") : "";
+        return entry != NULL ? json_text(entry->definition, "Token") : "";
 }
 
 const char *local_check_token(const struct local_state *local, const char *id)
 {
         const struct local_check_entry *entry = local_find_check(local, id);
-        const char *own = entry != NULL ? json_schema_string(entry->definition, "Token") : "";
+        const char *own = entry != NULL ? json_text(entry->definition, "Token") : "";
 
         if (entry == NULL || own[0] != '\0')
                 return own;

@@ -5,7 +5,7 @@
 
 #include "control/agent/acl/metrics.h"
 #include "control/agent/agent.h"
-#include "control/agent/connect/ca.h"
+#include "control/agent/connect/ca_tasks.h"
 #include "control/api/api.h"
 #include "control/api/consul_rpc/service.h"
 #include "control/api/request/cache.h"
@@ -204,10 +204,10 @@ static void add_leader(struct metric_list *list, const struct agent *agent)
                 return;
         add_expiry(list, "consul.mesh.active-root-ca.expiry",
                    "Seconds left to the mesh's active root.",
-                   json_schema_string(ca_active_root(authority), "RootCert"));
+                   json_text(ca_active_root(authority), "RootCert"));
         add_expiry(list, "consul.mesh.active-signing-ca.expiry",
                    "Seconds left to the certificate that signs leaves.",
-                   json_schema_string(authority, "SigningCert"));
+                   json_text(authority, "SigningCert"));
         json_decref(authority);
 }
 

@@ -7,7 +7,7 @@ lictor_core(ct_records
     mesh_key.c
     record_codec.c
     record_compare.c
-    record_fields.c
+    record_tables.c
     record_key.c
     records.c
     setting_record.c

@@ -1,6 +1,6 @@
 #include "control/state/records/record_codec.h"
 #include "control/base/bytes/memory.h"
-#include "control/state/records/record_fields.h"
+#include "control/state/records/record_tables.h"
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>

@@ -1,5 +1,5 @@
 #include "control/base/bytes/ascii.h"
-#include "control/state/records/record_fields.h"
+#include "control/state/records/record_tables.h"
 #include <string.h>
 
 static bool same(const char *a, const char *b)

@@ -9,7 +9,7 @@
 #include <jansson.h>
 
 #include "control/base/bytes/arena.h"
-#include "control/state/records/record_fields.h"
+#include "control/state/records/record_tables.h"
 
 /** Read a list of texts. */
 struct text_list record_list(const json_t *list, struct arena *arena);

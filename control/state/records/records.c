@@ -3,8 +3,8 @@
 #include "control/base/bytes/memory.h"
 #include "control/state/records/address.h"
 #include "control/state/records/mesh_key.h"
-#include "control/state/records/record_fields.h"
 #include "control/state/records/record_key.h"
+#include "control/state/records/record_tables.h"
 #include "lictor/bytes.h"
 #include <assert.h>
 #include <stdlib.h>

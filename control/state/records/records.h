@@ -9,8 +9,8 @@
  * The structs named catalog_* are plain values that borrow their texts and arrays: from the caller
  * who makes a command, from the decoder's arena, or from the record that contains them. Texts are
  * NUL-terminated UTF-8 and never NULL; "" stands for "not given". A struct of all zeroes is not
- * valid: start from the *_INIT value. Each member also has a row in a table of record_fields.c; the
- * rows of nodes, services and checks come from control/base/catalog/catalog_fields.h.
+ * valid: start from the *_INIT value. Each member also has a row in a table of record_tables.c; the
+ * rows of nodes, services and checks come from control/base/catalog_fields/catalog_fields.h.
  *
  * Records are immutable once created and reference-counted by one thread (plain counters). Only the
  * count changes, so another thread may read a record for as long as the owner's thread keeps a

@@ -16,8 +16,8 @@ void api_decode_service_checks(const json_t *services, struct arena *arena,
         const char **namespaces = arena_get(arena, count * sizeof(*namespaces));
 
         for (size_t i = 0; i < count; i++) {
-                ids[i] = json_schema_string(json_array_get(services, i), "ID");
-                namespaces[i] = json_schema_string(json_array_get(services, i), "Namespace");
+                ids[i] = json_text(json_array_get(services, i), "ID");
+                namespaces[i] = json_text(json_array_get(services, i), "Namespace");
         }
         out->service_checks = (struct text_list){ids, (uint32_t)count};
         out->service_check_namespaces = (struct text_list){namespaces, (uint32_t)count};
@@ -37,7 +37,7 @@ int api_decode_service(const json_t *body, struct arena *arena, struct catalog_s
 
 static bool is_given(const json_t *definition, const char *name)
 {
-        return json_schema_string(definition, name)[0] != '\0';
+        return json_text(definition, name)[0] != '\0';
 }
 
 // The Type of a check that has none: the kind of check its definition describes.
@@ -146,7 +146,7 @@ static int decode_checks(const json_t *body, struct arena *arena, struct command
 
 static bool is_import(const json_t *part)
 {
-        return json_schema_string(part, "PeerName")[0] != '\0';
+        return json_text(part, "PeerName")[0] != '\0';
 }
 
 bool api_registers_import(const json_t *body)
@@ -205,21 +205,20 @@ json_t *api_complete_query(const json_t *body, const char *id)
         const json_t *service = json_object_get(body, "Service");
         const json_t *shape = json_object_get(body, "Template");
         const json_t *dns = json_object_get(body, "DNS");
-        const char *peer = json_schema_string(service, "Peer");
+        const char *peer = json_text(service, "Peer");
 
-        return json_pack(
-            "{s:s, s:s, s:s, s:s, s:{s:s, s:s, s:b},"
-            " s:{s:s, s:o, s:b, s:o, s:s, s:o, s:o, s:o, s:b, s:s*}, s:{s:s}}",
-            "ID", id, "Name", json_schema_string(body, "Name"), "Session",
-            json_schema_string(body, "Session"), "Token", json_schema_string(body, "Token"),
-            "Template", "Type", json_schema_string(shape, "Type"), "Regexp",
-            json_schema_string(shape, "Regexp"), "RemoveEmptyTags",
-            json_schema_bool(shape, "RemoveEmptyTags"), "Service", "Service",
-            json_schema_string(service, "Service"), "Failover",
-            complete_failover(json_object_get(service, "Failover")), "OnlyPassing",
-            json_schema_bool(service, "OnlyPassing"), "IgnoreCheckIDs",
-            or_null(service, "IgnoreCheckIDs"), "Near", json_schema_string(service, "Near"), "Tags",
-            or_null(service, "Tags"), "NodeMeta", or_null(service, "NodeMeta"), "ServiceMeta",
-            or_null(service, "ServiceMeta"), "Connect", json_schema_bool(service, "Connect"),
-            "Peer", *peer != '\0' ? peer : NULL, "DNS", "TTL", json_schema_string(dns, "TTL"));
+        return json_pack("{s:s, s:s, s:s, s:s, s:{s:s, s:s, s:b},"
+                         " s:{s:s, s:o, s:b, s:o, s:s, s:o, s:o, s:o, s:b, s:s*}, s:{s:s}}",
+                         "ID", id, "Name", json_text(body, "Name"), "Session",
+                         json_text(body, "Session"), "Token", json_text(body, "Token"), "Template",
+                         "Type", json_text(shape, "Type"), "Regexp", json_text(shape, "Regexp"),
+                         "RemoveEmptyTags", json_schema_bool(shape, "RemoveEmptyTags"), "Service",
+                         "Service", json_text(service, "Service"), "Failover",
+                         complete_failover(json_object_get(service, "Failover")), "OnlyPassing",
+                         json_schema_bool(service, "OnlyPassing"), "IgnoreCheckIDs",
+                         or_null(service, "IgnoreCheckIDs"), "Near", json_text(service, "Near"),
+                         "Tags", or_null(service, "Tags"), "NodeMeta", or_null(service, "NodeMeta"),
+                         "ServiceMeta", or_null(service, "ServiceMeta"), "Connect",
+                         json_schema_bool(service, "Connect"), "Peer", *peer != '\0' ? peer : NULL,
+                         "DNS", "TTL", json_text(dns, "TTL"));
 }

@@ -58,7 +58,7 @@ static int check_selection(const json_t *service, struct error *error)
         const json_t *failover = json_object_get(service, "Failover");
         json_int_t nearest = json_schema_int(failover, "NearestN");
 
-        if (json_schema_string(service, "Service")[0] == '\0')
+        if (json_text(service, "Service")[0] == '\0')
                 return error_format(error, INVALID_TEXT "Must provide a Service name to query");
         if (nearest < 0)
                 return error_format(error, INVALID_TEXT "Bad NearestN '%lld', must be >= 0",
@@ -67,7 +67,7 @@ static int check_selection(const json_t *service, struct error *error)
             (nearest != 0 || json_array_size(json_object_get(failover, "Datacenters")) > 0))
                 return error_format(error, INVALID_TEXT "Targets cannot be populated with "
                                                         "NearestN or Datacenters");
-        if (json_schema_string(service, "SamenessGroup")[0] != '\0')
+        if (json_text(service, "SamenessGroup")[0] != '\0')
                 return error_format(error,
                                     INVALID_TEXT "sameness-groups are an enterprise-only feature");
         return 0;
@@ -77,24 +77,24 @@ static int check_selection(const json_t *service, struct error *error)
 static int check_body(const json_t *body, int32_t *ttl_s, struct error *error)
 {
         const json_t *service = json_object_get(body, "Service");
-        const char *type = json_schema_string(json_object_get(body, "Template"), "Type");
+        const char *type = json_text(json_object_get(body, "Template"), "Type");
 
-        if (json_schema_string(body, "Name")[0] == '\0' && type[0] == '\0' &&
-            json_schema_string(body, "Session")[0] == '\0')
+        if (json_text(body, "Name")[0] == '\0' && type[0] == '\0' &&
+            json_text(body, "Session")[0] == '\0')
                 return error_format(error, INVALID_TEXT "Must be bound to a session");
-        if (strcmp(json_schema_string(body, "Token"), "<hidden>") == 0)
+        if (strcmp(json_text(body, "Token"), "<hidden>") == 0)
                 return error_format(error, INVALID_TEXT
                                     "Bad Token '<hidden>', it looks like a query definition "
                                     "with a redacted token was submitted");
         if (check_selection(service, error) < 0)
                 return -EINVAL;
-        return read_ttl(json_schema_string(json_object_get(body, "DNS"), "TTL"), ttl_s, error);
+        return read_ttl(json_text(json_object_get(body, "DNS"), "TTL"), ttl_s, error);
 }
 
 // Checks that Consul makes while it applies the change.
 static int check_template(const struct store *store, const json_t *definition, struct error *error)
 {
-        const char *name = json_schema_string(definition, "Name");
+        const char *name = json_text(definition, "Name");
         const struct query_record *named;
         char why[QUERY_ERROR_MAX];
         int ret = query_template_check(definition, why);
@@ -111,8 +111,8 @@ static int check_template(const struct store *store, const json_t *definition, s
                                           "name '%.200s' aliases an existing query ID",
                                           name);
         named = query_find(store, "");
-        if (json_schema_string(json_object_get(definition, "Template"), "Type")[0] == '\0' ||
-            named == NULL || strcasecmp(named->query.id, json_schema_string(definition, "ID")) == 0)
+        if (json_text(json_object_get(definition, "Template"), "Type")[0] == '\0' ||
+            named == NULL || strcasecmp(named->query.id, json_text(definition, "ID")) == 0)
                 return 0;
         return error_format(error,
                             QUERY_APPLY_TEXT "a query template with an empty name already exists");
@@ -126,7 +126,7 @@ int query_change_set(struct query_change *out, enum query_op op, const struct st
 
         *out = (struct query_change){.command = {.type = COMMAND_QUERY_SET}, .arena = ARENA_INIT};
         out->command.query_set.create = op == QUERY_CREATE;
-        if (op == QUERY_CREATE && json_schema_string(body, "ID")[0] != '\0')
+        if (op == QUERY_CREATE && json_text(body, "ID")[0] != '\0')
                 return error_format(error, "ID must be empty when creating a new prepared query");
         if (op != QUERY_CREATE && look_up(id, error) < 0)
                 return -EINVAL;

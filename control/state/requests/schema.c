@@ -1,6 +1,6 @@
 // The fields of request bodies that change the catalog.
 
-#include "control/base/catalog/catalog_schema.h"
+#include "control/base/catalog_fields/catalog_schema.h"
 #include "control/base/json/schema_fields.h"
 #include "control/state/requests/decode.h"
 

@@ -53,8 +53,8 @@ static int decode_kv(const json_t *op, struct arena *arena, struct txn_op *out,
         int ret;
 
         out->kv = (struct kv_entry)KV_ENTRY_INIT;
-        out->kv.key = json_schema_string(op, "Key");
-        out->kv.session = json_schema_string(op, "Session");
+        out->kv.key = json_text(op, "Key");
+        out->kv.session = json_text(op, "Session");
         ret = decode_uint(op, "Flags", &out->kv.flags, error);
         if (ret == 0)
                 ret = decode_uint(op, "Index", &out->index, error);
@@ -73,12 +73,12 @@ static int decode_row(const json_t *op, const json_t *row, const char *datacente
         case TXN_SERVICE:
                 if (api_decode_service(row, arena, &out->service) < 0)
                         return -EINVAL;
-                out->service.node = json_schema_string(op, "Node");
+                out->service.node = json_text(op, "Node");
                 break;
         case TXN_CHECK:
                 return api_decode_check(row, arena, &out->check);
         case TXN_SESSION:
-                out->session_id = json_schema_string(row, "ID");
+                out->session_id = json_text(row, "ID");
                 break;
         case TXN_KV:
         case TXN_KIND_COUNT:
@@ -107,7 +107,7 @@ static int decode_op(const json_t *body, const char *datacenter, struct arena *a
                 if (op == NULL)
                         continue;
                 out->kind = kinds[i].kind;
-                out->verb_text = json_schema_string(op, "Verb");
+                out->verb_text = json_text(op, "Verb");
                 out->verb = txn_verb_of(out->verb_text);
                 if (out->kind == TXN_KV)
                         return decode_kv(op, arena, out, error) < 0 ? -EINVAL : 1;

@@ -1,5 +1,5 @@
 #include "control/wire/consul_codec/rows.h"
-#include "control/base/catalog/catalog_fields.h"
+#include "control/base/catalog_fields/catalog_fields.h"
 #include "control/state/acl/visible.h"
 
 #include <errno.h>

@@ -23,6 +23,7 @@ static struct {
         struct consul_client_question question; // passed on
         unsigned runs, releases, cancels;
         bool always_conflicts;
+        struct task *to_cancel[2]; // when the second change is applied
 } world;
 
 struct outcome {
@@ -93,6 +94,8 @@ static void route(struct task *task)
 
 static void on_applied(struct task *task)
 {
+        for (size_t i = 0; task_int(task, "Value") == 1 && i < ARRAY_LEN(world.to_cancel); i++)
+                task_cancel(world.to_cancel[i]);
         task_finish(task, json_pack("{sO}", "Index", task->result));
 }
 
@@ -286,19 +289,19 @@ Test(call, changes_in_conflict_are_applied_one_by_one_whichever_is_cancelled)
 
         for (size_t i = 0; i < ARRAY_LEN(outcomes); i++)
                 tasks[i] = start(writer, json_object(), &outcomes[i]);
-        finish(&outcomes[0]);
-        // The queue's head may have ended already; these are its middle and its end.
-        cr_assert_not(outcomes[18].is_done);
-        task_cancel(tasks[18]);
-        task_cancel(tasks[19]);
-        for (size_t i = 0; i < 18; i++) {
+        // One from the middle of the queue, and its last.
+        world.to_cancel[0] = tasks[17];
+        world.to_cancel[1] = tasks[19];
+        for (size_t i = 0; i < 19; i++) {
+                if (i == 17)
+                        continue;
                 finish(&outcomes[i]);
                 cr_expect_str_empty(outcomes[i].error.text);
         }
         start(reader, json_object(), &read);
         finish(&read);
         cr_expect_eq(read.value, 18);
-        cr_expect_not(outcomes[18].is_done || outcomes[19].is_done);
+        cr_expect_not(outcomes[17].is_done || outcomes[19].is_done);
 }
 
 Test(call, a_change_that_always_meets_a_conflict_is_refused)

@@ -91,7 +91,7 @@ static bool may_replace_checks(const struct api *api, struct http_request *reque
 bool api_may_register_service(const struct api *api, struct http_request *request,
                               const json_t *definition)
 {
-        const char *name = json_schema_string(definition, "Name");
+        const char *name = json_text(definition, "Name");
         const json_t *proxy = json_object_get(definition, "Proxy");
 
         // Without a name the definition is refused as invalid.
@@ -99,15 +99,15 @@ bool api_may_register_service(const struct api *api, struct http_request *reques
                 return true;
         return api_require(request, ACL_SERVICE, ACL_WRITE, name) &&
                may_take_service_id(api, request, definition_service_id(definition)) &&
-               (strcmp(json_schema_string(definition, "Kind"), "connect-proxy") != 0 ||
+               (strcmp(json_text(definition, "Kind"), "connect-proxy") != 0 ||
                 api_require(request, ACL_SERVICE, ACL_WRITE,
-                            json_schema_string(proxy, "DestinationServiceName"))) &&
+                            json_text(proxy, "DestinationServiceName"))) &&
                may_replace_checks(api, request, definition);
 }
 
 bool api_may_register_check(const struct api *api, struct http_request *request,
                             const json_t *definition)
 {
-        return api_may_change_service(api, request, json_schema_string(definition, "ServiceID")) &&
+        return api_may_change_service(api, request, json_text(definition, "ServiceID")) &&
                may_take_check_id(api, request, definition_check_id(definition));
 }

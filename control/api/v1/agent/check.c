@@ -119,10 +119,10 @@ void api_agent_check_update(struct http_request *request, void *app)
 
         if (!api_parse_body(request, schema, 0, false, &body))
                 return;
-        status = json_schema_string(body, "Status");
+        status = json_text(body, "Status");
         if (strcmp(status, "passing") == 0 || strcmp(status, "warning") == 0 ||
             strcmp(status, "critical") == 0)
-                set_status(request, app, status, json_schema_string(body, "Output"));
+                set_status(request, app, status, json_text(body, "Output"));
         else
                 http_reply_text(request, 400, "Invalid check status: '%.60s'", status);
         json_decref(body);

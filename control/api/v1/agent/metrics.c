@@ -6,7 +6,7 @@
 #include <zlib.h>
 
 #include "control/agent/metric.h"
-#include "control/api/request/acl/admit.h"
+#include "control/api/request/acl/check_token.h"
 #include "control/api/v1/handlers.h"
 #include "control/base/bytes/ascii.h"
 #include "control/base/bytes/memory.h"

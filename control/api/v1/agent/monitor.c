@@ -1,7 +1,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "control/api/request/acl/admit.h"
+#include "control/api/request/acl/check_token.h"
 #include "control/api/v1/handlers.h"
 
 // Log lines for a client that reads slowly; when they fill the buffer, new ones are dropped.

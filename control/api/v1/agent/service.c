@@ -3,7 +3,7 @@
 #include <string.h>
 #include <xxhash.h>
 
-#include "control/api/request/acl/admit.h"
+#include "control/api/request/acl/check_token.h"
 #include "control/api/request/acl/local_state.h"
 #include "control/api/request/read.h"
 #include "control/api/request/write.h"
@@ -171,10 +171,9 @@ static bool may_register(struct api *api, struct http_request *request, const js
 {
         if (!api_has_assumed_token(request) && !api_may_register_service(api, request, service))
                 return false;
-        return sidecar == NULL ||
-               ((api_has_assumed_token(request) ||
-                 api_assume_token(api, request, json_schema_string(sidecar, "Token"))) &&
-                api_may_register_service(api, request, sidecar));
+        return sidecar == NULL || ((api_has_assumed_token(request) ||
+                                    api_assume_token(api, request, json_text(sidecar, "Token"))) &&
+                                   api_may_register_service(api, request, sidecar));
 }
 
 static void register_service(struct api *api, struct http_request *request, const json_t *service,
@@ -185,7 +184,7 @@ static void register_service(struct api *api, struct http_request *request, cons
             replace != NULL && strcmp(replace, "false") != 0 && strcmp(replace, "0") != 0;
         struct api_pending *pending;
 
-        if (strstr(json_schema_string(service, "Kind"), "-gateway") != NULL)
+        if (strstr(json_text(service, "Kind"), "-gateway") != NULL)
                 http_reply_header(request, "Warning", "299 - \"" GATEWAY_WARNING "\"");
         pending = api_pending_create(api, request);
         if (pending != NULL)
@@ -205,7 +204,7 @@ void api_agent_service_register(struct http_request *request, void *app)
         if (!api_parse_body(request, service_body_schema, 0, false, &body))
                 return;
         api_take_token(request, body);
-        if (*json_schema_string(body, "Name") != '\0' && !mesh_rules_check(body, error))
+        if (*json_text(body, "Name") != '\0' && !mesh_rules_check(body, error))
                 http_reply_text(request, 400, "Validation failed: %s", error);
         else if (sidecar_split(body, &context, &sidecar, &refusal) < 0)
                 http_reply_text(request, refusal.status, "%s", refusal.text);

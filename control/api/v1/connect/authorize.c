@@ -15,7 +15,7 @@ static json_t *verdict(bool is_authorized, json_t *take_reason)
 
 static bool covers(const json_t *intention, const char *member, const char *name)
 {
-        const char *pattern = json_schema_string(intention, member);
+        const char *pattern = json_text(intention, member);
 
         return strcmp(pattern, "*") == 0 || strcmp(pattern, name) == 0;
 }
@@ -24,9 +24,8 @@ static bool covers(const json_t *intention, const char *member, const char *name
 static json_t *verdict_of(const json_t *intention)
 {
         size_t permissions = json_array_size(json_object_get(intention, "Permissions"));
-        bool allows =
-            permissions == 0 && strcmp(json_schema_string(intention, "Action"), "allow") == 0;
-        const char *id = json_schema_string(intention, "ID");
+        bool allows = permissions == 0 && strcmp(json_text(intention, "Action"), "allow") == 0;
+        const char *id = json_text(intention, "ID");
         char effect[40];
 
         if (permissions > 0)
@@ -34,13 +33,13 @@ static json_t *verdict_of(const json_t *intention)
         else
                 snprintf(effect, sizeof(effect), "Action: %s", allows ? "ALLOW" : "DENY");
         return verdict(
-            allows, json_sprintf("Matched L%d intention: %s/%s => %s/%s (%s%s%sPrecedence: %d, %s)",
-                                 permissions > 0 ? 7 : 4, json_schema_string(intention, "SourceNS"),
-                                 json_schema_string(intention, "SourceName"),
-                                 json_schema_string(intention, "DestinationNS"),
-                                 json_schema_string(intention, "DestinationName"),
-                                 *id != '\0' ? "ID: " : "", id, *id != '\0' ? ", " : "",
-                                 (int)json_schema_int(intention, "Precedence"), effect));
+            allows,
+            json_sprintf("Matched L%d intention: %s/%s => %s/%s (%s%s%sPrecedence: %d, %s)",
+                         permissions > 0 ? 7 : 4, json_text(intention, "SourceNS"),
+                         json_text(intention, "SourceName"), json_text(intention, "DestinationNS"),
+                         json_text(intention, "DestinationName"), *id != '\0' ? "ID: " : "", id,
+                         *id != '\0' ? ", " : "", (int)json_schema_int(intention, "Precedence"),
+                         effect));
 }
 
 // The matches come in the order of precedence.
@@ -56,7 +55,7 @@ static void on_matches(struct task *task)
         connect_reply_cache(task);
         json_array_foreach(json_array_get(matches, 0), i, intention)
         {
-                if (*json_schema_string(intention, "SourcePeer") == '\0' &&
+                if (*json_text(intention, "SourcePeer") == '\0' &&
                     covers(intention, "SourceNS", task_text(task, "SourceNS")) &&
                     covers(intention, "SourceName", task_text(task, "Source"))) {
                         task_finish(task, verdict_of(intention));
@@ -104,12 +103,12 @@ void api_agent_authorize(struct http_request *request, void *app)
 
         if (!api_parse_body(request, schema, 0, false, &body))
                 return;
-        target = json_schema_string(body, "Target");
+        target = json_text(body, "Target");
         if (*target == '\0')
                 http_reply_text(request, 400, "Target service must be specified");
         else if (strlen(target) >= SPIFFE_PART_SIZE)
                 http_reply_text(request, 400, "Target service is too long a name");
-        else if (!spiffe_parse(json_schema_string(body, "ClientCertURI"), &client))
+        else if (!spiffe_parse(json_text(body, "ClientCertURI"), &client))
                 http_reply_text(request, 400, "ClientCertURI not a valid Connect identifier");
         else if (client.kind != SPIFFE_SERVICE)
                 http_reply_text(request, 400, "ClientCertURI not a valid Service identifier");

@@ -22,7 +22,7 @@ static json_t *pem_file(const json_t *roots)
 
         json_array_foreach(json_object_get(roots, "Roots"), i, root)
         {
-                ca_append_pem(file, json_schema_string(root, "RootCert"));
+                ca_append_pem(file, json_text(root, "RootCert"));
                 json_array_foreach(json_object_get(root, "IntermediateCerts"), k, link)
                 {
                         if (json_is_string(link))

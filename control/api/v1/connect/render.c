@@ -44,7 +44,7 @@ json_t *connect_render_roots(const json_t *roots, connect_time_fn time_of)
                           "PrivateKeyType", "PrivateKeyBits", "CreateIndex", "ModifyIndex"));
                 struct pki_facts facts;
 
-                pki_inspect(json_schema_string(root, "RootCert"), &facts);
+                pki_inspect(json_text(root, "RootCert"), &facts);
                 json_object_update_new(root, json_pack("{sI so so}", "SerialNumber",
                                                        (json_int_t)facts.serial_number, "NotBefore",
                                                        time_of(facts.not_before_s), "NotAfter",
@@ -70,7 +70,7 @@ json_t *connect_render_leaf(const json_t *leaf, connect_time_fn time_of)
                 if (json_string_length(value) == 0)
                         json_object_del(shaped, key);
         }
-        pki_inspect(json_schema_string(leaf, "CertPEM"), &facts);
+        pki_inspect(json_text(leaf, "CertPEM"), &facts);
         json_object_update_new(shaped,
                                json_pack("{so so sI sI}", "ValidAfter", time_of(facts.not_before_s),
                                          "ValidBefore", time_of(facts.not_after_s), "CreateIndex",

@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <time.h>
 
-#include "control/api/request/acl/admit.h"
+#include "control/api/request/acl/check_token.h"
 #include "control/api/request/dispatch.h"
 #include "control/api/request/forward.h"
 #include "control/api/request/read.h"

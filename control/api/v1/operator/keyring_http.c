@@ -114,7 +114,7 @@ void api_operator_keyring_change(struct http_request *request, void *app)
 
         if (!parse_body(request, key_schema, &parsed))
                 return;
-        wish.key = json_schema_string(parsed, "Key");
+        wish.key = json_text(parsed, "Key");
         answer_keyring(app, request, &wish);
         json_decref(parsed);
 }
@@ -147,7 +147,7 @@ void api_keyring_remote(struct http_request *request, void *app)
                 return;
         action = json_schema_int(parsed, "Action");
         wish.action = (enum key_action)action;
-        wish.key = json_schema_string(parsed, "Key");
+        wish.key = json_text(parsed, "Key");
         wish.relay_factor = json_schema_int(parsed, "RelayFactor");
         if (action < KEY_LIST || action > KEY_REMOVE || keyring_check(&wish) != NULL) {
                 http_reply_text(request, 400, "a question about keys that cannot be read");

@@ -73,10 +73,10 @@ static bool begin_rpc(struct call *call)
                                                         .timeout_ms = request->timeout_ms,
                                                         .done = on_answer,
                                                         .arg = call};
-        struct consul_client *upstream = call->rpc_source->options.upstream;
+        struct consul_client *client = call->rpc_source->options.client;
         struct consul_query query = CONSUL_QUERY_INIT;
 
-        query.options.datacenter = consul_client_datacenter(upstream);
+        query.options.datacenter = consul_client_datacenter(client);
         query.token = call->rpc_source->token;
         query.service_name = request->service;
         query.options.min_index = request->index;
@@ -86,7 +86,7 @@ static bool begin_rpc(struct call *call)
                 query.state = request->kind == MIRROR_CRITICAL ? "critical" : "warning";
         if (request->is_probe)
                 query.options.node_meta = (struct text_map){&probe, 1};
-        call->rpc = consul_client_query(upstream, &query, &question);
+        call->rpc = consul_client_query(client, &query, &question);
         return call->rpc != NULL;
 }
 

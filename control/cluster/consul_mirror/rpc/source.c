@@ -21,8 +21,7 @@ struct grpc_stream *rpc_source_subscribe(struct rpc_source *rpc_source, const ch
 
         if (client == NULL || rpc_source->lacks_streams)
                 return NULL;
-        stream_request_put(&request, service,
-                           consul_client_datacenter(rpc_source->options.upstream),
+        stream_request_put(&request, service, consul_client_datacenter(rpc_source->options.client),
                            rpc_source->token);
         stream = grpc_stream_open(client, STREAM_SUBSCRIBE_PATH, &request, events);
         byte_buffer_fini(&request);
@@ -143,11 +142,11 @@ static void on_tick(uv_timer_t *timer)
         if (rpc_source->opening_count > 0 &&
             uv_now(timer->loop) - rpc_source->opening_ms > OPENING_MS)
                 close_link(rpc_source, "a stream did not begin in time");
-        query.options.datacenter = consul_client_datacenter(rpc_source->options.upstream);
+        query.options.datacenter = consul_client_datacenter(rpc_source->options.client);
         query.options.stale = true;
         if (rpc_source->leader_call == NULL)
                 rpc_source->leader_call =
-                    consul_client_query(rpc_source->options.upstream, &query, &question);
+                    consul_client_query(rpc_source->options.client, &query, &question);
 }
 
 // --- The copy.
@@ -176,7 +175,7 @@ struct rpc_source *rpc_source_create(const struct rpc_source_options *options)
         struct rpc_source *rpc_source = calloc(1, sizeof(*rpc_source));
         struct mirror_options copying = {.loop = options->loop,
                                          .log = options->log,
-                                         .datacenter = consul_client_datacenter(options->upstream),
+                                         .datacenter = consul_client_datacenter(options->client),
                                          .store = options->store,
                                          .source = rpc_source_ops(rpc_source),
                                          .wait_ms = WAIT_MS,

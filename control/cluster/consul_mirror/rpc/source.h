@@ -17,7 +17,7 @@ struct rpc_source;
 struct rpc_source_options {
         uv_loop_t *loop; /* borrowed, as all below */
         const struct log *log;
-        struct consul_client *upstream;
+        struct consul_client *client;
         struct tls_context *tls; /* for streams; NULL: plain text */
         struct store *store;     /* only the replica writes to it while the servers are Consul's */
         const char *(*token)(void *token_arg); /* what the catalog is read with; it may change */

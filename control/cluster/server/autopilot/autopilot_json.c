@@ -27,7 +27,7 @@ static const struct schema_field schema[] = {
 
 static int take_tag(const json_t *body, const char *name, char out[AUTOPILOT_TAG_MAX])
 {
-        int len = snprintf(out, AUTOPILOT_TAG_MAX, "%s", json_schema_string(body, name));
+        int len = snprintf(out, AUTOPILOT_TAG_MAX, "%s", json_text(body, name));
 
         return len < (int)AUTOPILOT_TAG_MAX ? 0 : -EINVAL;
 }

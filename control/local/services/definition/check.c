@@ -15,7 +15,7 @@
 
 static bool is_set(const json_t *definition, const char *name)
 {
-        return json_schema_string(definition, name)[0] != '\0';
+        return json_text(definition, name)[0] != '\0';
 }
 
 // Checks the rules for all kinds of checks. returns  Consul's error, or NULL.
@@ -50,7 +50,7 @@ static const char *find_contradiction(const json_t *definition)
 static const char *find_obstacle(const json_t *definition, const struct probes *probes,
                                  char text[OBSTACLE_SIZE])
 {
-        const char *prober = json_schema_string(definition, "Prober");
+        const char *prober = json_text(definition, "Prober");
         struct check_spec spec;
 
         if (prober[0] == '\0' && definition_upkeep(definition) != DEFINITION_RUN)
@@ -100,7 +100,7 @@ int definition_check_check(const json_t *definition, const struct definition_rul
 {
         if (!is_set(definition, "Name"))
                 return refuse(refusal, 400, "Missing check name");
-        if (!is_known_status(json_schema_string(definition, "Status")))
+        if (!is_known_status(json_text(definition, "Status")))
                 return refuse(refusal, 400, "Bad check status");
         return check_kind(definition, rules, false, refusal);
 }
@@ -116,8 +116,8 @@ static int check_meta(const json_t *definition, bool is_sidecar, struct local_re
                 return refuse(refusal, 400, "%s: " META_TOO_MANY, invalid);
         json_object_foreach((json_t *)(uintptr_t)meta, key, value)
         {
-                const char *fault = meta_fault(json_schema_string(definition, "Kind"), key,
-                                               json_string_value(value));
+                const char *fault =
+                    meta_fault(json_text(definition, "Kind"), key, json_string_value(value));
 
                 if (fault != NULL)
                         return refuse(refusal, 400,
@@ -163,7 +163,7 @@ static int check_tagged_addresses(const json_t *addresses, struct local_result *
                 const json_t *address = json_object_get(addresses, promises[i].key);
 
                 if (address != NULL &&
-                    !is_of_family(json_schema_string(address, "Address"), promises[i].family))
+                    !is_of_family(json_text(address, "Address"), promises[i].family))
                         return refuse(refusal, 500,
                                       "Service tagged address \"%s\" must be a valid %s address",
                                       promises[i].key,
@@ -186,7 +186,7 @@ static int check_one_of_service(const json_t *check, const struct definition_rul
                 *refusal = problem;
                 return -EINVAL;
         }
-        if (!is_known_status(json_schema_string(check, "Status")))
+        if (!is_known_status(json_text(check, "Status")))
                 return refuse(refusal, 400,
                               "Status for checks must 'passing', 'warning', 'critical'");
         return 0;
@@ -196,7 +196,7 @@ static int check_service(const json_t *definition, const struct definition_rules
                          bool is_sidecar, struct local_result *refusal)
 {
         const json_t *single = json_object_get(definition, "Check");
-        const char *name = json_schema_string(definition, "Name");
+        const char *name = json_text(definition, "Name");
         const json_t *check;
         size_t i;
 
@@ -209,7 +209,7 @@ static int check_service(const json_t *definition, const struct definition_rules
                 return refuse(refusal, 400,
                               "Request decode failed: json: cannot unmarshal number "
                               "into field Port of type int");
-        if (is_any_address(json_schema_string(definition, "Address")))
+        if (is_any_address(json_text(definition, "Address")))
                 return refuse(refusal, 400, "Invalid service address");
         if (check_weights(json_object_get(definition, "Weights"), refusal) < 0 ||
             check_meta(definition, is_sidecar, refusal) < 0)
@@ -240,7 +240,7 @@ int definition_check_sidecar(const json_t *definition, const struct definition_r
 // @service  the check's, or NULL. Both are spelled as in files.
 static int check_in_file(const json_t *service, const json_t *check, char *error, size_t error_size)
 {
-        const char *name = json_schema_string(check, "name"), *fault;
+        const char *name = json_text(check, "name"), *fault;
         char problem[SCHEMA_ERROR_MAX];
         json_t *definition;
 
@@ -254,7 +254,7 @@ static int check_in_file(const json_t *service, const json_t *check, char *error
         if (service == NULL)
                 return error_set(error, error_size, "check \"%s\": %s", name, fault);
         return error_set(error, error_size, "service \"%s\": check \"%s\": %s",
-                         json_schema_string(service, "name"), name, fault);
+                         json_text(service, "name"), name, fault);
 }
 
 static int check_all_in_file(const json_t *service, const json_t *checks, char *error,

@@ -8,7 +8,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "control/base/catalog/catalog_schema.h"
+#include "control/base/catalog_fields/catalog_schema.h"
 #include "control/local/checks/checks.h"
 #include "control/local/services/local.h"
 #include "control/state/records/records.h"

@@ -12,14 +12,14 @@
 
 const char *definition_service_id(const json_t *definition)
 {
-        const char *id = json_schema_string(definition, "ID");
+        const char *id = json_text(definition, "ID");
 
-        return id[0] != '\0' ? id : json_schema_string(definition, "Name");
+        return id[0] != '\0' ? id : json_text(definition, "Name");
 }
 
 const char *definition_check_id(const json_t *definition)
 {
-        const char *id = json_schema_string(definition, "CheckID");
+        const char *id = json_text(definition, "CheckID");
 
         return id[0] != '\0' ? id : definition_service_id(definition);
 }
@@ -71,7 +71,7 @@ struct service_record *definition_service_record(const json_t *definition, const
         if (record_read(&service_table, definition, &arena, &service) == 0) {
                 service.node = node;
                 service.id = definition_service_id(definition);
-                service.name = json_schema_string(definition, "Name");
+                service.name = json_text(definition, "Name");
                 complete_addresses(&service, &arena);
                 record = service_record_create(&service, 0, 0);
         }
@@ -105,10 +105,9 @@ struct check_record *definition_check_record(const json_t *definition,
 
         check.node = context->node;
         check.id = definition_check_id(definition);
-        check.name = json_schema_string(definition, "Name");
-        check.status =
-            first_of(context->status, json_schema_string(definition, "Status"), "critical");
-        check.notes = json_schema_string(definition, "Notes");
+        check.name = json_text(definition, "Name");
+        check.status = first_of(context->status, json_text(definition, "Status"), "critical");
+        check.notes = json_text(definition, "Notes");
         check.output = context->output;
         if (context->service != NULL) {
                 check.service_id = context->service->id;
@@ -154,18 +153,18 @@ json_t *definition_service_check(const json_t *definition, size_t n)
                 return NULL;
         ret |= json_object_set_new(check, "ServiceID", json_string(id));
         ret |= json_object_set_new(check, DEFINITION_OF_SERVICE, json_true());
-        if (json_schema_string(check, "CheckID")[0] == '\0') {
-                const char *own = json_schema_string(check, "ID");
+        if (json_text(check, "CheckID")[0] == '\0') {
+                const char *own = json_text(check, "ID");
                 json_t *text = own[0] != '\0' ? json_string(own)
                                : count > 1    ? json_sprintf("service:%s:%zu", id, n + 1)
                                               : json_sprintf("service:%s", id);
 
                 ret |= json_object_set_new(check, "CheckID", text);
         }
-        if (json_schema_string(check, "Name")[0] == '\0')
+        if (json_text(check, "Name")[0] == '\0')
                 ret |= json_object_set_new(
                     check, "Name",
-                    json_sprintf("Service '%s' check", json_schema_string(definition, "Name")));
+                    json_sprintf("Service '%s' check", json_text(definition, "Name")));
         if (ret != 0) {
                 json_decref(check);
                 return NULL;
@@ -176,7 +175,7 @@ json_t *definition_service_check(const json_t *definition, size_t n)
 // Within a service, the endpoint knows a check's id only as CheckID.
 static void move_id(json_t *check)
 {
-        if (*json_schema_string(check, "CheckID") == '\0')
+        if (*json_text(check, "CheckID") == '\0')
                 json_object_set(check, "CheckID", json_object_get(check, "ID"));
 }
 

@@ -6,7 +6,7 @@
 
 static bool is_set(const json_t *definition, const char *name)
 {
-        return json_schema_string(definition, name)[0] != '\0';
+        return json_text(definition, name)[0] != '\0';
 }
 
 bool definition_is_script(const json_t *definition)
@@ -120,20 +120,20 @@ void definition_check_spec(const json_t *definition, struct check_spec *out)
             .thresholds = {count_of(definition, "SuccessBeforePassing"),
                            count_of(definition, "FailuresBeforeWarning"),
                            count_of(definition, "FailuresBeforeCritical")},
-            .by_dataplane = strcmp(json_schema_string(definition, "Prober"), "dataplane") == 0,
+            .by_dataplane = strcmp(json_text(definition, "Prober"), "dataplane") == 0,
             .tls_skip_verify = json_schema_bool(definition, "TLSSkipVerify"),
             .disable_redirects = json_schema_bool(definition, "DisableRedirects"),
-            .tls_server_name = json_schema_string(definition, "TLSServerName"),
-            .method = json_schema_string(definition, "Method"),
-            .body = json_schema_string(definition, "Body"),
+            .tls_server_name = json_text(definition, "TLSServerName"),
+            .method = json_text(definition, "Method"),
+            .body = json_text(definition, "Body"),
             .headers = json_object_get(definition, "Header"),
             .args = json_array_size(args) > 0 ? args : json_object_get(definition, "Args"),
         };
         if (target < TARGET_COUNT) {
                 out->kind = targets[target].kind;
-                out->target = json_schema_string(definition, targets[target].field);
+                out->target = json_text(definition, targets[target].field);
         } else {
-                out->target = json_schema_string(definition, "DockerContainerID");
+                out->target = json_text(definition, "DockerContainerID");
                 out->kind = out->target[0] != '\0' ? CHECK_DOCKER : CHECK_SCRIPT;
         }
         out->use_tls = uses_tls(definition, out->kind);

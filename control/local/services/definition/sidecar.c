@@ -36,7 +36,7 @@ bool mesh_respell(json_t *definition, char error[SCHEMA_ERROR_MAX])
         json_array_foreach(json_object_get(json_object_get(definition, "Proxy"), "Upstreams"), i,
                            item)
         {
-                if (*json_schema_string(item, "DestinationType") == '\0')
+                if (*json_text(item, "DestinationType") == '\0')
                         json_object_set_new(item, "DestinationType", json_string("service"));
         }
         return true;
@@ -57,8 +57,8 @@ static void inherit(json_t *sidecar, const json_t *parent)
 {
         static const char *const inherited[] = {"Tags",    "Meta",  "Locality",
                                                 "Address", "Token", NULL};
-        const char *name = json_schema_string(parent, "Name"), *id = definition_service_id(parent),
-                   *path = json_schema_string(parent, "SocketPath");
+        const char *name = json_text(parent, "Name"), *id = definition_service_id(parent),
+                   *path = json_text(parent, "SocketPath");
         json_t *proxy;
 
         for (size_t i = 0; inherited[i] != NULL; i++)
@@ -72,10 +72,10 @@ static void inherit(json_t *sidecar, const json_t *parent)
         proxy = json_object_get(sidecar, "Proxy");
         fill(proxy, "DestinationServiceName", json_string(name));
         fill(proxy, "DestinationServiceID", json_string(id));
-        if (*path != '\0' && (*json_schema_string(proxy, "LocalServiceAddress") == '\0' ||
+        if (*path != '\0' && (*json_text(proxy, "LocalServiceAddress") == '\0' ||
                               json_schema_int(proxy, "LocalServicePort") < 1))
                 fill(proxy, "LocalServiceSocketPath", json_string(path));
-        if (*json_schema_string(proxy, "LocalServiceSocketPath") != '\0')
+        if (*json_text(proxy, "LocalServiceSocketPath") != '\0')
                 return;
         fill(proxy, "LocalServiceAddress", json_string("127.0.0.1"));
         fill(proxy, "LocalServicePort", json_incref(json_object_get(parent, "Port")));
@@ -157,11 +157,11 @@ static int assign_port(json_t *sidecar, const json_t *parent, const struct sidec
 
 static json_t *default_checks(const json_t *sidecar, const char *parent_id)
 {
-        const char *host = json_schema_string(sidecar, "Address");
+        const char *host = json_text(sidecar, "Address");
         json_int_t port = json_schema_int(sidecar, "Port");
 
         if (*host == '\0')
-                host = json_schema_string(json_object_get(sidecar, "Proxy"), "LocalServiceAddress");
+                host = json_text(json_object_get(sidecar, "Proxy"), "LocalServiceAddress");
         if (*host == '\0')
                 host = "127.0.0.1";
         return json_pack(
@@ -175,20 +175,19 @@ static json_t *default_checks(const json_t *sidecar, const char *parent_id)
 // those values, they also serve as keys.
 static json_t *repeated_destination(const json_t *upstream)
 {
-        return json_sprintf("of [type=\"%s\", name=\"%s\", partition=\"%s\", namespace=\"%s\", "
-                            "peer=\"%s\", datacenter=\"%s\"]",
-                            json_schema_string(upstream, "DestinationType"),
-                            json_schema_string(upstream, "DestinationName"),
-                            json_schema_string(upstream, "DestinationPartition"),
-                            json_schema_string(upstream, "DestinationNamespace"),
-                            json_schema_string(upstream, "DestinationPeer"),
-                            json_schema_string(upstream, "Datacenter"));
+        return json_sprintf(
+            "of [type=\"%s\", name=\"%s\", partition=\"%s\", namespace=\"%s\", "
+            "peer=\"%s\", datacenter=\"%s\"]",
+            json_text(upstream, "DestinationType"), json_text(upstream, "DestinationName"),
+            json_text(upstream, "DestinationPartition"),
+            json_text(upstream, "DestinationNamespace"), json_text(upstream, "DestinationPeer"),
+            json_text(upstream, "Datacenter"));
 }
 
 static json_t *repeated_address(const json_t *upstream)
 {
-        const char *host = json_schema_string(upstream, "LocalBindAddress");
-        const char *path = json_schema_string(upstream, "LocalBindSocketPath");
+        const char *host = json_text(upstream, "LocalBindAddress");
+        const char *path = json_text(upstream, "LocalBindSocketPath");
 
         if (json_schema_bool(upstream, "CentrallyConfigured"))
                 return NULL;
@@ -234,7 +233,7 @@ static int complete(json_t *sidecar, const json_t *parent, const struct sidecar_
 
         if (!mesh_respell(sidecar, error))
                 return REFUSE(refusal, "Request decode failed: %s", error);
-        if (*json_schema_string(sidecar, "ID") != '\0')
+        if (*json_text(sidecar, "ID") != '\0')
                 return REFUSE(refusal, invalid, "specify an ID as this is managed by the agent");
         if (json_object_get(json_object_get(sidecar, "Connect"), "SidecarService") != NULL)
                 return REFUSE(refusal, invalid, "have a nested SidecarService");
@@ -263,7 +262,7 @@ int sidecar_split(json_t *parent, const struct sidecar_context *context, json_t 
         mesh_respell(parent, error);
         connect = json_object_get(parent, "Connect");
         asked = json_object_get(connect, "SidecarService");
-        if (asked == NULL || *json_schema_string(parent, "Name") == '\0')
+        if (asked == NULL || *json_text(parent, "Name") == '\0')
                 return 0;
         if (schema_apply(context->source == DEFINITION_FILE ? service_definition_schema
                                                             : service_body_schema,

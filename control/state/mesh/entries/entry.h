@@ -6,7 +6,7 @@
  * its Kind, and is stored as a document of that kind. Pure.
  */
 
-#include "control/base/catalog/catalog_schema.h"
+#include "control/base/catalog_fields/catalog_schema.h"
 #include "control/state/mesh/value.h"
 
 #define ENTRY_SERVICE_DEFAULTS "service-defaults"

@@ -32,7 +32,7 @@ static const struct {
      FACTS(.driver = RUNTIME_AUTO, .interfaces = {{"br0", "bridge", 1500}})},
     {"sockets", "AF_XDP", "e0 xdp off",
      FACTS(.is_running = true, .choice_count = 1,
-           .choices = {{"e0", 0, "another XDP program is attached"}})},
+           .choices = {{"e0", 0, "another XDP program is attached", -EBUSY}})},
     {"dpdk", "", "", DPDK(.huge_wanted_mb = 512, .huge_free_mb = 512)},
     {"dpdk", "huge pages", "nr_hugepages=7",
      DPDK(.huge_wanted_mb = 512, .huge_free_mb = 510, .huge_pages_advised = 7)},

@@ -64,12 +64,12 @@ static const char *sign(const json_t *by, const char *uri, const char *host)
 {
         const struct ca_request request = request_of(new_csr(new_key("ec", 256), uri, host));
 
-        return json_schema_string(keep(ca_sign_leaf(by, &request, &error)), "CertPEM");
+        return json_text(keep(ca_sign_leaf(by, &request, &error)), "CertPEM");
 }
 
 static const char *root_of(const json_t *which)
 {
-        return json_schema_string(ca_active_root(which), "RootCert");
+        return json_text(ca_active_root(which), "RootCert");
 }
 
 Test(authority, requests_are_signed_for_identities_of_this_datacenter_only)
@@ -183,7 +183,7 @@ Test(authority, a_secondary_renews_its_intermediate_at_half_life)
         const char *intermediate;
 
         cr_assert_eq(ca_secondary_update(secondary, primary, NOW_S, &error), 0, "%s", error.text);
-        request = request_of(json_schema_string(secondary, "CSR"));
+        request = request_of(json_text(secondary, "CSR"));
         intermediate = json_string_value(keep(ca_sign_intermediate(state, &request, &error)));
         cr_expect_lt(ca_secondary_finish(secondary, root_of(state), &error), 0);
         cr_assert_eq(ca_secondary_finish(secondary, intermediate, &error), 0, "%s", error.text);

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "control/cluster/consul_mirror/http/answer.h"
+#include "control/cluster/consul_mirror/follow_http/answer.h"
 #include "control/cluster/consul_mirror/rows.h"
 #include "control/cluster/consul_mirror/rpc/dump.h"
 #include "control/cluster/consul_mirror/rpc/stream_events.h"

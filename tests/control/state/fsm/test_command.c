@@ -1,7 +1,7 @@
 #include "control/base/bytes/arena.h"
 #include "control/base/msgpack/msgpack.h"
 #include "control/state/fsm/command.h"
-#include "control/state/records/record_fields.h"
+#include "control/state/records/record_tables.h"
 #include "lictor/bytes.h"
 #include <criterion/criterion.h>
 #include <errno.h>

@@ -2,7 +2,7 @@
 
 #include <stdlib.h>
 
-#include "control/api/request/acl/admit.h"
+#include "control/api/request/acl/check_token.h"
 #include "control/base/text/strconv.h"
 
 bool capture_read_number(struct http_request *request, const char *name, uint32_t max,

@@ -1,8 +1,8 @@
-#include "control/state/records/record_fields.h"
+#include "control/state/records/record_tables.h"
 
 #include <assert.h>
 
-#include "control/base/catalog/catalog_fields.h"
+#include "control/base/catalog_fields/catalog_fields.h"
 #include "lictor/bytes.h"
 
 static_assert(offsetof(struct catalog_service, weight_warning) ==

@@ -1,7 +1,7 @@
 #include <string.h>
 #include <time.h>
 
-#include "control/agent/connect/ca.h"
+#include "control/agent/connect/ca_tasks.h"
 #include "control/agent/connect/connect_internal.h"
 #include "control/state/acl/identity.h"
 
@@ -11,16 +11,16 @@
 
 static struct ca_request request_of(const json_t *vars)
 {
-        return (struct ca_request){.csr = json_schema_string(vars, "CSR"),
+        return (struct ca_request){.csr = json_text(vars, "CSR"),
                                    .names = json_object_get(vars, "Names"),
-                                   .datacenter = json_schema_string(vars, "Datacenter"),
-                                   .domain = json_schema_string(vars, "Domain"),
+                                   .datacenter = json_text(vars, "Datacenter"),
+                                   .domain = json_text(vars, "Domain"),
                                    .now_s = time(NULL)};
 }
 
 static json_t *read_names(json_t *vars, struct error *error)
 {
-        return pki_request_names(json_schema_string(vars, "CSR"), error);
+        return pki_request_names(json_text(vars, "CSR"), error);
 }
 
 // --- Leaves, from the last step to the first.

@@ -1,4 +1,4 @@
-#include "dataplane/port/ethdev/exception.h"
+#include "dataplane/port/ethdev/exception_path.h"
 
 #include <signal.h>
 #include <stdio.h>

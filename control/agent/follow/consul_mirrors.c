@@ -1,3 +1,6 @@
+// -follow: starts the mirrors that read Consul (cluster/consul_mirror/follow_http), and serves DNS
+// from them.
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -1,4 +1,4 @@
-#include "control/cluster/consul_mirror/http/client.h"
+#include "control/cluster/consul_mirror/follow_http/client.h"
 
 #include <netinet/tcp.h>
 #include <stdarg.h>

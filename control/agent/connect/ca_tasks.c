@@ -1,4 +1,4 @@
-#include "control/agent/connect/ca.h"
+#include "control/agent/connect/ca_tasks.h"
 
 #include <stdlib.h>
 #include <strings.h>
@@ -51,9 +51,8 @@ json_t *agent_ca_roots(const json_t *state)
                 json_object_del(root, "TrustedUntil");
                 json_object_set(root, "ModifyIndex", json_object_get(state, "ModifyIndex"));
         }
-        return json_pack("{ss ss so}", "ActiveRootID",
-                         json_schema_string(ca_active_root(state), "ID"), "TrustDomain",
-                         ca_trust_domain(state, domain), "Roots", roots);
+        return json_pack("{ss ss so}", "ActiveRootID", json_text(ca_active_root(state), "ID"),
+                         "TrustDomain", ca_trust_domain(state, domain), "Roots", roots);
 }
 
 bool agent_ca_trust_domain(const struct store *store, char out[SPIFFE_PART_SIZE])
@@ -93,8 +92,7 @@ static void on_stored(struct task *task)
         if (is_stored)
                 log_info(task->agent->log, "connect.ca",
                          "updated the certificate authority: trust_domain=%s active_root=%s",
-                         ca_trust_domain(state, domain),
-                         json_schema_string(ca_active_root(state), "ID"));
+                         ca_trust_domain(state, domain), json_text(ca_active_root(state), "ID"));
         task_catch_up(task, is_stored ? return_state : begin_update);
 }
 
@@ -120,8 +118,8 @@ static void store_state(struct task *task)
 
 static json_t *take_intermediate(json_t *vars, struct error *error)
 {
-        return ca_secondary_finish(json_object_get(vars, "State"),
-                                   json_schema_string(vars, "Intermediate"), error) < 0
+        return ca_secondary_finish(json_object_get(vars, "State"), json_text(vars, "Intermediate"),
+                                   error) < 0
                    ? NULL
                    : json_null();
 }

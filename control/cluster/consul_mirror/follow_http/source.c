@@ -5,8 +5,8 @@
 #include <stdlib.h>
 
 #include "control/base/text/uri.h"
-#include "control/cluster/consul_mirror/http/answer.h"
-#include "control/cluster/consul_mirror/http/client.h"
+#include "control/cluster/consul_mirror/follow_http/answer.h"
+#include "control/cluster/consul_mirror/follow_http/client.h"
 
 struct call {
         struct mirror_request request;

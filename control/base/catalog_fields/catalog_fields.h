@@ -4,7 +4,7 @@
 /**
  * The fields of the catalog's nodes, services and checks. These lists make the tables for
  * configuration files and request bodies (catalog_schema.c), for storing, copying and comparing
- * (state/records/record_fields.c), for Consul's RPC (wire/consul_codec/rows.c) and for its
+ * (state/records/record_tables.c), for Consul's RPC (wire/consul_codec/rows.c) and for its
  * subscriptions (cluster/subscribe/subscribe_codec.c).
  *
  * A new field needs a row here, its member in state/records/records.h, and a line in each JSON

@@ -1,6 +1,6 @@
-#include "control/base/catalog/catalog_schema.h"
+#include "control/base/catalog_fields/catalog_schema.h"
 
-#include "control/base/catalog/catalog_fields.h"
+#include "control/base/catalog_fields/catalog_fields.h"
 #include "control/base/json/schema_fields.h"
 
 // A field that subscriptions carry, with its number in Consul's proto/pbservice.

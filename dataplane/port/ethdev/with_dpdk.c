@@ -1,4 +1,4 @@
-// What the runtime asks of DPDK itself, so that it needs none of its headers. See absent.c.
+// What the runtime asks of DPDK itself, so that it needs none of its headers. See without_dpdk.c.
 
 #include <rte_eal.h>
 #include <rte_ether.h>

@@ -1,4 +1,4 @@
-#include "control/cluster/consul_mirror/http/answer.h"
+#include "control/cluster/consul_mirror/follow_http/answer.h"
 
 #include <errno.h>
 #include <string.h>

@@ -1,4 +1,4 @@
-#include "control/api/request/acl/admit.h"
+#include "control/api/request/acl/check_token.h"
 
 #include <stdlib.h>
 #include <string.h>
