@@ -200,15 +200,16 @@ class Upstream(TestCase):
             gauges = self.server.get("/v1/agent/metrics")[1]["Gauges"]
             return [gauge["Value"] for gauge in gauges if gauge["Name"] == "lictor.rpc.waiting"][0]
         index = self.client.request("GET", "/v1/kv/?keys")[2]["X-Consul-Index"]
+        # The client itself watches up to five lists, and the services for which it has got no stream.
+        own_max = 5 + len(self.server.get("/v1/catalog/services")[1])
         waiting = [http.client.HTTPConnection("127.0.0.1", self.client.http_port)
-                   for _number in range(20)]
+                   for _number in range(own_max + 20)]
         for connection in waiting:
-            connection.request("GET", f"/v1/kv/unheard-of?index={int(index) + 1000}&wait=60s")
-        self.assertTrue(eventually(lambda: open_calls() >= 20), open_calls())
+            connection.request("GET", f"/v1/kv/unheard-of?index={int(index) + 1000}&wait=600s")
+        self.assertTrue(eventually(lambda: open_calls() >= len(waiting)), open_calls())
         for connection in waiting:
             connection.close()
-        # The client itself follows nodes and queries, and asks how the server is.
-        self.assertTrue(eventually(lambda: open_calls() <= 3), open_calls())
+        self.assertTrue(eventually(lambda: open_calls() <= own_max), open_calls())
 
 
 class Outlived(TestCase):

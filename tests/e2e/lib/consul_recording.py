@@ -22,7 +22,7 @@ BLOCKING = "MinQueryIndex", "MaxQueryTime"
 # Of these members of our replies only the type is compared.
 VOLATILE = re.compile(r".*Index|Hash|ETag|LastContact|SerialNumber|LastTerm|index|lastcontact")
 # Where events of subscriptions have Raft's indexes, by the last numbers of the path of fields.
-EVENT_INDEXES = (10, 2, 1, 7), (10, 2, 2, 10), (10, 2, 3, 11)
+EVENT_INDEXES = (10, 2, 1, 7), (10, 2, 2, 14), (10, 2, 3, 11)
 AUTO_CONFIG_CSR = 7
 # Where its reply has serial numbers, times and indexes.
 AUTO_CONFIG_VOLATILE = (2, 3, 3), (2, 3, 6), (2, 3, 7), (2, 3, 16), (2, 4), (3, 8), (3, 9), (3, 11)
