@@ -236,7 +236,7 @@ Test(pack, a_head_says_what_follows_and_is_awaited_while_cut_short)
         for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
                 const struct msgpack_head *want = &cases[i].want;
                 struct msgpack_reader r = reader_of(cases[i].bytes, cases[i].length - 1);
-                struct msgpack_head got;
+                struct msgpack_head got = {0};
 
                 cr_expect_eq(msgpack_get_head(&r, &got), -EAGAIN, "case %zu", i);
                 r = reader_of(cases[i].bytes, cases[i].length);
