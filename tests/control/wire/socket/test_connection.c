@@ -349,7 +349,10 @@ Test(connection, the_deadline_ends_every_phase)
                 for (unsigned i = 0; i < 10; i++)
                         uv_run(&loop, UV_RUN_NOWAIT);
                 cr_expect_eq(client.count[ENDED], 1, "phase %d", phase);
-                cr_expect_eq(client.count[CONNECTED], phase >= IDLE ? 1 : 0, "phase %d", phase);
+                // Since 1.45 libuv polls before it runs timers, so a connect on loopback may win.
+                if (phase != CONNECTING)
+                        cr_expect_eq(client.count[CONNECTED], phase >= IDLE ? 1 : 0, "phase %d",
+                                     phase);
                 finish();
         }
 }
