@@ -5,8 +5,10 @@
 #include <stdio.h>
 #include <string.h>
 
+// NOLINTBEGIN(bugprone-macro-parentheses): a literal in parentheses initializes no array
 #define KIND(name, status, words, other_words)                                                     \
         [name] = {{.text = words, .code = name}, status, other_words}
+// NOLINTEND(bugprone-macro-parentheses)
 
 // A received text has the first code whose usual text it contains, or whose other words.
 static const struct {
