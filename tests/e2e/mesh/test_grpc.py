@@ -106,7 +106,8 @@ class Services(TestCase):
     def test_servers_are_watched_while_the_token_lasts(self):
         token = self.agent.put("/v1/acl/token", {})
         self.assertEqual(first(self.call(FEATURES, token=token["SecretID"]), 1), b"\x08\1\x10\1")
-        self.assertEqual(first(next(self.stream(SERVERS, b"\x08\1")), 1, 2), b"127.0.0.2")
+        # Consul names a server's WAN address only some time after its start.
+        self.assertTrue(eventually(lambda: first(next(self.stream(SERVERS, b"\x08\1")), 1, 2) == b"127.0.0.2"))
         stream = self.stream(SERVERS, token=token["SecretID"])
         server = fields(first(next(stream), 1))
         self.assertEqual((server[2], server[3]), ([b"127.0.0.1"], [b"1.16.4"]))
