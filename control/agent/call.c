@@ -9,9 +9,8 @@
 #include "control/state/query/options.h"
 #include "lictor/units.h"
 
-#define WAIT_JITTER_DIVISOR 16
-#define CONFLICTS_MAX       100
-#define CONFLICT_SPREAD_MS  5
+#define CONFLICTS_MAX      100
+#define CONFLICT_SPREAD_MS 5
 
 // --- Catching up and resolving the token.
 

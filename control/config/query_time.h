@@ -5,6 +5,9 @@
 
 #include <stdint.h>
 
+/* A wait is longer by a random part of its sixteenth, so that queries do not end together. */
+#define WAIT_JITTER_DIVISOR 16
+
 struct config;
 
 /** The wait of a query, without jitter. @asked_ns  0 or less: the default. */

@@ -8,9 +8,8 @@
 #include "control/wire/consul_rpc/rpc_codec.h"
 #include "control/wire/server_port/dial.h"
 
-#define CALL_MS         15000
-#define ANSWER_MAX      (4u << 20)
-#define UNREADABLE_TEXT "the server's answer cannot be read"
+#define CALL_MS    15000
+#define ANSWER_MAX (4u << 20)
 
 struct anonymous_call {
         struct task *task;
@@ -68,7 +67,7 @@ static void on_received(void *arg, const uint8_t *bytes, size_t len)
                          (const char *)answer.error.bytes);
                 end(call->task, error, NULL);
         } else if (ret != 0) {
-                end(call->task, UNREADABLE_TEXT,
+                end(call->task, ERROR_UNREADABLE_TEXT,
                     ret > 0 ? decode(call->task->agent->config, answer.result) : NULL);
         }
 }

@@ -12,12 +12,12 @@
 #include "control/base/text/timestamp.h"
 #include "control/cluster/server/server.h"
 #include "control/config/blocks/connect.h"
+#include "control/config/query_time.h"
 #include "control/state/mesh/entries/entry.h"
 #include "control/wire/consul_codec/mesh_wire.h"
 #include "lictor/units.h"
 
-#define WAIT_JITTER_DIVISOR 16
-#define BOOTSTRAP_POLL_MS   10
+#define BOOTSTRAP_POLL_MS 10
 
 struct mesh_call {
         struct call call;

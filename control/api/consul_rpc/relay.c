@@ -20,7 +20,7 @@ static void on_done(void *arg, enum relay_error error, const uint8_t *bytes, siz
                 consul_call_refuse(call, "%s", relay_error_of(error, false)->text);
         } else if (len > UINT32_MAX ||
                    consul_outcome_get((struct pack_slice){bytes, (uint32_t)len}, &outcome) < 0) {
-                consul_call_refuse(call, "the server's answer cannot be read");
+                consul_call_refuse(call, ERROR_UNREADABLE_TEXT);
         } else if (outcome.error.length > 0) {
                 // Consul's servers put these words before another server's error.
                 consul_call_refuse(call, "rpc error making call: %.*s", (int)outcome.error.length,

@@ -8,9 +8,6 @@
 #include "control/config/query_time.h"
 #include "lictor/random.h"
 
-// Up to a sixteenth is added to a wait, so that clients do not ask again all at once.
-#define WAIT_JITTER_DIVISOR 16
-
 struct blocking_query {
         struct api *api;
         struct blocking_options options;

@@ -199,7 +199,7 @@ static void begin_pieces(struct relaying *relaying, const uint8_t *bytes, size_t
         http_request_on_cancel(request, NULL, NULL);
         if (type == NULL) {
                 end_pieces(relaying);
-                http_reply_text(request, 500, "the server's answer cannot be read");
+                http_reply_text(request, 500, ERROR_UNREADABLE_TEXT);
                 return;
         }
         reply_headers(request, &head);
@@ -254,7 +254,7 @@ static void on_done(void *arg, enum relay_error error, const uint8_t *bytes, siz
                 http_reply_text(request, error == RELAY_LIMITED ? 429 : 500, "%s",
                                 relay_error_of(error, relaying->own_datacenter)->text);
         else if (relay_answer_decode(bytes, len, &answer) < 0)
-                http_reply_text(request, 500, "the server's answer cannot be read");
+                http_reply_text(request, 500, ERROR_UNREADABLE_TEXT);
         else
                 reply(relaying, &answer);
         free(relaying);

@@ -11,7 +11,7 @@ void via_consul_refuse(struct via_consul_reply *reply, struct json_writer *take_
 {
         if (take_json != NULL)
                 json_writer_fini(take_json);
-        http_reply_text(reply->request, 500, "the server's answer cannot be read");
+        http_reply_text(reply->request, 500, ERROR_UNREADABLE_TEXT);
 }
 
 struct pack_slice via_consul_member(struct via_consul_reply *reply, const char *name)

@@ -66,7 +66,7 @@ static void reply(struct catalog_read *read, struct pack_slice body)
                               (struct catalog_cursor){.position = meta.index,
                                                       .has_leader = meta.known_leader});
         else
-                http_reply_text(read->request, 500, "the server's answer cannot be read");
+                http_reply_text(read->request, 500, ERROR_UNREADABLE_TEXT);
         arena_fini(&arena);
         store_destroy(store);
 }

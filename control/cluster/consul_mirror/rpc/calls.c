@@ -6,8 +6,6 @@
 #include "control/cluster/consul_mirror/rpc/source_internal.h"
 #include "lictor/units.h"
 
-#define UNREADABLE_TEXT "the server's answer cannot be read"
-
 struct call {
         struct rpc_source *rpc_source;
         struct mirror_request request;
@@ -53,7 +51,7 @@ static void on_answer(void *arg, const struct error *error, struct pack_slice bo
 
         call->rpc = NULL;
         if (error == NULL && consul_part_get(call->request.kind, body, &arena, &answer) < 0)
-                finish(call, UNREADABLE_TEXT, &answer);
+                finish(call, ERROR_UNREADABLE_TEXT, &answer);
         else
                 finish(call, error != NULL ? error->text : NULL, &answer);
         json_decref(answer.queries);
@@ -130,7 +128,7 @@ static void on_event(void *arg, const uint8_t *bytes, size_t len)
                 call->rpc_source->opening_ms = uv_now(call->rpc_source->options.loop);
         if (stream_events_add(&call->events, bytes, len) < 0) {
                 grpc_stream_cancel(call->stream);
-                on_ended(call, GRPC_INTERNAL, UNREADABLE_TEXT);
+                on_ended(call, GRPC_INTERNAL, ERROR_UNREADABLE_TEXT);
         } else if (!call->is_opening || call->events.ends_snapshot) {
                 tell_events(call);
         }
