@@ -1,0 +1,171 @@
+#!/usr/bin/env python3
+"""The everyday mix: the catalog and the questions that Lictor's speed is measured by.
+
+Scripts import this module. Run as a program, it prints the mix for bench/mix.h, which C programs include.
+Shares are dealt, not drawn: they are exact for a multiple of 4,000 questions and of 100 services, and the
+nearest whole numbers otherwise. The seed only decides the order and which names meet which kinds."""
+import argparse
+import bisect
+import itertools
+import random
+import struct
+import sys
+from collections.abc import Iterator, Mapping
+from typing import NamedTuple, TypeVar
+
+SERVICE_COUNT, QUESTION_COUNT = 100_000, 400_000
+SIZES = {1: 40, 3: 35, 10: 24, 100: 1}  # instances: per cent of the services, and of the questions
+# AAAA finds no data. A miss is NAME.service.consul.service.consul, which a search domain makes.
+KINDS = {"A": 40, "AAAA": 35, "SRV": 10, "miss": 15}
+EDNS_SIZE = 1232  # in half of the questions of each kind
+COOKIE_ONE_IN, MIXED_CASE_ONE_IN, IPV6_ONE_IN = 5, 10, 5  # of those with EDNS; of all; of all
+NODE_META = {"consul-network-segment": "", "consul-version": "1.16.4"}  # what an agent gives its node
+SERVICE_PORT = 8080
+SUFFIX = ".service.consul"
+WORDS = ("db", "web", "auth", "cache", "orders", "billing", "payments-api", "search-frontend")
+TYPE_A, TYPE_AAAA, TYPE_SRV, TYPE_OPT, OPTION_COOKIE = 1, 28, 33, 41, 10
+
+Key = TypeVar("Key")
+
+
+class Service(NamedTuple):
+    number: int  # its place in the catalog
+    name: str
+    nodes: tuple[int, ...]  # one for each instance
+
+
+class Question(NamedTuple):
+    kind: str
+    service: Service
+    has_edns: bool
+    has_cookie: bool
+    has_mixed_case: bool
+    is_ipv6: bool
+    message: bytes
+
+
+def node_name(node: int) -> str:
+    return f"node-{node:05d}"
+
+
+def node_address(node: int) -> str:
+    return f"10.{1 + node // 62500}.{node // 250 % 250}.{node % 250 + 1}"
+
+
+def apportion(count: int, weights: Mapping[Key, int]) -> dict[Key, int]:
+    """Whole numbers in proportion to the weights that add up to count, by largest remainders."""
+    total = sum(weights.values())
+    parts = {key: count * weight // total for key, weight in weights.items()}
+    for key in sorted(weights, key=lambda key: -(count * weights[key] % total))[:count - sum(parts.values())]:
+        parts[key] += 1
+    return parts
+
+
+def deal(count: int, one_in: int, rng: random.Random) -> Iterator[bool]:
+    chosen = set(rng.sample(range(count), count // one_in))
+    return (i in chosen for i in range(count))
+
+
+class Catalog:
+    """The services, by size and then by popularity. A node has about twenty instances."""
+
+    def __init__(self, service_count: int = SERVICE_COUNT) -> None:
+        rng = random.Random(0)
+        self.node_count = max(service_count // 4, max(SIZES))
+        self.services: list[Service] = []
+        self.by_size: dict[int, list[Service]] = {}
+        labels = rng.sample(range(service_count), service_count)  # a name does not tell its rank
+        for size, count in apportion(service_count, SIZES).items():
+            for rank in range(count):
+                number = len(self.services)
+                self.services.append(Service(number, f"{WORDS[rank % len(WORDS)]}-{labels[number]:05d}",
+                                             tuple(rng.sample(range(self.node_count), size))))
+            if count > 0:
+                self.by_size[size] = self.services[-count:]
+
+    def operations(self) -> Iterator[dict[str, object]]:
+        """What registers the catalog through /v1/txn. Services come in the order of their names."""
+        for node in range(self.node_count):
+            yield {"Node": {"Verb": "set", "Node": {"Node": node_name(node), "Address": node_address(node),
+                                                    "Meta": NODE_META}}}
+        for service in sorted(self.services, key=lambda one: one.name):
+            entry = {"ID": service.name, "Service": service.name, "Port": SERVICE_PORT}
+            for node in service.nodes:
+                yield {"Service": {"Verb": "set", "Node": node_name(node), "Service": entry}}
+
+    def popular(self, size: int, count: int, rng: random.Random) -> list[Service]:
+        """count services of a size in random order, each as often as Zipf's law says."""
+        services = self.by_size[size]
+        sums = list(itertools.accumulate(1 / rank for rank in range(1, len(services) + 1)))
+        chosen = [services[bisect.bisect(sums, (i + 0.5) / count * sums[-1])] for i in range(count)]
+        rng.shuffle(chosen)
+        return chosen
+
+    def questions(self, count: int = QUESTION_COUNT, seed: int = 1) -> list[Question]:
+        rng = random.Random(seed)
+        cells = apportion(count, {(kind, has_edns, size): share * SIZES[size] for kind, share in KINDS.items()
+                                  for has_edns in (False, True) for size in self.by_size})
+        services = {size: iter(self.popular(size, sum(n for cell, n in cells.items() if cell[2] == size), rng))
+                    for size in self.by_size}
+        cases, families = deal(count, MIXED_CASE_ONE_IN, rng), deal(count, IPV6_ONE_IN, rng)
+        cookies = itertools.cycle([True] + [False] * (COOKIE_ONE_IN - 1))
+        questions = []
+        for (kind, has_edns, size), cell_count in cells.items():
+            for i in range(cell_count):
+                service, has_cookie, has_mixed_case = next(services[size]), has_edns and next(cookies), next(cases)
+                name = service.name + SUFFIX * (2 if kind == "miss" else 1)
+                if has_mixed_case:
+                    name = mix_case(name, rng)
+                rtype = {"A": TYPE_A, "AAAA": TYPE_AAAA, "SRV": TYPE_SRV}.get(kind, (TYPE_A, TYPE_AAAA)[i % 2])
+                message = encode_question(rng.getrandbits(16), name, rtype, EDNS_SIZE if has_edns else None,
+                                          rng.randbytes(8) if has_cookie else b"")
+                questions.append(Question(kind, service, has_edns, has_cookie, has_mixed_case, next(families),
+                                          message))
+        rng.shuffle(questions)
+        return questions
+
+
+def mix_case(name: str, rng: random.Random) -> str:
+    bits = rng.getrandbits(len(name)) | 1
+    return "".join(letter.upper() if bits >> i & 1 else letter for i, letter in enumerate(name))
+
+
+def encode_question(ident: int, name: str | list[bytes], rtype: int, edns_size: int | None = None,
+                    cookie: bytes = b"") -> bytes:
+    """A query that desires recursion, as a stub resolver's does, for a name or for its labels."""
+    labels = name.encode().split(b".") if isinstance(name, str) else name
+    message = (struct.pack("!6H", ident, 0x0100, 1, 0, 0, edns_size is not None) +
+               b"".join([bytes((len(label),)) + label for label in labels]) + struct.pack("!B2H", 0, rtype, 1))
+    if edns_size is None:
+        return message
+    options = struct.pack("!2H", OPTION_COOKIE, len(cookie)) + cookie if cookie else b""
+    return message + struct.pack("!B2HIH", 0, TYPE_OPT, edns_size, 0, len(options)) + options
+
+
+def lines(catalog: Catalog, questions: list[Question]) -> Iterator[str]:
+    yield f"{len(NODE_META)} {catalog.node_count} {len(catalog.services)} {len(questions)} {SERVICE_PORT}\n"
+    for key, value in NODE_META.items():
+        yield f"{key} ={value}\n"
+    for node in range(catalog.node_count):
+        yield f"{node_name(node)} {node_address(node)}\n"
+    for service in catalog.services:
+        yield f"{service.name} {len(service.nodes)} {' '.join(map(str, service.nodes))}\n"
+    kinds = list(KINDS)
+    for one in questions:
+        yield (f"{kinds.index(one.kind)} {one.service.number} {one.has_edns:d} {one.is_ipv6:d} "
+               f"{one.message.hex()}\n")
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("services", type=int)
+    parser.add_argument("questions", type=int)
+    arguments = parser.parse_args()
+    if arguments.services < 1 or arguments.questions < 0:
+        parser.error("needs at least one service")
+    catalog = Catalog(arguments.services)
+    sys.stdout.writelines(lines(catalog, catalog.questions(arguments.questions)))
+
+
+if __name__ == "__main__":
+    main()
