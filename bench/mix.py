@@ -6,11 +6,12 @@ Shares are dealt, not drawn: they are exact for a multiple of 4,000 questions an
 nearest whole numbers otherwise. The seed only decides the order and which names meet which kinds."""
 import argparse
 import bisect
+import gc
 import itertools
 import random
 import struct
 import sys
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from typing import NamedTuple, TypeVar
 
 SERVICE_COUNT, QUESTION_COUNT = 100_000, 400_000
@@ -24,8 +25,9 @@ SERVICE_PORT = 8080
 SUFFIX = ".service.consul"
 WORDS = ("db", "web", "auth", "cache", "orders", "billing", "payments-api", "search-frontend")
 TYPE_A, TYPE_AAAA, TYPE_SRV, TYPE_OPT, OPTION_COOKIE = 1, 28, 33, 41, 10
+HEADER, NAME_END, OPT = struct.Struct("!6H"), struct.Struct("!B2H"), struct.Struct("!B2HIH")
 
-Key = TypeVar("Key")
+Item = TypeVar("Item")
 
 
 class Service(NamedTuple):
@@ -52,7 +54,7 @@ def node_address(node: int) -> str:
     return f"10.{1 + node // 62500}.{node // 250 % 250}.{node % 250 + 1}"
 
 
-def apportion(count: int, weights: Mapping[Key, int]) -> dict[Key, int]:
+def apportion(count: int, weights: Mapping[Item, int]) -> dict[Item, int]:
     """Whole numbers in proportion to the weights that add up to count, by largest remainders."""
     total = sum(weights.values())
     parts = {key: count * weight // total for key, weight in weights.items()}
@@ -61,9 +63,14 @@ def apportion(count: int, weights: Mapping[Key, int]) -> dict[Key, int]:
     return parts
 
 
-def deal(count: int, one_in: int, rng: random.Random) -> Iterator[bool]:
-    chosen = set(rng.sample(range(count), count // one_in))
-    return (i in chosen for i in range(count))
+def deal(one_in: int, rng: random.Random) -> Iterator[bool]:
+    """Endless: true once in each run of one_in, at a random place."""
+    runs = [[i == place for i in range(one_in)] for place in range(one_in)]
+    return itertools.chain.from_iterable(itertools.cycle(rng.choices(runs, k=1009)))
+
+
+def shuffled(items: Iterable[Item], rng: random.Random) -> list[Item]:
+    return sorted(items, key=lambda _: rng.random())  # quicker than rng.shuffle
 
 
 class Catalog:
@@ -74,12 +81,13 @@ class Catalog:
         self.node_count = max(service_count // 4, max(SIZES))
         self.services: list[Service] = []
         self.by_size: dict[int, list[Service]] = {}
-        labels = rng.sample(range(service_count), service_count)  # a name does not tell its rank
+        labels = shuffled(range(service_count), rng)  # a name does not tell its rank
         for size, count in apportion(service_count, SIZES).items():
             for rank in range(count):
                 number = len(self.services)
-                self.services.append(Service(number, f"{WORDS[rank % len(WORDS)]}-{labels[number]:05d}",
-                                             tuple(rng.sample(range(self.node_count), size))))
+                first, step = rng.getrandbits(30), 1 + rng.getrandbits(30) % (self.node_count // size)
+                nodes = tuple([node % self.node_count for node in range(first, first + size * step, step)])
+                self.services.append(Service(number, f"{WORDS[rank % len(WORDS)]}-{labels[number]:05d}", nodes))
             if count > 0:
                 self.by_size[size] = self.services[-count:]
 
@@ -97,9 +105,7 @@ class Catalog:
         """count services of a size in random order, each as often as Zipf's law says."""
         services = self.by_size[size]
         sums = list(itertools.accumulate(1 / rank for rank in range(1, len(services) + 1)))
-        chosen = [services[bisect.bisect(sums, (i + 0.5) / count * sums[-1])] for i in range(count)]
-        rng.shuffle(chosen)
-        return chosen
+        return shuffled([services[bisect.bisect(sums, (i + 0.5) / count * sums[-1])] for i in range(count)], rng)
 
     def questions(self, count: int = QUESTION_COUNT, seed: int = 1) -> list[Question]:
         rng = random.Random(seed)
@@ -107,39 +113,40 @@ class Catalog:
                                   for has_edns in (False, True) for size in self.by_size})
         services = {size: iter(self.popular(size, sum(n for cell, n in cells.items() if cell[2] == size), rng))
                     for size in self.by_size}
-        cases, families = deal(count, MIXED_CASE_ONE_IN, rng), deal(count, IPV6_ONE_IN, rng)
-        cookies = itertools.cycle([True] + [False] * (COOKIE_ONE_IN - 1))
+        cookies, cases, families = (deal(n, rng) for n in (COOKIE_ONE_IN, MIXED_CASE_ONE_IN, IPV6_ONE_IN))
         questions = []
         for (kind, has_edns, size), cell_count in cells.items():
-            for i in range(cell_count):
-                service, has_cookie, has_mixed_case = next(services[size]), has_edns and next(cookies), next(cases)
-                name = service.name + SUFFIX * (2 if kind == "miss" else 1)
-                if has_mixed_case:
-                    name = mix_case(name, rng)
-                rtype = {"A": TYPE_A, "AAAA": TYPE_AAAA, "SRV": TYPE_SRV}.get(kind, (TYPE_A, TYPE_AAAA)[i % 2])
-                message = encode_question(rng.getrandbits(16), name, rtype, EDNS_SIZE if has_edns else None,
-                                          rng.randbytes(8) if has_cookie else b"")
+            suffix = encode_labels(SUFFIX * (2 if kind == "miss" else 1))
+            types = {"A": [TYPE_A], "AAAA": [TYPE_AAAA], "SRV": [TYPE_SRV], "miss": [TYPE_A, TYPE_AAAA]}[kind]
+            for service, rtype in zip(itertools.islice(services[size], cell_count), itertools.cycle(types)):
+                has_cookie, has_mixed_case = has_edns and next(cookies), next(cases)
+                name = b"%c%s%s" % (len(service.name), service.name.encode(), suffix)
+                message = encode_question(rng.getrandbits(16), mix_case(name, rng) if has_mixed_case else name, rtype,
+                                          EDNS_SIZE if has_edns else None, rng.randbytes(8) if has_cookie else b"")
                 questions.append(Question(kind, service, has_edns, has_cookie, has_mixed_case, next(families),
                                           message))
-        rng.shuffle(questions)
-        return questions
+        return shuffled(questions, rng)
 
 
-def mix_case(name: str, rng: random.Random) -> str:
-    bits = rng.getrandbits(len(name)) | 1
-    return "".join(letter.upper() if bits >> i & 1 else letter for i, letter in enumerate(name))
+def mix_case(name: bytes, rng: random.Random) -> bytes:
+    """A name in wire format with its first letter, and any other by chance, in upper case."""
+    letters = int.from_bytes(name, "little") ^ int.from_bytes(name.upper(), "little")
+    flipped = letters & (rng.getrandbits(8 * len(name)) | 0x2000)
+    return (int.from_bytes(name, "little") ^ flipped).to_bytes(len(name), "little")
 
 
-def encode_question(ident: int, name: str | list[bytes], rtype: int, edns_size: int | None = None,
-                    cookie: bytes = b"") -> bytes:
-    """A query that desires recursion, as a stub resolver's does, for a name or for its labels."""
-    labels = name.encode().split(b".") if isinstance(name, str) else name
-    message = (struct.pack("!6H", ident, 0x0100, 1, 0, 0, edns_size is not None) +
-               b"".join([bytes((len(label),)) + label for label in labels]) + struct.pack("!B2H", 0, rtype, 1))
+def encode_labels(name: str) -> bytes:
+    """A name in wire format, without the root's label."""
+    return b"".join(b"%c%s" % (len(label), label) for label in name.encode().split(b".") if label)
+
+
+def encode_question(ident: int, labels: bytes, rtype: int, edns_size: int | None = None, cookie: bytes = b"") -> bytes:
+    """A query that desires recursion, as a stub resolver's does."""
+    message = HEADER.pack(ident, 0x0100, 1, 0, 0, edns_size is not None) + labels + NAME_END.pack(0, rtype, 1)
     if edns_size is None:
         return message
     options = struct.pack("!2H", OPTION_COOKIE, len(cookie)) + cookie if cookie else b""
-    return message + struct.pack("!B2HIH", 0, TYPE_OPT, edns_size, 0, len(options)) + options
+    return message + OPT.pack(0, TYPE_OPT, edns_size, 0, len(options)) + options
 
 
 def lines(catalog: Catalog, questions: list[Question]) -> Iterator[str]:
@@ -163,8 +170,9 @@ def main() -> None:
     arguments = parser.parse_args()
     if arguments.services < 1 or arguments.questions < 0:
         parser.error("needs at least one service")
+    gc.disable()  # half of the time would go into searching a million tuples for cycles
     catalog = Catalog(arguments.services)
-    sys.stdout.writelines(lines(catalog, catalog.questions(arguments.questions)))
+    sys.stdout.write("".join(lines(catalog, catalog.questions(arguments.questions))))
 
 
 if __name__ == "__main__":
