@@ -60,8 +60,8 @@ static int compare(const uint8_t *key, size_t key_len, const uint8_t *probe, siz
         return key_len > probe_len;
 }
 
-static uint32_t child_slot(const struct inner *node, const uint8_t *probe, size_t probe_len,
-                           enum bound bound)
+uint32_t btree_child_slot(const struct inner *node, const uint8_t *probe, size_t probe_len,
+                          enum bound bound)
 {
         uint32_t low = 0;
         uint32_t high = node->count - 1;
@@ -103,7 +103,7 @@ struct leaf *btree_descend(const struct btree *ix, const uint8_t *probe, size_t 
 
         for (uint32_t level = 0; level < ix->depth; level++) {
                 struct inner *inner = node;
-                uint32_t slot = child_slot(inner, probe, probe_len, bound);
+                uint32_t slot = btree_child_slot(inner, probe, probe_len, bound);
 
                 if (path != NULL) {
                         path->inners[level] = inner;
@@ -130,12 +130,6 @@ void *btree_get(const struct btree *ix, const uint8_t *key, size_t key_len)
         return holds(leaf, slot, key, key_len) ? leaf->entries[slot].value : NULL;
 }
 
-static struct leaf *own_leaf(struct btree *ix, struct path *path)
-{
-        path->leaf = btree_leaf_own(ix, path, ix->depth ? path->slots[ix->depth - 1] : 0);
-        return path->leaf;
-}
-
 void *btree_set(struct btree *ix, const uint8_t *key, size_t key_len, void *value)
 {
         struct btree_entry entry = {key, value, (uint32_t)key_len};
@@ -145,11 +139,14 @@ void *btree_set(struct btree *ix, const uint8_t *key, size_t key_len, void *valu
 
         assert(value != NULL && key_len <= UINT32_MAX);
         ix->generation++;
-        leaf = own_leaf(ix, &path);
+        btree_own_path(ix, &path);
+        leaf = path.leaf;
         if (holds(leaf, slot, key, key_len)) {
                 void *old = leaf->entries[slot].value;
 
                 leaf->entries[slot] = entry;
+                btree_largest_note(ix, &path, old, value);
+                btree_largest_refresh(ix);
                 return old;
         }
         memmove(&leaf->entries[slot + 1], &leaf->entries[slot],
@@ -157,8 +154,12 @@ void *btree_set(struct btree *ix, const uint8_t *key, size_t key_len, void *valu
         leaf->entries[slot] = entry;
         leaf->count++;
         ix->count++;
-        if (leaf->count == LEAF_MAX)
+        btree_largest_note(ix, &path, NULL, value);
+        if (leaf->count == LEAF_MAX) {
+                btree_largest_forget(ix, &path);
                 btree_split(ix, &path, slot);
+                btree_largest_refresh(ix);
+        }
         return NULL;
 }
 
@@ -171,55 +172,93 @@ void *btree_remove(struct btree *ix, const uint8_t *key, size_t key_len)
 
         if (!holds(leaf, slot, key, key_len))
                 return NULL;
-        leaf = own_leaf(ix, &path);
+        btree_own_path(ix, &path);
+        leaf = path.leaf;
         old = leaf->entries[slot].value;
         leaf->count--;
         memmove(&leaf->entries[slot], &leaf->entries[slot + 1],
                 (leaf->count - slot) * sizeof(struct btree_entry));
         ix->count--;
         ix->generation++;
-        if (leaf->count < LEAF_MIN)
+        btree_largest_note(ix, &path, old, NULL);
+        if (leaf->count < LEAF_MIN && ix->depth > 0) {
+                btree_largest_forget(ix, &path);
                 btree_shrink(ix, &path);
+        }
+        btree_largest_refresh(ix);
         return old;
 }
 
-// Turns a position after a leaf's last entry into the first one of the next leaf.
-static void settle(const struct leaf *leaf, uint32_t slot, const void **leaf_out,
-                   uint32_t *slot_out)
+// Leaves have no links, as a copy on write would spread along them. The cursor's way leads on.
+static void enter_next_leaf(struct btree_cursor *c)
 {
-        bool past = slot == leaf->count;
+        const struct inner *turning = NULL;
+        const void *node = c->index->root;
+        uint32_t turn = 0;
 
-        *leaf_out = past ? leaf->next : leaf;
-        *slot_out = past ? 0 : slot;
+        for (uint32_t level = 0; level < c->index->depth; level++) {
+                const struct inner *inner = node;
+
+                if (c->way[level] + 1u < inner->count) {
+                        turning = inner;
+                        turn = level;
+                }
+                node = inner->children[c->way[level]];
+        }
+        c->slot = 0;
+        c->leaf = NULL;
+        if (turning == NULL)
+                return;
+        node = turning->children[++c->way[turn]];
+        while (++turn < c->index->depth) {
+                c->way[turn] = 0;
+                node = ((const struct inner *)node)->children[0];
+        }
+        c->leaf = node;
+}
+
+// Puts a cursor at a bound, which may be behind its leaf's last entry.
+static void place(const struct btree *ix, const uint8_t *probe, size_t probe_len, enum bound bound,
+                  struct btree_cursor *c)
+{
+        struct path path;
+
+        c->index = ix;
+        c->generation = ix->generation;
+        c->leaf = btree_descend(ix, probe, probe_len, bound, &path);
+        c->slot = btree_leaf_slot(c->leaf, probe, probe_len, bound);
+        for (uint32_t level = 0; level < ix->depth; level++)
+                c->way[level] = (uint8_t)path.slots[level];
 }
 
 void btree_seek_prefix(const struct btree *ix, const uint8_t *prefix, size_t prefix_len,
                        struct btree_cursor *c)
 {
-        const struct leaf *leaf = btree_descend(ix, prefix, prefix_len, BOUND_KEY, NULL);
-        uint32_t end;
+        const struct leaf *leaf;
 
-        c->index = ix;
-        c->generation = ix->generation;
-        settle(leaf, btree_leaf_slot(leaf, prefix, prefix_len, BOUND_KEY), &c->leaf, &c->slot);
+        btree_seek(ix, prefix, prefix_len, c);
+        leaf = c->leaf;
         // Most ranges are short and end in the same leaf, which saves a second descent.
-        end = btree_leaf_slot(leaf, prefix, prefix_len, BOUND_PREFIX);
-        if (end == leaf->count && leaf->next != NULL) {
+        c->end_slot = btree_leaf_slot(leaf, prefix, prefix_len, BOUND_PREFIX);
+        if (c->end_slot == leaf->count && ix->depth > 0) {
                 leaf = btree_descend(ix, prefix, prefix_len, BOUND_PREFIX, NULL);
-                end = btree_leaf_slot(leaf, prefix, prefix_len, BOUND_PREFIX);
+                c->end_slot = btree_leaf_slot(leaf, prefix, prefix_len, BOUND_PREFIX);
         }
-        settle(leaf, end, &c->end_leaf, &c->end_slot);
+        c->end_leaf = leaf;
 }
 
 void btree_seek(const struct btree *ix, const uint8_t *key, size_t key_len, struct btree_cursor *c)
 {
-        const struct leaf *leaf = btree_descend(ix, key, key_len, BOUND_KEY, NULL);
-
-        c->index = ix;
-        c->generation = ix->generation;
+        place(ix, key, key_len, BOUND_KEY, c);
         c->end_leaf = NULL;
         c->end_slot = 0;
-        settle(leaf, btree_leaf_slot(leaf, key, key_len, BOUND_KEY), &c->leaf, &c->slot);
+        c->meter = NULL;
+}
+
+void btree_cursor_skip(struct btree_cursor *c, const uint8_t *prefix, size_t prefix_len)
+{
+        assert(c->end_leaf == NULL);
+        place(c->index, prefix, prefix_len, BOUND_PREFIX, c);
 }
 
 void *btree_cursor_next(struct btree_cursor *c, const uint8_t **key, size_t *key_len)
@@ -228,13 +267,13 @@ void *btree_cursor_next(struct btree_cursor *c, const uint8_t **key, size_t *key
         const struct btree_entry *e;
 
         assert(c->generation == c->index->generation);
-        if (leaf == c->end_leaf && c->slot == c->end_slot)
+        while (leaf != c->end_leaf && c->slot == leaf->count) {
+                enter_next_leaf(c);
+                leaf = c->leaf;
+        }
+        if ((leaf == c->end_leaf && c->slot == c->end_slot) || !work_meter_add(c->meter, 1))
                 return NULL;
         e = &leaf->entries[c->slot++];
-        if (c->slot == leaf->count) {
-                c->leaf = leaf->next;
-                c->slot = 0;
-        }
         if (key != NULL)
                 *key = e->key;
         if (key_len != NULL)

@@ -14,6 +14,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "control/base/bytes/work_meter.h"
+
 struct btree;
 
 /* An entry for btree_build(); its key is borrowed. */
@@ -57,6 +59,16 @@ void *btree_set(struct btree *ix, const uint8_t *key, size_t key_len, void *valu
 /** returns the value that was removed, or NULL. @key may point into that value. */
 void *btree_remove(struct btree *ix, const uint8_t *key, size_t key_len);
 
+/** A number that belongs to a value, such as the time of its making. It never changes. */
+typedef uint64_t (*btree_stamp_fn)(const void *value);
+
+/** From now on keep the largest stamp of each node, for btree_largest(). Takes O(count). */
+void btree_keep_largest(struct btree *ix, btree_stamp_fn stamp);
+/** The largest stamp among the keys that begin with @prefix, in O(log count); 0 without any. */
+uint64_t btree_largest(const struct btree *ix, const uint8_t *prefix, size_t prefix_len);
+
+#define BTREE_DEPTH_MAX 16
+
 /* A range of the index, ended by the next change; nothing to close. */
 struct btree_cursor {
         const struct btree *index;
@@ -65,6 +77,8 @@ struct btree_cursor {
         uint32_t slot;
         uint32_t end_slot;
         uint64_t generation;
+        struct work_meter *meter;     /* counts the entries; NULL unless set after the seek */
+        uint8_t way[BTREE_DEPTH_MAX]; /* the child taken in each inner node above the leaf */
 };
 
 /** Begin a walk over the keys that begin with @prefix; with 0 bytes over all. */
@@ -80,27 +94,23 @@ void btree_seek(const struct btree *ix, const uint8_t *key, size_t key_len, stru
  */
 void *btree_cursor_next(struct btree_cursor *c, const uint8_t **key, size_t *key_len);
 
-/*
- * The entries as they were at one moment, while the index changes: leaves are copied on write. The
- * caller keeps the values; keys may be freed.
- */
-struct btree_frozen;
-
-struct btree_frozen_cursor {
-        size_t leaf;
-        uint32_t slot;
-};
+/** Go on behind the keys that begin with @prefix, in a walk that btree_seek() has begun. */
+void btree_cursor_skip(struct btree_cursor *c, const uint8_t *prefix, size_t prefix_len);
 
 /**
- * Freeze the present entries, at the cost of copying one pointer a leaf (up to 63 entries). There
- * may be several frozen states. context  the index's thread, as for releasing. returns  to be
- * released before the index is destroyed.
+ * Freeze the present entries in constant time: nodes are copied on write. There may be several
+ * frozen states. The caller keeps their values and keys.
+ * context  the index's thread, as for releasing.
+ * returns  an index that any thread may read while @ix changes; to be released before @ix is
+ *          destroyed.
  */
-struct btree_frozen *btree_freeze(struct btree *ix);
-/** Leaves that only it used become garbage for btree_collect(). NULL is allowed. */
-void btree_frozen_release(struct btree_frozen *take_frozen);
+const struct btree *btree_freeze(struct btree *ix);
+/** Whether a frozen state is of this index, as it is now. */
+bool btree_is_frozen_as(const struct btree *ix, const struct btree *frozen);
+/** Nodes that only it used become garbage for btree_collect(). NULL is allowed. */
+void btree_frozen_release(const struct btree *take_frozen);
 
-/** Free up to @limit leaves of garbage. returns  the unused part of @limit. */
+/** Free up to @limit nodes of garbage. returns  the unused part of @limit. */
 size_t btree_collect(struct btree *ix, size_t limit);
 
 /**
@@ -110,15 +120,5 @@ size_t btree_collect(struct btree *ix, size_t limit);
  * returns  the unused part of @limit, above 0 when the index is empty.
  */
 size_t btree_strip(struct btree *ix, void (*fn)(void *value), size_t limit);
-
-/** The number of entries. context  any thread. */
-size_t btree_frozen_count(const struct btree_frozen *f);
-
-/**
- * The next value in ascending order of the keys, NULL at the end.
- * @c       all zeroes to begin with.
- * context  any thread, also while the index is changed.
- */
-void *btree_frozen_next(const struct btree_frozen *f, struct btree_frozen_cursor *c);
 
 #endif

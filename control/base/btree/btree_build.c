@@ -23,20 +23,16 @@ static size_t part_start(size_t count, size_t parts, size_t i)
 static void build_leaves(struct btree *ix, const struct btree_entry entries[], size_t count,
                          size_t leaf_count, void *leaves[], struct separator separators[])
 {
-        struct leaf *before = NULL;
-
         for (size_t i = 0; i < leaf_count; i++) {
                 size_t start = part_start(count, leaf_count, i);
                 struct leaf *leaf = btree_leaf_get(ix);
 
                 leaf->count = (uint32_t)(part_start(count, leaf_count, i + 1) - start);
                 memcpy(leaf->entries, &entries[start], leaf->count * sizeof(entries[0]));
-                if (before != NULL) {
-                        before->next = leaf;
+                if (i > 0)
                         separators[i - 1] =
                             btree_separator_make(ix, &entries[start - 1], &entries[start]);
-                }
-                leaves[i] = before = leaf;
+                leaves[i] = leaf;
         }
 }
 
@@ -49,9 +45,8 @@ static size_t build_level(struct btree *ix, void *nodes[], struct separator sepa
         for (size_t i = 0; i < parents; i++) {
                 size_t start = part_start(count, parents, i);
                 size_t end = part_start(count, parents, i + 1);
-                struct inner *parent = memory_get(sizeof(*parent));
+                struct inner *parent = btree_inner_get(ix);
 
-                ix->memory_bytes += sizeof(*parent);
                 parent->count = (uint32_t)(end - start);
                 memcpy(parent->children, &nodes[start], (end - start) * sizeof(nodes[0]));
                 memcpy(parent->separators, &separators[start],

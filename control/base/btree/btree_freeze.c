@@ -1,177 +1,177 @@
 #include "control/base/btree/btree_internal.h"
 #include "control/base/bytes/memory.h"
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
-// A frozen state shares only leaves with the index, in a list of its own. A leaf that is as old as
-// a frozen state is copied before it is changed, and the old one is kept by the newest frozen state
-// until that is released. Readers of a frozen state do not follow a leaf's `next`, which may
-// change.
+// A frozen state is a root. A node that is as old as a frozen state is copied before it is changed,
+// and the old one is kept by the newest frozen state that has it. When that is released,
+// btree_collect() hands the node to the next one, or frees it. So a frozen state never keeps more
+// than its own nodes, however long it lives.
+
+struct frozen {
+        struct btree tree; // what readers get
+        struct btree *index;
+        struct frozen *older, *newer;
+        struct node *retired, *last_retired;
+        size_t ref_count;
+};
+
+static void keep(struct frozen *f, struct node *node)
+{
+        node->next_retired = f->retired;
+        if (f->retired == NULL)
+                f->last_retired = node;
+        f->retired = node;
+}
+
+void btree_node_free(struct node *take_node)
+{
+        const struct inner *inner = (const struct inner *)take_node;
+
+        for (uint32_t i = 1; !take_node->is_leaf && i < inner->count; i++)
+                free(inner->separators[i - 1].key);
+        free(take_node);
+}
 
 size_t btree_collect(struct btree *ix, size_t limit)
 {
-        while (ix->garbage != NULL && limit > 0) {
-                struct leaf *leaf = ix->garbage;
+        for (; ix->garbage != NULL && limit > 0; limit--) {
+                struct node *node = ix->garbage;
+                struct frozen *f = ix->newest;
 
-                ix->garbage = leaf->next;
-                free(leaf);
-                limit--;
+                ix->garbage = node->next_retired;
+                while (f != NULL && f->tree.version >= node->retired_version)
+                        f = f->older;
+                if (f != NULL && node->version <= f->tree.version)
+                        keep(f, node);
+                else
+                        btree_node_free(node);
         }
         return limit;
 }
 
-// @depth  levels of inner nodes from this one down, at least 1. returns  how many were copied.
-static size_t copy_leaves(const struct inner *node, uint32_t depth, const struct leaf *out[])
+bool btree_is_frozen_as(const struct btree *ix, const struct btree *frozen)
 {
-        size_t count = 0;
-
-        if (depth == 1) {
-                memcpy(out, node->children, node->count * sizeof(out[0]));
-                return node->count;
-        }
-        for (uint32_t i = 0; i < node->count; i++)
-                count += copy_leaves(node->children[i], depth - 1, out + count);
-        return count;
+        return ((const struct frozen *)frozen)->index == ix && frozen->generation == ix->generation;
 }
 
-struct btree_frozen *btree_freeze(struct btree *ix)
+const struct btree *btree_freeze(struct btree *ix)
 {
-        struct btree_frozen *f = memory_get(sizeof(*f) + ix->leaf_count * sizeof(f->leaves[0]));
+        struct frozen *f = ix->newest;
 
-        *f = (struct btree_frozen){.index = ix,
-                                   .older = ix->newest,
-                                   .version = ix->version++,
-                                   .entry_count = ix->count,
-                                   .leaf_count = ix->leaf_count};
+        if (f != NULL && btree_is_frozen_as(ix, &f->tree)) {
+                f->ref_count++;
+                return &f->tree;
+        }
+        f = memory_get(sizeof(*f));
+        *f = (struct frozen){.tree = *ix, .index = ix, .older = ix->newest, .ref_count = 1};
         if (f->older != NULL)
                 f->older->newer = f;
         ix->newest = f;
-        if (ix->depth == 0)
-                f->leaves[0] = ix->root;
-        else
-                copy_leaves(ix->root, ix->depth, f->leaves);
-        return f;
+        ix->version++;
+        return &f->tree;
 }
 
-void btree_frozen_release(struct btree_frozen *f)
+void btree_frozen_release(const struct btree *take_frozen)
 {
-        struct btree_frozen *older;
+        struct frozen *f = (struct frozen *)take_frozen;
 
-        if (f == NULL)
+        if (f == NULL || --f->ref_count > 0)
                 return;
-        older = f->older;
         if (f->newer != NULL)
-                f->newer->older = older;
+                f->newer->older = f->older;
         else
-                f->index->newest = older;
-        if (older != NULL) {
-                older->newer = f->newer;
-                // An older state takes over the retired leaves, including some it does not need.
-                if (f->retired != NULL) {
-                        f->last_retired->next = older->retired;
-                        if (older->retired == NULL)
-                                older->last_retired = f->last_retired;
-                        older->retired = f->retired;
-                }
-        } else if (f->retired != NULL) {
-                f->last_retired->next = f->index->garbage;
+                f->index->newest = f->older;
+        if (f->older != NULL)
+                f->older->newer = f->newer;
+        if (f->retired != NULL) {
+                f->last_retired->next_retired = f->index->garbage;
                 f->index->garbage = f->retired;
         }
         free(f);
 }
 
-size_t btree_frozen_count(const struct btree_frozen *f)
+static bool is_shared(const struct btree *ix, const struct node *node)
 {
-        return f->entry_count;
+        return ix->newest != NULL && node->version <= ix->newest->tree.version;
 }
 
-void *btree_frozen_next(const struct btree_frozen *f, struct btree_frozen_cursor *c)
+static void retire(struct btree *ix, struct node *node)
 {
-        while (c->leaf < f->leaf_count) {
-                const struct leaf *leaf = f->leaves[c->leaf];
-
-                if (c->slot < leaf->count)
-                        return leaf->entries[c->slot++].value;
-                c->leaf++;
-                c->slot = 0;
-        }
-        return NULL;
-}
-
-static bool is_shared(const struct btree *ix, const struct leaf *leaf)
-{
-        return ix->newest != NULL && leaf->version <= ix->newest->version;
+        node->retired_version = ix->version;
+        keep(ix->newest, node);
 }
 
 void btree_leaf_free(struct btree *ix, struct leaf *leaf)
 {
-        struct btree_frozen *f = ix->newest;
-
         ix->memory_bytes -= sizeof(*leaf);
-        ix->leaf_count--;
-        if (!is_shared(ix, leaf)) {
+        if (is_shared(ix, &leaf->head))
+                retire(ix, &leaf->head);
+        else
                 free(leaf);
-                return;
-        }
-        leaf->next = f->retired;
-        if (f->retired == NULL)
-                f->last_retired = leaf;
-        f->retired = leaf;
+}
+
+static void *node_get(struct btree *ix, size_t size, bool is_leaf)
+{
+        struct node *node = memory_get(size);
+
+        *node =
+            (struct node){.version = ix->version, .largest = LARGEST_UNKNOWN, .is_leaf = is_leaf};
+        ix->memory_bytes += size;
+        return node;
 }
 
 struct leaf *btree_leaf_get(struct btree *ix)
 {
-        struct leaf *leaf = memory_get(sizeof(*leaf));
+        struct leaf *leaf = node_get(ix, sizeof(*leaf), true);
 
-        leaf->next = NULL;
         leaf->count = 0;
-        leaf->version = ix->version;
-        ix->memory_bytes += sizeof(*leaf);
-        ix->leaf_count++;
         return leaf;
 }
 
-// The leaf before a slot of the path's lowest inner node, or NULL.
-static struct leaf *leaf_before(const struct btree *ix, const struct path *path, uint32_t slot)
+struct inner *btree_inner_get(struct btree *ix)
 {
-        uint32_t level = ix->depth - 1;
-        void *node;
+        struct inner *inner = node_get(ix, sizeof(*inner), false);
 
-        if (slot > 0)
-                return path->inners[level]->children[slot - 1];
-        do {
-                if (level-- == 0)
-                        return NULL;
-        } while (path->slots[level] == 0);
-        node = path->inners[level]->children[path->slots[level] - 1];
-        while (++level < ix->depth) {
-                const struct inner *inner = node;
-
-                node = inner->children[inner->count - 1];
-        }
-        return node;
+        inner->count = 0;
+        return inner;
 }
 
-struct leaf *btree_leaf_own(struct btree *ix, const struct path *path, uint32_t slot)
+static struct node *copy_inner(const struct inner *inner)
 {
-        struct leaf *leaf = ix->depth ? path->inners[ix->depth - 1]->children[slot] : ix->root;
-        struct leaf *copy, *before;
+        struct inner *copy = memcpy(memory_get(sizeof(*copy)), inner, sizeof(*copy));
 
-        if (!is_shared(ix, leaf))
-                return leaf;
-        copy = btree_leaf_get(ix);
-        copy->next = leaf->next;
-        copy->count = leaf->count;
-        memcpy(copy->entries, leaf->entries, leaf->count * sizeof(leaf->entries[0]));
-        if (ix->depth == 0) {
-                ix->root = copy;
-        } else {
-                before = leaf_before(ix, path, slot);
-                if (before != NULL)
-                        before->next = copy;
-                path->inners[ix->depth - 1]->children[slot] = copy;
+        for (uint32_t i = 1; i < copy->count; i++) {
+                struct separator *s = &copy->separators[i - 1];
+
+                s->key = memcpy(memory_get(s->key_len), s->key, s->key_len);
         }
-        btree_leaf_free(ix, leaf);
+        return &copy->head;
+}
+
+void *btree_own(struct btree *ix, void **link)
+{
+        struct node *node = *link, *copy;
+
+        if (!is_shared(ix, node))
+                return node;
+        copy = node->is_leaf ? memcpy(memory_get(sizeof(struct leaf)), node, sizeof(struct leaf))
+                             : copy_inner(*link);
+        copy->version = ix->version;
+        retire(ix, node);
+        *link = copy;
         return copy;
+}
+
+void btree_own_path(struct btree *ix, struct path *path)
+{
+        void **link = &ix->root;
+
+        if (ix->newest == NULL)
+                return;
+        for (uint32_t level = 0; level < ix->depth; level++) {
+                path->inners[level] = btree_own(ix, link);
+                link = &path->inners[level]->children[path->slots[level]];
+        }
+        path->leaf = btree_own(ix, link);
 }

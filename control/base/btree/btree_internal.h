@@ -2,11 +2,11 @@
 #define LICTOR_BTREE_INTERNAL_H
 
 /**
- * The tree. All leaves are at the same depth and linked in key order. A node never stays full: it
+ * The tree. All leaves are at the same depth. A node never stays full: it
  * is split as soon as its count reaches its capacity, and so an insertion always finds room.
  *
  * child[i] of an inner node has the keys below separator[i], child[i + 1] those from it on. A
- * separator is the shortest one possible and is owned by the tree.
+ * separator is the shortest one possible and is owned by its node.
  */
 
 #include "control/base/btree/btree.h"
@@ -15,12 +15,22 @@
 #define LEAF_MIN  (LEAF_MAX / 4)
 #define INNER_MAX 64
 #define INNER_MIN (INNER_MAX / 4)
-#define DEPTH_MAX 16 /* at least INNER_MIN children each: more than 2^60 entries */
+#define DEPTH_MAX BTREE_DEPTH_MAX /* at least INNER_MIN children each: more than 2^60 entries */
+
+#define LARGEST_UNKNOWN UINT64_MAX
+
+/* The beginning of leaves and inner nodes. */
+struct node {
+        struct node *next_retired;
+        uint64_t version;         /* of the index when the node was made */
+        uint64_t retired_version; /* and when it was replaced or removed */
+        uint64_t largest;         /* stamp; unknown only during a change, or if none are kept */
+        bool is_leaf;
+};
 
 struct leaf {
-        struct leaf *next;
+        struct node head;
         uint32_t count;
-        uint32_t version; /* of the index when the leaf was made */
         struct btree_entry entries[LEAF_MAX];
 };
 
@@ -30,6 +40,7 @@ struct separator {
 };
 
 struct inner {
+        struct node head;
         uint32_t count; /* of children */
         void *children[INNER_MAX];
         struct separator separators[INNER_MAX - 1];
@@ -39,22 +50,12 @@ struct btree {
         void *root;     /* a leaf when depth is 0 */
         uint32_t depth; /* of inner nodes above the leaves */
         size_t count;   /* of entries */
-        size_t leaf_count;
         size_t memory_bytes;
         uint64_t generation; /* moves with every change */
-        uint32_t version;    /* moves with every freeze */
-        struct btree_frozen *newest;
-        struct leaf *garbage; /* retired leaves that no frozen state uses */
-};
-
-struct btree_frozen {
-        struct btree *index;
-        struct btree_frozen *older, *newer;
-        struct leaf *retired, *last_retired; /* leaves kept for this state and older ones */
-        size_t entry_count;
-        size_t leaf_count;
-        uint32_t version; /* leaves up to this version are shared with it */
-        const struct leaf *leaves[];
+        uint64_t version; /* moves with every freeze; a frozen state has the nodes up to its own */
+        btree_stamp_fn stamp;
+        struct frozen *newest;
+        struct node *garbage; /* retired nodes that a released frozen state has left */
 };
 
 /* The path from the root to a leaf. */
@@ -77,15 +78,29 @@ struct leaf *btree_descend(const struct btree *ix, const uint8_t *probe, size_t 
 uint32_t btree_leaf_slot(const struct leaf *leaf, const uint8_t *probe, size_t probe_len,
                          enum bound bound);
 
-/** Make an empty leaf; give one up, which frozen states may still use. */
+/** Make an empty node. */
 struct leaf *btree_leaf_get(struct btree *ix);
+struct inner *btree_inner_get(struct btree *ix);
+/** Give up a leaf, which frozen states may still use. */
 void btree_leaf_free(struct btree *ix, struct leaf *leaf);
+/** Free a node with its separators. */
+void btree_node_free(struct node *take_node);
 
-/**
- * Make a leaf writable: a shared one is replaced by a copy.
- * @slot    in the path's lowest inner node; without one the root is the leaf.
- */
-struct leaf *btree_leaf_own(struct btree *ix, const struct path *path, uint32_t slot);
+/** Make the node at @link writable: a shared one is replaced by a copy. returns  that node. */
+void *btree_own(struct btree *ix, void **link);
+/** Likewise all nodes of a path. */
+void btree_own_path(struct btree *ix, struct path *path);
+
+/** Note that a value of the path's leaf has been replaced. @old, @new  either may be NULL. */
+void btree_largest_note(const struct btree *ix, const struct path *path, const void *old,
+                        const void *new);
+/** Have the largest stamps of a path's nodes found again, by the second function. */
+void btree_largest_forget(const struct btree *ix, const struct path *path);
+void btree_largest_refresh(struct btree *ix);
+
+/** The child of an inner node whose range of keys contains the bound. */
+uint32_t btree_child_slot(const struct inner *node, const uint8_t *probe, size_t probe_len,
+                          enum bound bound);
 
 /** The shortest separator of two neighbours: above the left key, not above the right one. */
 struct separator btree_separator_make(struct btree *ix, const struct btree_entry *left,

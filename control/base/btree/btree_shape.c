@@ -29,7 +29,7 @@ static void drop_separator(struct btree *ix, struct separator *s)
 
 static void grow_root(struct btree *ix, struct separator s, void *right)
 {
-        struct inner *root = memory_get_zeroed(1, sizeof(*root));
+        struct inner *root = btree_inner_get(ix);
 
         assert(ix->depth < DEPTH_MAX);
         root->count = 2;
@@ -38,7 +38,6 @@ static void grow_root(struct btree *ix, struct separator s, void *right)
         root->separators[0] = s;
         ix->root = root;
         ix->depth++;
-        ix->memory_bytes += sizeof(*root);
 }
 
 static void insert_child(struct inner *node, uint32_t slot, struct separator s, void *right)
@@ -56,9 +55,8 @@ static void insert_child(struct inner *node, uint32_t slot, struct separator s, 
 static struct inner *split_inner(struct btree *ix, struct inner *node, uint32_t keep,
                                  struct separator *middle)
 {
-        struct inner *right = memory_get_zeroed(1, sizeof(*right));
+        struct inner *right = btree_inner_get(ix);
 
-        ix->memory_bytes += sizeof(*right);
         *middle = node->separators[keep - 1];
         right->count = node->count - keep;
         memcpy(right->children, &node->children[keep], right->count * sizeof(node->children[0]));
@@ -84,19 +82,26 @@ static void insert_up(struct btree *ix, struct path *path, struct separator s, v
         grow_root(ix, s, right);
 }
 
+static bool is_last_leaf(const struct btree *ix, const struct path *path)
+{
+        for (uint32_t level = 0; level < ix->depth; level++) {
+                if (path->slots[level] + 1 < path->inners[level]->count)
+                        return false;
+        }
+        return true;
+}
+
 void btree_split(struct btree *ix, struct path *path, uint32_t slot)
 {
         struct leaf *leaf = path->leaf;
         struct leaf *right = btree_leaf_get(ix);
         uint32_t keep = LEAF_MAX / 2;
 
-        if (slot == LEAF_MAX - 1 && leaf->next == NULL)
+        if (slot == LEAF_MAX - 1 && is_last_leaf(ix, path))
                 keep = LEAF_MAX - 1;
         right->count = leaf->count - keep;
         memcpy(right->entries, &leaf->entries[keep], right->count * sizeof(struct btree_entry));
         leaf->count = keep;
-        right->next = leaf->next;
-        leaf->next = right;
         insert_up(ix, path, btree_separator_make(ix, &leaf->entries[keep - 1], &right->entries[0]),
                   right);
 }
@@ -111,11 +116,20 @@ static void remove_child(struct btree *ix, struct inner *node, uint32_t slot)
         node->count--;
 }
 
+// Makes a child writable, for a change of its entries.
+static void *own_child(struct btree *ix, struct inner *parent, uint32_t slot)
+{
+        struct node *child = btree_own(ix, &parent->children[slot]);
+
+        child->largest = LARGEST_UNKNOWN;
+        return child;
+}
+
 // Merges the leaves on both sides of a separator, or balances them.
 static void level_leaves(struct btree *ix, const struct path *path, uint32_t slot)
 {
         struct inner *parent = path->inners[ix->depth - 1];
-        struct leaf *left = btree_leaf_own(ix, path, slot);
+        struct leaf *left = own_child(ix, parent, slot);
         struct leaf *right = parent->children[slot + 1];
         uint32_t total = left->count + right->count;
         uint32_t keep = total / 2;
@@ -124,12 +138,11 @@ static void level_leaves(struct btree *ix, const struct path *path, uint32_t slo
                 memcpy(&left->entries[left->count], right->entries,
                        right->count * sizeof(struct btree_entry));
                 left->count = total;
-                left->next = right->next;
                 btree_leaf_free(ix, right);
                 remove_child(ix, parent, slot);
                 return;
         }
-        right = btree_leaf_own(ix, path, slot + 1);
+        right = own_child(ix, parent, slot + 1);
         if (left->count < keep) {
                 uint32_t moved = keep - left->count;
 
@@ -181,8 +194,8 @@ static void rotate_from_left(struct inner *parent, uint32_t slot)
 
 static void level_inners(struct btree *ix, struct inner *parent, uint32_t slot)
 {
-        struct inner *left = parent->children[slot];
-        struct inner *right = parent->children[slot + 1];
+        struct inner *left = own_child(ix, parent, slot);
+        struct inner *right = own_child(ix, parent, slot + 1);
         struct separator *between = &parent->separators[slot];
 
         if (left->count + right->count >= INNER_MAX) {

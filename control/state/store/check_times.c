@@ -19,19 +19,20 @@ void store_set_time(struct store *s, uint64_t unix_ms)
         s->time_ms = unix_ms <= CHECK_TIME_MAX_MS ? unix_ms : 0;
 }
 
-size_t check_times_encode(const struct btree_frozen *checks, uint64_t checks_index,
+size_t check_times_encode(const struct btree *checks, uint64_t checks_index,
                           struct byte_buffer *out)
 {
-        const size_t count = btree_frozen_count(checks);
-        struct btree_frozen_cursor cursor = {0};
+        const size_t count = btree_count(checks);
+        struct btree_cursor cursor;
         size_t row_count = 0;
 
+        btree_seek(checks, NULL, 0, &cursor);
         for (size_t first = 0; first < count; first += BLOCK_CHECKS) {
                 char name[32], times[BLOCK_CHECKS * TIME_TEXT_MAX], *at = times;
                 bool has_time = false;
 
                 for (size_t i = first; i < count && i < first + BLOCK_CHECKS; i++) {
-                        const struct check_record *check = btree_frozen_next(checks, &cursor);
+                        const struct check_record *check = btree_cursor_next(&cursor, NULL, NULL);
 
                         has_time = has_time || check->since_ms != 0;
                         at += snprintf(at, TIME_TEXT_MAX, "%" PRIx64 " ",

@@ -25,7 +25,7 @@ static inline bool check_times_reserve(const char *name)
 }
 
 /** Append the rows, but none for blocks without a known time. returns  how many. */
-size_t check_times_encode(const struct btree_frozen *checks, uint64_t checks_index,
+size_t check_times_encode(const struct btree *checks, uint64_t checks_index,
                           struct byte_buffer *out);
 
 /** Give the times of a row to checks that are being read. @checks  all, in order. */

@@ -15,6 +15,7 @@ struct store *store_create(void)
 
         store_tables_init(&s->tables);
         s->watches = watch_hub_create(0);
+        s->meter = &s->own_meter;
         return s;
 }
 

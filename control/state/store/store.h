@@ -105,7 +105,10 @@ void store_coordinates_of_node(const struct store *s, const char *node, struct s
 
 void store_documents(const struct store *s, const char *kind, struct store_iter *it); /* by name */
 
-/** The next record of a walk of that kind, or NULL at its end. */
+/** Counts the rows of all walks. Whoever has it stop them restores it before the next write. */
+struct work_meter *store_meter(const struct store *s);
+
+/** The next record of a walk of that kind; NULL at its end, and when the meter has stopped it. */
 const struct node_record *store_next_node(struct store_iter *it);
 const struct service_record *store_next_service(struct store_iter *it);
 const struct check_record *store_next_check(struct store_iter *it);
@@ -169,7 +172,7 @@ uint64_t store_node_index(const struct store *s, const char *node);
 
 /**
  * The last index that changed a key with this prefix, including deletions that still have a
- * tombstone; the table's index when there is neither. Walks all these keys.
+ * tombstone; the table's index when there is neither.
  */
 uint64_t store_kv_prefix_index(const struct store *s, const char *prefix);
 
@@ -274,10 +277,21 @@ struct store_snapshot;
 
 /**
  * Take a snapshot of the present state, by copy on write.
- * context  the control thread, between commands; takes a fraction of a millisecond per million
- * rows. There may be several snapshots. returns  to be released before the store is destroyed.
+ * context  the control thread, between commands; takes constant time.
+ * returns  to be released before the store is destroyed. There may be several snapshots.
  */
 struct store_snapshot *store_snapshot_gather(struct store *s);
+
+/**
+ * A store that reads a snapshot, for all the functions above that take a const one, but watches.
+ * Its records must not be taken or released, as another thread counts their references.
+ * @meter   for its walks, or NULL. With one it serves one thread at a time.
+ * context  any thread, also while the control thread writes the store.
+ * returns  to be freed with store_view_close() before the snapshot is released.
+ */
+const struct store *store_view_open(const struct store_snapshot *snapshot,
+                                    struct work_meter *meter);
+void store_view_close(const struct store *take_view);
 
 /** The last index applied in it. context  any thread. */
 uint64_t store_snapshot_index(const struct store_snapshot *snapshot);

@@ -2,12 +2,12 @@
 
 void store_coordinates(const struct store *s, struct store_iter *it)
 {
-        btree_seek(s->tables.coordinates, NULL, 0, &it->cursor);
+        store_seek_bytes(s, s->tables.coordinates, NULL, 0, it);
 }
 
 void store_coordinates_of_node(const struct store *s, const char *node, struct store_iter *it)
 {
-        store_seek(s->tables.coordinates, &node, 1, it);
+        store_seek(s, s->tables.coordinates, &node, 1, it);
 }
 
 const struct coordinate_record *store_next_coordinate(struct store_iter *it)

@@ -11,7 +11,7 @@ const struct document_record *store_document_get(const struct store *s, const ch
 
 void store_documents(const struct store *s, const char *kind, struct store_iter *it)
 {
-        store_seek(s->tables.documents, &kind, 1, it);
+        store_seek(s, s->tables.documents, &kind, 1, it);
 }
 
 const struct document_record *store_next_document(struct store_iter *it)

@@ -64,24 +64,30 @@ static void *take_retired(struct store_retired *list)
         return item;
 }
 
-// Whether a snapshot may contain a row or mark: not when it is newer than the newest snapshot.
-static bool is_held(const struct store *s, uint64_t index)
+// Whether a snapshot, or NULL, may contain a row or mark: not one that is newer than itself.
+static bool may_contain(const struct store_snapshot *h, uint64_t index)
 {
-        return s->newest != NULL && index <= s->newest->applied_index;
+        return h != NULL &&
+               (index <= h->tables.applied_index || index <= h->tables.newest_row_index);
 }
 
-void store_retire_record(struct store *s, const struct record *take_record)
+static void retire_record(struct store_snapshot *h, const struct record *take_record)
 {
-        if (take_record != NULL && is_held(s, take_record->modify_index))
-                retire(&s->newest->records, (void *)take_record);
+        if (take_record != NULL && may_contain(h, take_record->modify_index))
+                retire(&h->records, (void *)take_record);
         else
                 record_release(take_record);
 }
 
-static void retire_mark(struct store *s, struct store_mark *take_mark)
+void store_retire_record(struct store *s, const struct record *take_record)
 {
-        if (take_mark != NULL && is_held(s, take_mark->index))
-                retire(&s->newest->marks, take_mark);
+        retire_record(s->newest, take_record);
+}
+
+static void retire_mark(struct store_snapshot *h, struct store_mark *take_mark)
+{
+        if (take_mark != NULL && may_contain(h, take_mark->index))
+                retire(&h->marks, take_mark);
         else
                 free(take_mark);
 }
@@ -128,51 +134,107 @@ static size_t collect_tables(struct store *s, size_t limit)
         return limit;
 }
 
-size_t store_collect(struct store *s, size_t limit)
+// Keeps for a snapshot, or NULL, what it may contain of two lists, and frees the rest.
+static size_t sort_out(struct store_snapshot *h, struct store_retired *records,
+                       struct store_retired *marks, size_t limit)
 {
         void *item;
 
-        while (limit > 0 && (item = take_retired(&s->garbage_records)) != NULL) {
-                record_release(item);
-                limit--;
+        for (; limit > 0 && (item = take_retired(records)) != NULL; limit--)
+                retire_record(h, item);
+        for (; limit > 0 && (item = take_retired(marks)) != NULL; limit--)
+                retire_mark(h, item);
+        return limit;
+}
+
+#define TREE_MAX (STORE_TABLE_COUNT * STORE_INDEX_MAX + 2)
+
+static size_t list_trees(struct store_tables *t, struct btree **trees[TREE_MAX])
+{
+        size_t count = 0;
+
+        for (enum store_table table = 0; table < STORE_TABLE_COUNT; table++)
+                for (unsigned i = 0; i < store_table_index_count(table); i++)
+                        trees[count++] = store_table_index_at(t, table, i);
+        trees[count++] = &t->node_marks;
+        trees[count++] = &t->service_marks;
+        return count;
+}
+
+size_t store_collect(struct store *s, size_t limit)
+{
+        struct btree **trees[TREE_MAX];
+
+        limit = sort_out(NULL, &s->garbage_records, &s->garbage_marks, limit);
+        while (limit > 0 && s->first_heir != NULL) {
+                struct store_snapshot *h = s->first_heir;
+
+                limit = sort_out(h, &h->inherited_records, &h->inherited_marks, limit);
+                if (limit > 0) {
+                        s->first_heir = h->next_heir;
+                        h->is_heir = false;
+                }
         }
-        while (limit > 0 && (item = take_retired(&s->garbage_marks)) != NULL) {
-                free(item);
-                limit--;
+        if (s->has_garbage_nodes) {
+                for (size_t i = list_trees(&s->tables, trees); i-- > 0;)
+                        limit = btree_collect(*trees[i], limit);
+                s->has_garbage_nodes = limit == 0;
         }
-        for (int i = 0; i < STORE_TABLE_COUNT; i++)
-                limit =
-                    btree_collect(*store_table_index_at(&s->tables, (enum store_table)i, 0), limit);
-        limit = btree_collect(s->tables.node_marks, limit);
-        limit = btree_collect(s->tables.service_marks, limit);
         return collect_tables(s, limit);
+}
+
+static bool shows_present_state(const struct store_snapshot *h, struct store *s)
+{
+        struct btree **frozen[TREE_MAX], **trees[TREE_MAX];
+
+        list_trees((struct store_tables *)&h->tables, frozen);
+        for (size_t i = list_trees(&s->tables, trees); i-- > 0;) {
+                if (!btree_is_frozen_as(*trees[i], *frozen[i]))
+                        return false;
+        }
+        return h->tables.applied_index == s->tables.applied_index &&
+               memcmp(h->tables.table_index, s->tables.table_index,
+                      sizeof(h->tables.table_index)) == 0;
 }
 
 struct store_snapshot *store_snapshot_gather(struct store *s)
 {
-        struct store_snapshot *h = memory_get_zeroed(1, sizeof(*h));
+        struct btree **trees[TREE_MAX];
+        struct store_snapshot *h = s->newest;
 
         assert(s->open_index == 0);
-        h->store = s;
-        h->older = s->newest;
+        if (h != NULL && shows_present_state(h, s)) {
+                h->ref_count++;
+                return h;
+        }
+        h = memory_get(sizeof(*h));
+        *h = (struct store_snapshot){
+            .store = s, .older = s->newest, .tables = s->tables, .ref_count = 1};
         if (h->older != NULL)
                 h->older->newer = h;
         s->newest = h;
-        for (int i = 0; i < STORE_TABLE_COUNT; i++)
-                h->rows[i] =
-                    btree_freeze(*store_table_index_at(&s->tables, (enum store_table)i, 0));
-        h->node_marks = btree_freeze(s->tables.node_marks);
-        h->service_marks = btree_freeze(s->tables.service_marks);
-        memcpy(h->table_index, s->tables.table_index, sizeof(h->table_index));
-        h->vanished_index = s->tables.vanished_index;
-        h->applied_index = s->tables.applied_index;
-        h->index_offset = s->tables.index_offset;
+        for (size_t i = list_trees(&h->tables, trees); i-- > 0;)
+                *trees[i] = (struct btree *)btree_freeze(*trees[i]);
         return h;
+}
+
+const struct store *store_view_open(const struct store_snapshot *h, struct work_meter *meter)
+{
+        struct store *view = memory_get_zeroed(1, sizeof(*view));
+
+        view->tables = h->tables;
+        view->meter = meter;
+        return view;
+}
+
+void store_view_close(const struct store *take_view)
+{
+        free((void *)take_view);
 }
 
 uint64_t store_snapshot_index(const struct store_snapshot *h)
 {
-        return h->applied_index;
+        return h->tables.applied_index;
 }
 
 static void pass_old_tables(struct store_snapshot *h)
@@ -189,26 +251,46 @@ static void pass_old_tables(struct store_snapshot *h)
         }
 }
 
+static void pass_rows(struct store_snapshot *h)
+{
+        struct store *s = h->store;
+        struct store_snapshot *older = h->older, **link = &s->first_heir;
+        struct store_retired *records =
+            older != NULL ? &older->inherited_records : &s->garbage_records;
+        struct store_retired *marks = older != NULL ? &older->inherited_marks : &s->garbage_marks;
+
+        while (h->is_heir && *link != h)
+                link = &(*link)->next_heir;
+        if (h->is_heir)
+                *link = h->next_heir;
+        move_retired(&h->records, records);
+        move_retired(&h->inherited_records, records);
+        move_retired(&h->marks, marks);
+        move_retired(&h->inherited_marks, marks);
+        if (older != NULL && !older->is_heir) {
+                older->is_heir = true;
+                older->next_heir = s->first_heir;
+                s->first_heir = older;
+        }
+}
+
 void store_snapshot_release(struct store_snapshot *h)
 {
-        struct store *s;
+        struct btree **trees[TREE_MAX];
 
-        if (h == NULL)
+        if (h == NULL || --h->ref_count > 0)
                 return;
-        s = h->store;
         if (h->newer != NULL)
                 h->newer->older = h->older;
         else
-                s->newest = h->older;
+                h->store->newest = h->older;
         if (h->older != NULL)
                 h->older->newer = h->newer;
-        // The old indexes are needed until the snapshot has released their leaves.
-        for (int i = 0; i < STORE_TABLE_COUNT; i++)
-                btree_frozen_release(h->rows[i]);
-        btree_frozen_release(h->node_marks);
-        btree_frozen_release(h->service_marks);
-        move_retired(&h->records, h->older != NULL ? &h->older->records : &s->garbage_records);
-        move_retired(&h->marks, h->older != NULL ? &h->older->marks : &s->garbage_marks);
+        // The old tables are needed until the snapshot has released their nodes.
+        for (size_t i = list_trees(&h->tables, trees); i-- > 0;)
+                btree_frozen_release(*trees[i]);
+        h->store->has_garbage_nodes = true;
+        pass_rows(h);
         pass_old_tables(h);
         free(h);
 }
@@ -240,11 +322,11 @@ struct store_mark *store_mark_change(struct store *s, struct btree *marks, const
 
         if (mark == NULL)
                 return NULL;
-        if (is_held(s, mark->index)) {
+        if (may_contain(s->newest, mark->index)) {
                 copy = memory_get(sizeof(*copy) + key_len);
                 memcpy(copy, mark, sizeof(*copy) + key_len);
                 btree_set(marks, copy->key, key_len, copy);
-                retire_mark(s, mark);
+                retire_mark(s->newest, mark);
                 mark = copy;
         }
         mark->index = index;
@@ -253,5 +335,5 @@ struct store_mark *store_mark_change(struct store *s, struct btree *marks, const
 
 void store_mark_drop(struct store *s, struct btree *marks, const uint8_t *key, size_t key_len)
 {
-        retire_mark(s, btree_remove(marks, key, key_len));
+        retire_mark(s->newest, btree_remove(marks, key, key_len));
 }

@@ -48,7 +48,8 @@ struct store_tables {
         uint64_t table_index[STORE_TABLE_COUNT];
         uint64_t vanished_index; /* when a service name was last removed */
         uint64_t applied_index;
-        uint64_t index_offset; /* added to indexes of the log; see store_index_offset() */
+        uint64_t newest_row_index; /* above that in a copy that keeps the indexes of its source */
+        uint64_t index_offset;     /* added to indexes of the log; see store_index_offset() */
 };
 
 struct store_listener {
@@ -86,21 +87,20 @@ struct store_retired {
 };
 
 /*
- * A snapshot shares leaves, rows and marks with the store. Those that are removed from the tables
- * go to the newest snapshot that may contain them and, when it is released, to the next older one.
+ * A snapshot shares the nodes of indexes, rows and marks with the store. Rows and marks that are
+ * removed from the tables go to the newest snapshot that may contain them. When it is released the
+ * next older one inherits them, and store_collect() frees those that it does not contain.
  */
 struct store_snapshot {
         struct store *store;
         struct store_snapshot *older, *newer;
-        struct btree_frozen *rows[STORE_TABLE_COUNT];
-        struct btree_frozen *node_marks;
-        struct btree_frozen *service_marks;
-        uint64_t table_index[STORE_TABLE_COUNT];
-        uint64_t vanished_index;
-        uint64_t applied_index;
-        uint64_t index_offset;
+        struct store_tables tables; /* frozen */
+        size_t ref_count;
         struct store_retired records; /* a reference each */
         struct store_retired marks;
+        struct store_retired inherited_records, inherited_marks;
+        struct store_snapshot *next_heir; /* of those that have inherited any */
+        bool is_heir;
         struct store_old_tables *old_tables; /* which a restored snapshot has replaced */
 };
 
@@ -136,11 +136,15 @@ struct store {
         unsigned listener_count;
         bool telling;
         bool expects_more;
+        struct work_meter *meter; /* of walks; may be NULL in a view */
+        struct work_meter own_meter;
         struct store_snapshot *newest;
+        struct store_snapshot *first_heir;
         struct store_retired garbage_records; /* freed a few with each command */
         struct store_retired garbage_marks;
         struct store_old_tables *garbage_tables;
-        struct store *former; /* the old state's tables, while it is being replaced */
+        bool has_garbage_nodes; /* an index may */
+        struct store *former;   /* the old state's tables, while it is being replaced */
         struct store_settling settling;
         struct store_heir heir;
         uint64_t restore_count;
@@ -209,6 +213,10 @@ size_t store_collect(struct store *s, size_t limit);
 unsigned store_table_index_count(enum store_table table);
 struct btree **store_table_index_at(struct store_tables *t, enum store_table table, unsigned i);
 
+const struct btree *store_table_rows(const struct store_tables *t, enum store_table table);
+/** Set up a table's new first index: those of keys tell the largest index below a prefix. */
+void store_table_prepare(struct store_tables *t, enum store_table table);
+
 /** A row's keys in its table's indexes, empty where it is not in one. @row  may be NULL. */
 void store_row_keys(union store_row row, struct btree_entry keys[STORE_INDEX_MAX]);
 
@@ -234,8 +242,10 @@ void store_mark_drop(struct store *s, struct btree *marks, const uint8_t *key, s
 /** Look up a key that consists of parts. */
 void *store_find(const struct btree *ix, const char *const parts[], size_t part_count);
 
-/** Begin a walk over the keys that begin with these parts. */
-void store_seek(const struct btree *ix, const char *const parts[], size_t part_count,
-                struct store_iter *it);
+/** Begin a walk over the keys of one of @s's indexes that begin with these parts, or bytes. */
+void store_seek(const struct store *s, const struct btree *ix, const char *const parts[],
+                size_t part_count, struct store_iter *it);
+void store_seek_bytes(const struct store *s, const struct btree *ix, const uint8_t *prefix,
+                      size_t prefix_len, struct store_iter *it);
 
 #endif

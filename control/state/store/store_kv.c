@@ -11,32 +11,18 @@ const struct kv_record *store_kv_get(const struct store *s, const char *key)
 
 void store_kv(const struct store *s, const char *prefix, struct store_iter *it)
 {
-        btree_seek_prefix(s->tables.kv, (const uint8_t *)prefix, strlen(prefix), &it->cursor);
+        store_seek_bytes(s, s->tables.kv, (const uint8_t *)prefix, strlen(prefix), it);
 }
 
 void store_kv_of_session(const struct store *s, const char *id, struct store_iter *it)
 {
         // With the NUL between session and key.
-        btree_seek_prefix(s->tables.kv_by_session, (const uint8_t *)id, strlen(id) + 1,
-                          &it->cursor);
+        store_seek_bytes(s, s->tables.kv_by_session, (const uint8_t *)id, strlen(id) + 1, it);
 }
 
 const struct kv_record *store_next_kv(struct store_iter *it)
 {
         return btree_cursor_next(&it->cursor, NULL, NULL);
-}
-
-static uint64_t largest_index(const struct btree *ix, const char *prefix)
-{
-        const struct record *row;
-        struct btree_cursor c;
-        uint64_t largest = 0;
-
-        btree_seek_prefix(ix, (const uint8_t *)prefix, strlen(prefix), &c);
-        while ((row = btree_cursor_next(&c, NULL, NULL)) != NULL)
-                if (row->modify_index > largest)
-                        largest = row->modify_index;
-        return largest;
 }
 
 uint64_t store_kv_prefix_index(const struct store *s, const char *prefix)
@@ -45,8 +31,8 @@ uint64_t store_kv_prefix_index(const struct store *s, const char *prefix)
 
         if (*prefix == '\0')
                 return store_table_index(s, STORE_KV);
-        kept = largest_index(s->tables.kv, prefix);
-        gone = largest_index(s->tables.tombstones, prefix);
+        kept = btree_largest(s->tables.kv, (const uint8_t *)prefix, strlen(prefix));
+        gone = btree_largest(s->tables.tombstones, (const uint8_t *)prefix, strlen(prefix));
         if (kept == 0 && gone == 0)
                 return store_table_index(s, STORE_KV);
         return kept > gone ? kept : gone;

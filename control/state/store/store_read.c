@@ -14,14 +14,29 @@ void *store_find(const struct btree *ix, const char *const parts[], size_t part_
         return found;
 }
 
-void store_seek(const struct btree *ix, const char *const parts[], size_t part_count,
-                struct store_iter *it)
+void store_seek_bytes(const struct store *s, const struct btree *ix, const uint8_t *prefix,
+                      size_t prefix_len, struct store_iter *it)
+{
+        if (prefix_len == 0)
+                btree_seek(ix, NULL, 0, &it->cursor);
+        else
+                btree_seek_prefix(ix, prefix, prefix_len, &it->cursor);
+        it->cursor.meter = s->meter;
+}
+
+void store_seek(const struct store *s, const struct btree *ix, const char *const parts[],
+                size_t part_count, struct store_iter *it)
 {
         struct record_key key;
 
         record_key_make(&key, parts, part_count, RECORD_KEY_CLOSED);
-        btree_seek_prefix(ix, key.bytes, key.len, &it->cursor);
+        store_seek_bytes(s, ix, key.bytes, key.len, it);
         record_key_fini(&key);
+}
+
+struct work_meter *store_meter(const struct store *s)
+{
+        return s->meter;
 }
 
 const struct node_record *store_node_get(const struct store *s, const char *name)
@@ -74,22 +89,22 @@ const struct query_record *store_query_find(const struct store *s, const char *n
 
 void store_nodes(const struct store *s, struct store_iter *it)
 {
-        btree_seek(s->tables.nodes, NULL, 0, &it->cursor);
+        store_seek_bytes(s, s->tables.nodes, NULL, 0, it);
 }
 
 void store_services(const struct store *s, struct store_iter *it)
 {
-        btree_seek(s->tables.services_by_name, NULL, 0, &it->cursor);
+        store_seek_bytes(s, s->tables.services_by_name, NULL, 0, it);
 }
 
 void store_services_of_node(const struct store *s, const char *node, struct store_iter *it)
 {
-        store_seek(s->tables.services, &node, 1, it);
+        store_seek(s, s->tables.services, &node, 1, it);
 }
 
 void store_instances(const struct store *s, const char *service, struct store_iter *it)
 {
-        store_seek(s->tables.services_by_name, &service, 1, it);
+        store_seek(s, s->tables.services_by_name, &service, 1, it);
 }
 
 void store_mesh_instances(const struct store *s, const char *service, struct store_iter *it)
@@ -97,17 +112,17 @@ void store_mesh_instances(const struct store *s, const char *service, struct sto
         char key[MESH_KEY_SIZE];
 
         mesh_key_of_name(service, key);
-        store_seek(s->tables.services_in_mesh, (const char *const[]){key}, 1, it);
+        store_seek(s, s->tables.services_in_mesh, (const char *const[]){key}, 1, it);
 }
 
 void store_checks(const struct store *s, struct store_iter *it)
 {
-        btree_seek(s->tables.checks, NULL, 0, &it->cursor);
+        store_seek_bytes(s, s->tables.checks, NULL, 0, it);
 }
 
 void store_checks_of_node(const struct store *s, const char *node, struct store_iter *it)
 {
-        store_seek(s->tables.checks, &node, 1, it);
+        store_seek(s, s->tables.checks, &node, 1, it);
 }
 
 void store_checks_of_instance(const struct store *s, const char *node, const char *service_id,
@@ -115,12 +130,12 @@ void store_checks_of_instance(const struct store *s, const char *node, const cha
 {
         const char *const parts[] = {node, service_id};
 
-        store_seek(s->tables.checks_by_instance, parts, ARRAY_LEN(parts), it);
+        store_seek(s, s->tables.checks_by_instance, parts, ARRAY_LEN(parts), it);
 }
 
 void store_checks_of_service(const struct store *s, const char *service, struct store_iter *it)
 {
-        store_seek(s->tables.checks_by_service, &service, 1, it);
+        store_seek(s, s->tables.checks_by_service, &service, 1, it);
 }
 
 const struct query_record *store_catch_all_query(const struct store *s)
@@ -138,12 +153,12 @@ size_t store_named_query_count(const struct store *s)
 
 void store_queries(const struct store *s, struct store_iter *it)
 {
-        btree_seek(s->tables.queries, NULL, 0, &it->cursor);
+        store_seek_bytes(s, s->tables.queries, NULL, 0, it);
 }
 
 void store_queries_of_service(const struct store *s, const char *service, struct store_iter *it)
 {
-        store_seek(s->tables.queries_by_service, &service, 1, it);
+        store_seek(s, s->tables.queries_by_service, &service, 1, it);
 }
 
 const struct node_record *store_next_node(struct store_iter *it)
@@ -168,34 +183,31 @@ const struct query_record *store_next_query(struct store_iter *it)
 
 void store_service_names(const struct store *s, struct store_iter *it)
 {
-        btree_seek(s->tables.services_by_name, NULL, 0, &it->cursor);
+        store_seek_bytes(s, s->tables.services_by_name, NULL, 0, it);
 }
 
 const char *store_next_service_name(struct store_iter *it)
 {
         const struct service_record *first = btree_cursor_next(&it->cursor, NULL, NULL);
-        struct btree_cursor rest;
 
         if (first == NULL)
                 return NULL;
         // All keys of this name begin with it and a NUL; the next name comes after them.
-        btree_seek_prefix(it->cursor.index, first->name_key,
-                          first->name_key_len - first->instance_key_len, &rest);
-        it->cursor.leaf = rest.end_leaf;
-        it->cursor.slot = rest.end_slot;
+        btree_cursor_skip(&it->cursor, first->name_key,
+                          first->name_key_len - first->instance_key_len);
         return first->service.name;
 }
 
 void store_nodes_by_address(const struct store *s, const uint8_t *key, size_t key_len,
                             struct store_iter *it)
 {
-        btree_seek_prefix(s->tables.nodes_by_address, key, key_len, &it->cursor);
+        store_seek_bytes(s, s->tables.nodes_by_address, key, key_len, it);
 }
 
 void store_services_by_address(const struct store *s, const uint8_t *key, size_t key_len,
                                struct store_iter *it)
 {
-        btree_seek_prefix(s->tables.services_by_address, key, key_len, &it->cursor);
+        store_seek_bytes(s, s->tables.services_by_address, key, key_len, it);
 }
 
 enum store_health store_health_of(const char *status)
@@ -241,8 +253,8 @@ enum store_health store_instance_health(const struct store *s, const struct serv
         struct store_iter it;
 
         // The keys of its checks begin with the instance's key and its NUL.
-        btree_seek_prefix(s->tables.checks_by_instance, service->instance_key,
-                          service->instance_key_len + 1, &it.cursor);
+        store_seek_bytes(s, s->tables.checks_by_instance, service->instance_key,
+                         service->instance_key_len + 1, &it);
         worst = worst_of(&it, STORE_PASSING, ignored);
         store_checks_of_instance(s, service->service.node, "", &it);
         return worst_of(&it, worst, ignored);
@@ -285,7 +297,7 @@ uint64_t store_node_index(const struct store *s, const char *node)
 
 size_t store_count(const struct store *s, enum store_table table)
 {
-        return btree_count(*store_table_index_at((struct store_tables *)&s->tables, table, 0));
+        return btree_count(store_table_rows(&s->tables, table));
 }
 
 size_t store_service_name_count(const struct store *s)

@@ -301,6 +301,7 @@ static int build_indexes(struct source *src, enum store_table table)
         free(entries);
         if (ret == 0) {
                 build(src, table, 0, rows->entries, rows->count);
+                store_table_prepare(src->tables, table);
                 src->in_tables = true;
         }
         return ret;

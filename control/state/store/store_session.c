@@ -16,12 +16,12 @@ const struct session_record *store_session_get(const struct store *s, const char
 
 void store_sessions(const struct store *s, struct store_iter *it)
 {
-        btree_seek(s->tables.sessions, NULL, 0, &it->cursor);
+        store_seek_bytes(s, s->tables.sessions, NULL, 0, it);
 }
 
 void store_sessions_of_node(const struct store *s, const char *node, struct store_iter *it)
 {
-        store_seek(s->tables.sessions_by_node, &node, 1, it);
+        store_seek(s, s->tables.sessions_by_node, &node, 1, it);
 }
 
 const struct session_record *store_next_session(struct store_iter *it)

@@ -111,14 +111,16 @@ static bool select_row(const struct part *part, union store_row row)
         return true;
 }
 
-static int write_selected(struct sink *sink, const struct btree_frozen *rows)
+static int write_selected(struct sink *sink, const struct btree *rows)
 {
         struct byte_buffer selected = BYTE_BUFFER_INIT;
-        struct btree_frozen_cursor c = {0};
+        struct btree_cursor c;
         union store_row row;
         size_t count = 0;
 
-        while (sink->part->keep != NULL && (row.record = btree_frozen_next(rows, &c)) != NULL) {
+        btree_seek(rows, NULL, 0, &c);
+        while (sink->part->keep != NULL &&
+               (row.record = btree_cursor_next(&c, NULL, NULL)) != NULL) {
                 if (!select_row(sink->part, row))
                         continue;
                 encode_row(&selected, &row);
@@ -133,18 +135,19 @@ static int write_selected(struct sink *sink, const struct btree_frozen *rows)
 
 static int write_rows(struct sink *sink, const struct store_snapshot *h, enum store_table table)
 {
-        const struct btree_frozen *rows = h->rows[table];
+        const struct btree *rows = store_table_rows(&h->tables, table);
         struct byte_buffer times = BYTE_BUFFER_INIT;
-        size_t count = btree_frozen_count(rows);
-        struct btree_frozen_cursor c = {0};
+        size_t count = btree_count(rows);
+        struct btree_cursor c;
         union store_row row;
         int ret = 0;
 
         if (table == STORE_SETTINGS)
-                count +=
-                    check_times_encode(h->rows[STORE_CHECKS], h->table_index[STORE_CHECKS], &times);
+                count += check_times_encode(store_table_rows(&h->tables, STORE_CHECKS),
+                                            h->tables.table_index[STORE_CHECKS], &times);
         msgpack_put_uint(&sink->buffer, count);
-        while (ret == 0 && (row.record = btree_frozen_next(rows, &c)) != NULL) {
+        btree_seek(rows, NULL, 0, &c);
+        while (ret == 0 && (row.record = btree_cursor_next(&c, NULL, NULL)) != NULL) {
                 encode_row(&sink->buffer, &row);
                 ret = flush(sink, FLUSH_LEN);
         }
@@ -154,13 +157,14 @@ static int write_rows(struct sink *sink, const struct store_snapshot *h, enum st
         return ret;
 }
 
-static int write_marks(struct sink *sink, const struct btree_frozen *marks)
+static int write_marks(struct sink *sink, const struct btree *marks)
 {
-        struct btree_frozen_cursor c = {0};
+        struct btree_cursor c;
         const struct store_mark *mark;
         int ret = 0;
 
-        while (ret == 0 && (mark = btree_frozen_next(marks, &c)) != NULL) {
+        btree_seek(marks, NULL, 0, &c);
+        while (ret == 0 && (mark = btree_cursor_next(&c, NULL, NULL)) != NULL) {
                 msgpack_put_uint(&sink->buffer, mark->index);
                 ret = flush(sink, FLUSH_LEN);
         }
@@ -176,33 +180,35 @@ static int write_all_marks(struct sink *sink, const struct store_snapshot *h)
                 // Nobody blocks on a part, so the index of the whole will do for each name.
                 for (size_t i = btree_count(part->nodes) + btree_count(part->service_names); i > 0;
                      i--)
-                        msgpack_put_uint(&sink->buffer, h->applied_index);
+                        msgpack_put_uint(&sink->buffer, h->tables.applied_index);
                 return 0;
         }
-        ret = write_marks(sink, h->node_marks);
-        return ret == 0 ? write_marks(sink, h->service_marks) : ret;
+        ret = write_marks(sink, h->tables.node_marks);
+        return ret == 0 ? write_marks(sink, h->tables.service_marks) : ret;
 }
 
 static int encode(const struct store_snapshot *h, unsigned tables, const struct part *part,
                   store_write_fn write, void *arg)
 {
         struct sink sink = {BYTE_BUFFER_INIT, write, arg, part};
-        const bool documents =
-            (tables >> STORE_DOCUMENTS & 1) && btree_frozen_count(h->rows[STORE_DOCUMENTS]) > 0;
+        const bool documents = (tables >> STORE_DOCUMENTS & 1) &&
+                               btree_count(store_table_rows(&h->tables, STORE_DOCUMENTS)) > 0;
         const uint8_t version = documents ? SNAPSHOT_VERSION : SNAPSHOT_VERSION_NO_DOCUMENTS;
         int ret = 0;
 
         byte_buffer_append(&sink.buffer, store_snapshot_magic, sizeof(store_snapshot_magic));
         byte_buffer_append(&sink.buffer, &version, 1);
-        msgpack_put_uint(&sink.buffer, h->applied_index);
-        msgpack_put_uint(&sink.buffer, h->index_offset);
+        msgpack_put_uint(&sink.buffer, h->tables.applied_index);
+        msgpack_put_uint(&sink.buffer, h->tables.index_offset);
         for (int i = 0; i < snapshot_table_count(version); i++)
-                msgpack_put_uint(&sink.buffer, tables >> i & 1 ? h->table_index[i] : 0);
-        msgpack_put_uint(&sink.buffer, h->vanished_index);
+                msgpack_put_uint(&sink.buffer, tables >> i & 1 ? h->tables.table_index[i] : 0);
+        msgpack_put_uint(&sink.buffer, h->tables.vanished_index);
         for (int i = 0; i < snapshot_table_count(version) && ret == 0; i++) {
                 if (tables >> i & 1)
-                        ret = part != NULL ? write_selected(&sink, h->rows[i])
-                                           : write_rows(&sink, h, (enum store_table)i);
+                        ret = part != NULL
+                                  ? write_selected(
+                                        &sink, store_table_rows(&h->tables, (enum store_table)i))
+                                  : write_rows(&sink, h, (enum store_table)i);
                 else
                         msgpack_put_uint(&sink.buffer, 0);
         }
@@ -254,17 +260,18 @@ bool store_snapshot_has_documents(const uint8_t *bytes, size_t len)
 
 uint64_t store_snapshot_table_index(const struct store_snapshot *h, enum store_table table)
 {
-        return h->table_index[table];
+        return h->tables.table_index[table];
 }
 
 int store_snapshot_walk(const struct store_snapshot *h, enum store_table table,
                         int (*visit)(void *arg, union store_row row), void *arg)
 {
-        struct btree_frozen_cursor c = {0};
+        struct btree_cursor c;
         union store_row row;
         int ret = 0;
 
-        while (ret == 0 && (row.record = btree_frozen_next(h->rows[table], &c)) != NULL)
+        btree_seek(store_table_rows(&h->tables, table), NULL, 0, &c);
+        while (ret == 0 && (row.record = btree_cursor_next(&c, NULL, NULL)) != NULL)
                 ret = visit(arg, row);
         return ret;
 }

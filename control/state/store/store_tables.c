@@ -38,12 +38,30 @@ struct btree **store_table_index_at(struct store_tables *t, enum store_table tab
         return (struct btree **)((char *)t + layout[table].offsets[i]);
 }
 
+const struct btree *store_table_rows(const struct store_tables *t, enum store_table table)
+{
+        return *store_table_index_at((struct store_tables *)t, table, 0);
+}
+
+static uint64_t modify_index_of(const void *record)
+{
+        return ((const struct record *)record)->modify_index;
+}
+
+void store_table_prepare(struct store_tables *t, enum store_table table)
+{
+        if (table == STORE_KV || table == STORE_TOMBSTONES)
+                btree_keep_largest(*store_table_index_at(t, table, 0), modify_index_of);
+}
+
 void store_tables_init(struct store_tables *t)
 {
         memset(t, 0, sizeof(*t));
-        for (int table = 0; table < STORE_TABLE_COUNT; table++)
+        for (int table = 0; table < STORE_TABLE_COUNT; table++) {
                 for (unsigned i = 0; i < layout[table].count; i++)
                         *store_table_index_at(t, (enum store_table)table, i) = btree_create();
+                store_table_prepare(t, (enum store_table)table);
+        }
         t->node_marks = btree_create();
         t->service_marks = btree_create();
 }
@@ -161,6 +179,8 @@ void store_tables_put(struct store_tables *t, enum store_table table, union stor
 {
         struct btree_entry old[STORE_INDEX_MAX], new[STORE_INDEX_MAX];
 
+        if (after.record != NULL && after.record->modify_index > t->newest_row_index)
+                t->newest_row_index = after.record->modify_index;
         store_row_keys(before, old);
         store_row_keys(after, new);
         for (unsigned i = 0; i < layout[table].count; i++) {

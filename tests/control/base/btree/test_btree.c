@@ -175,7 +175,7 @@ Test(btree, random_operations_give_what_a_sorted_array_gives)
 
 // Frozen states and what the model was when they were made. Values are compared, not looked into.
 struct held {
-        struct btree_frozen *frozen;
+        const struct btree *frozen;
         size_t count;
         const void *items[8192];
 };
@@ -189,13 +189,41 @@ static void hold(struct held *h, struct btree *ix, const struct model *m)
 
 static void compare_held(const struct held *h, uint64_t seed)
 {
-        struct btree_frozen_cursor c = {0};
+        struct btree_cursor c;
 
-        cr_assert_eq(btree_frozen_count(h->frozen), h->count);
+        btree_seek(h->frozen, NULL, 0, &c);
+        cr_assert_eq(btree_count(h->frozen), h->count);
         for (size_t i = 0; i < h->count; i++)
-                cr_assert_eq(btree_frozen_next(h->frozen, &c), h->items[i], "seed %llu",
+                cr_assert_eq(btree_cursor_next(&c, NULL, NULL), h->items[i], "seed %llu",
                              (unsigned long long)seed);
-        cr_assert_null(btree_frozen_next(h->frozen, &c));
+        cr_assert_null(btree_cursor_next(&c, NULL, NULL));
+}
+
+static uint64_t stamp_of(const void *value)
+{
+        const struct item *it = value;
+        uint64_t stamp = it->len;
+
+        for (size_t i = 0; i < it->len; i++)
+                stamp = (stamp * 31 + it->key[i]) % 5003;
+        return stamp;
+}
+
+static void compare_largest(const struct btree *ix, const struct model *m, uint64_t *state)
+{
+        struct item *prefix = item_create(state);
+        uint64_t largest = 0;
+
+        prefix->len /= 4;
+        for (size_t i = 0; i < m->count; i++) {
+                const struct item *it = m->items[i];
+
+                if (it->len >= prefix->len && memcmp(it->key, prefix->key, prefix->len) == 0 &&
+                    stamp_of(it) > largest)
+                        largest = stamp_of(it);
+        }
+        cr_assert_eq(btree_largest(ix, prefix->key, prefix->len), largest);
+        free(prefix);
 }
 
 static void run_frozen(uint64_t seed, unsigned steps)
@@ -205,8 +233,12 @@ static void run_frozen(uint64_t seed, unsigned steps)
         struct model *m = calloc(1, sizeof(*m));
         uint64_t state = seed;
 
+        btree_keep_largest(ix, stamp_of);
         for (unsigned i = 0; i < steps; i++) {
                 step(ix, m, &state, (i / 2000) % 2 ? 25 : 80, seed);
+                btree_collect(ix, 1);
+                if (i % 16 == 0)
+                        compare_largest(ix, m, &state);
                 if (random_next(&state) % 100 == 0) {
                         struct held *h = &held[random_next(&state) % HELD_MAX];
 
@@ -354,6 +386,39 @@ static void count_value(void *value)
         ++*(uint32_t *)value;
 }
 
+static uint64_t number_of(const void *value)
+{
+        return load_be32(value);
+}
+
+Test(btree, a_deep_frozen_state_is_searched_while_the_index_is_emptied)
+{
+        static uint8_t keys[30000][4];
+        struct btree *ix = btree_create();
+        const struct btree *frozen;
+
+        btree_keep_largest(ix, number_of);
+        for (uint32_t i = 0; i < ARRAY_LEN(keys); i++) {
+                store_be32(keys[i], i);
+                btree_set(ix, keys[i], 4, keys[i]);
+        }
+        frozen = btree_freeze(ix);
+        for (uint32_t i = ARRAY_LEN(keys); i-- > 0;) {
+                const struct btree *brief = btree_freeze(ix);
+
+                cr_assert_eq(btree_largest(ix, keys[0], 2), i);
+                cr_assert_eq(btree_remove(ix, keys[i], 4), keys[i]);
+                cr_assert_eq(btree_get(brief, keys[i], 4), keys[i]);
+                btree_frozen_release(brief);
+                btree_collect(ix, SIZE_MAX);
+        }
+        for (uint32_t i = 0; i < ARRAY_LEN(keys); i++)
+                cr_assert_eq(btree_get(frozen, keys[i], 4), keys[i]);
+        cr_expect_eq(btree_largest(frozen, keys[256], 3), 511);
+        btree_frozen_release(frozen);
+        btree_destroy(ix);
+}
+
 Test(btree, stripping_hears_of_every_value_once_and_leaves_an_empty_index)
 {
         static uint8_t keys[20000][4];
@@ -361,7 +426,7 @@ Test(btree, stripping_hears_of_every_value_once_and_leaves_an_empty_index)
 
         for (uint32_t count = 0; count <= 20000; count = count * 7 + 1) {
                 struct btree *ix = btree_create();
-                struct btree_frozen *frozen;
+                const struct btree *frozen;
                 unsigned pieces = 1;
 
                 memset(heard, 0, sizeof(heard));
