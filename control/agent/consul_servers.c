@@ -173,7 +173,11 @@ static void on_node(void *arg, const struct error *error, struct pack_slice body
         struct consul_dump dump;
 
         if (error != NULL)
-                reading->done(reading->arg, -EAGAIN, NULL);
+                reading->done(reading->arg,
+                              error_is_acl_refusal(error)  ? -EACCES
+                              : error_is_rate_limit(error) ? -EBUSY
+                                                           : -EAGAIN,
+                              NULL);
         else if (consul_dump_get(body, reading->datacenter, &arena, &dump) < 0)
                 reading->done(reading->arg, -EBADMSG, NULL);
         else
@@ -185,6 +189,12 @@ static void on_node(void *arg, const struct error *error, struct pack_slice body
 static struct consul_servers *servers_of(struct local_catalog *self)
 {
         return (struct consul_servers *)((char *)self - offsetof(struct consul_servers, catalog));
+}
+
+// With ACLs the copy has only what the DNS token may read.
+static bool has_whole_copy(const struct consul_servers *servers)
+{
+        return !servers->in_use && !acl_need_tokens(servers->agent);
 }
 
 static void read_node_as(struct local_catalog *self, const char *token, const char *node,
@@ -199,9 +209,8 @@ static void read_node_as(struct local_catalog *self, const char *token, const ch
                                                   .done = on_node};
         struct reading *reading;
 
-        // With ACLs the copy has only what the DNS token may read.
-        if (!servers->in_use && !acl_need_tokens(servers->agent)) {
-                own->read_node(own, node, done, arg);
+        if (has_whole_copy(servers)) {
+                own->read_node_as(own, token, node, done, arg);
                 return;
         }
         reading = malloc(sizeof(*reading));
@@ -221,8 +230,13 @@ static void read_node_as(struct local_catalog *self, const char *token, const ch
 static void read_node(struct local_catalog *self, const char *node, local_catalog_fn done,
                       void *arg)
 {
-        read_node_as(self, acl_own_secret(servers_of(self)->agent, OWN_TOKEN_AGENT), node, done,
-                     arg);
+        struct agent *agent = servers_of(self)->agent;
+
+        if (has_whole_copy(servers_of(self)))
+                agent->local_catalog.catalog.read_node(&agent->local_catalog.catalog, node, done,
+                                                       arg);
+        else
+                read_node_as(self, acl_own_secret(agent, OWN_TOKEN_AGENT), node, done, arg);
 }
 
 static void listen_store(struct local_catalog *self, local_catalog_change_fn fn, void *arg)

@@ -115,6 +115,8 @@ int agent_leave(struct agent *agent, void (*left)(void *arg), void *arg)
         agent->leaving = true;
         agent->left = left;
         agent->left_arg = arg;
+        if (agent->local != NULL)
+                local_stop_repairs(agent->local);
         if (agent->server != NULL)
                 server_leave(agent->server, on_left, agent);
         else if (agent->members == NULL)

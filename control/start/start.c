@@ -140,6 +140,7 @@ static int start_local(struct agent *agent, char *error, size_t error_size)
             .inherited = successor_state("Checks"),
             .check_server_name = agent->config->tls.server_name,
             .store = agent->store,
+            .stamps_reports = true,
         };
         int ret;
 

@@ -9,6 +9,7 @@
 #include "control/base/bytes/memory.h"
 #include "control/cluster/server/server.h"
 #include "control/state/acl/command_check.h"
+#include "control/state/fsm/report_order.h"
 
 #define LOG_OF(self, member)                                                                       \
         ((const struct checked_proposer *)((char *)(self)-offsetof(struct checked_proposer,        \
@@ -96,7 +97,7 @@ int checked_proposer_propose(const struct agent *agent, struct log_proposer *pro
 
         if (!acl_enforced(agent))
                 return proposer->propose(proposer, bytes, len, done, arg);
-        if (!command_is_known(bytes, len))
+        if (!command_may_be_proposed(bytes, len))
                 return -ENOTSUP;
         if (len > COMMAND_BYTES_MAX)
                 return -E2BIG;
@@ -185,7 +186,8 @@ static void on_reader_known(void *arg, const struct acl_identity *identity,
         if (error != NULL)
                 on_node_read(reading, -EACCES, NULL);
         else
-                reading->source->read_node(reading->source, reading->node, on_node_read, reading);
+                reading->source->read_node_as(reading->source, "", reading->node, on_node_read,
+                                              reading);
 }
 
 static struct local_catalog *source_of(struct local_catalog *self)

@@ -7,6 +7,7 @@
 #include <time.h>
 
 #include "control/state/fsm/command_time.h"
+#include "control/state/fsm/report_order.h"
 #include "control/state/store/background_work.h"
 #include "lictor/version.h"
 
@@ -28,6 +29,7 @@ struct raft_log {
         unsigned parts_open; // open while closing
         void (*closed)(void *arg);
         void *closed_arg;
+        struct report_fence *fence; // NULL until the first stamped report
         struct command_times times[COMMAND_TYPE_COUNT];
 };
 
@@ -313,6 +315,7 @@ static void part_closed(void *arg)
                 return;
         if (log->closed != NULL)
                 log->closed(log->closed_arg);
+        report_fence_destroy(log->fence);
         free(log);
 }
 
@@ -355,8 +358,8 @@ static int propose_with_time(struct raft_log *log, const uint8_t *bytes, size_t 
         return ret;
 }
 
-int raft_log_propose(struct raft_log *log, const uint8_t *bytes, size_t len, propose_done_fn done,
-                     void *arg)
+static int propose_plain(struct raft_log *log, const uint8_t *bytes, size_t len,
+                         propose_done_fn done, void *arg)
 {
         struct proposal *proposal;
         int ret;
@@ -378,6 +381,33 @@ int raft_log_propose(struct raft_log *log, const uint8_t *bytes, size_t len, pro
         return ret;
 }
 
+int raft_log_propose(struct raft_log *log, const uint8_t *bytes, size_t len, propose_done_fn done,
+                     void *arg)
+{
+        struct byte_buffer plain = BYTE_BUFFER_INIT;
+        struct raft_node_status status;
+        uint64_t epoch;
+        int ret;
+
+        if (!report_is_stamped(bytes, len))
+                return propose_plain(log, bytes, len, done, arg);
+        raft_node_status(log->node, &status);
+        if (!status.leading)
+                return -EPERM;
+        if (log->fence == NULL)
+                log->fence = report_fence_create();
+        epoch = report_fence_pass(log->fence, status.term, bytes, len);
+        if (epoch != 0) {
+                if (done != NULL)
+                        done(arg, &(struct fsm_result){.refused = true, .index = epoch});
+                return 0;
+        }
+        report_strip(bytes, len, &plain);
+        ret = propose_plain(log, plain.bytes, plain.len, done, arg);
+        byte_buffer_fini(&plain);
+        return ret;
+}
+
 const char *raft_log_refusal(int error)
 {
         switch (error) {
@@ -386,8 +416,7 @@ const char *raft_log_refusal(int error)
         case -EDQUOT:
                 return "the disks of too many servers are full: nothing was changed";
         case -EPROTONOSUPPORT:
-                return "a server of an older version could not read this change: upgrade all "
-                       "servers first";
+                return COMMAND_TOO_NEW_TEXT;
         default:
                 return strerror(-error);
         }

@@ -37,7 +37,8 @@ struct raft_node *raft_log_node(const struct raft_log *log);
 /**
  * Propose a command; this server leads.
  * @bytes   an encoded command, borrowed until return.
- * @done    called exactly once after 0 was returned; not otherwise. May be NULL.
+ * @done    called exactly once if 0 is returned, for a report that is out of order before that
+ *          (report_order.h); not otherwise. May be NULL.
  * returns  0; -ENOTSUP an unknown command; -EPROTONOSUPPORT an older server could not read it;
  *          -E2BIG; -EPERM or -EBUSY: ask the new leader; -ENOSPC its disk is full; another negative
  *          errno.

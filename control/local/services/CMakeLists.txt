@@ -14,10 +14,12 @@ lictor_shell(ct_services
     local_checks.c
     local_configure.c
     local_disk.c
+    local_drift.c
     local_files.c
     local_log.c
     local_proxies.c
     local_push.c
+    local_stamp.c
     local_tables.c
     local_time.c
     definition/check.c

@@ -13,6 +13,7 @@
 struct batch {
         struct local_state *local;
         uint32_t generation; // the catalog gets no newer change by it
+        struct report_stamp stamp;
         uint32_t count;
         bool is_doubtful;
         struct check_edge *edges[EDGE_BATCH];
@@ -80,18 +81,20 @@ static void on_pushed(void *arg, const struct fsm_result *result)
 {
         struct batch *batch = arg;
         struct local_state *local = batch->local;
+        bool repeats = local_must_report_again(local, batch->stamp, result);
         bool splits = should_split(batch, result);
-        bool is_taken = !splits && local_push_note_result(local, result, "Syncing checks failed.");
+        bool is_taken =
+            !repeats && !splits && local_push_note_result(local, result, "Syncing checks failed.");
 
         for (uint32_t i = 0; i < batch->count; i++) {
                 struct local_check_entry *entry = batch->edges[i]->entry;
 
                 if (is_taken && entry != NULL && entry->generation <= batch->generation)
                         entry->pushed = entry->generation;
-                if (splits && entry != NULL) {
+                if (splits)
                         batch->edges[i]->batch_max = (uint8_t)((batch->count + 1) / 2);
+                if ((splits || (repeats && !local->closing)) && entry != NULL)
                         edges_queue_push(local, batch->edges[i]);
-                }
                 edges_release(batch->edges[i]);
         }
         free(batch);
@@ -159,6 +162,7 @@ void edges_push(struct local_state *local)
                 edges->listens = store_listen(local->options.store, on_changes, local) == 0;
         *batch = (struct batch){.local = local, .generation = local->generation};
         local_push_begin_register(local, &command);
+        batch->stamp = command.stamp;
         command.token = local_token_of_check(local, first->entry);
         fill(batch, command.token, &edges->unpushed, checks);
         command.reg.checks = checks;

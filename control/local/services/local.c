@@ -18,6 +18,9 @@ static void close_timers(struct local_state *local)
 {
         local->closing = true;
         edges_close(local);
+        local_stop_repairs(local);
+        uv_close((uv_handle_t *)&local->drift.timer, on_closed);
+        uv_close((uv_handle_t *)&local->step_timer, on_closed);
         uv_close((uv_handle_t *)&local->timer, on_closed);
         uv_close((uv_handle_t *)&local->retry_timer, on_closed);
         uv_close((uv_handle_t *)&local->sync_timer, on_closed);
@@ -47,10 +50,14 @@ int local_create(struct local_state **out, const struct local_options *options)
                 ret = uv_timer_init(options->loop, &local->retry_timer);
         if (ret == 0)
                 ret = uv_timer_init(options->loop, &local->sync_timer);
+        if (ret == 0)
+                ret = uv_timer_init(options->loop, &local->step_timer);
         if (ret < 0)
                 goto free_local;
-        local->reference_count = 3;
+        local->reference_count = 4;
         edges_open(local);
+        local_drift_open(local);
+        local->step_timer.data = local;
         local->timer.data = local->retry_timer.data = local->sync_timer.data = local;
         local->retry_ms = LOCAL_RETRY_MS;
         local->random = uv_hrtime();
@@ -84,6 +91,7 @@ void local_release(struct local_state *local)
         local_free_tables(local);
         local_disk_destroy(local);
         json_decref(local->expiries);
+        free(local->comparison.last_id);
         watch_hub_destroy(local->watches);
         record_release(local->node != NULL ? &local->node->head : NULL);
         free(local->node_id);

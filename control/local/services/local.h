@@ -43,6 +43,7 @@ struct local_options {
         struct local_catalog *catalog;  // for anti-entropy; NULL: changes are only pushed
         const struct raft_files *files; // of the data directory; NULL: the kernel's
         struct store *store;            // what this agent's DNS answers from; may be NULL
+        bool stamps_reports;            // for servers that keep them in order (report_order.h)
         // Told the damped load of a service instance when it moves; may be NULL.
         void (*on_load)(void *load_arg, const char *service_id, uint8_t load);
         void *load_arg;
@@ -78,6 +79,10 @@ int local_configure(struct local_state *local, const struct config *config, char
 
 /** Run anti-entropy now instead of at the next interval. */
 void local_sync(struct local_state *local);
+
+/** Stop repairing the node's rows when they change: the agent leaves, and the leader removes them.
+ */
+void local_stop_repairs(struct local_state *local);
 
 // The result of a call, as an HTTP answer.
 struct local_result {

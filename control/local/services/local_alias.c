@@ -204,9 +204,6 @@ void local_run_alias(struct local_state *local, struct local_check_entry *entry)
         }
         look->local = local;
         local->reference_count++;
-        if (catalog->read_node_as != NULL)
-                catalog->read_node_as(catalog, local_token_of_check(local, entry), node_of(entry),
-                                      on_node_read, look);
-        else
-                catalog->read_node(catalog, node_of(entry), on_node_read, look);
+        catalog->read_node_as(catalog, local_token_of_check(local, entry), node_of(entry),
+                              on_node_read, look);
 }

@@ -6,15 +6,18 @@
 #include "control/state/fsm/virtual_ip.h"
 #include "lictor/random.h"
 
-// Anti-entropy: at intervals the catalog's records of this node are compared with the local state.
-// Differences are pushed, and records that only the catalog has are removed. The agent is right
-// about its node, except for the tags of services with EnableTagOverride.
+// Anti-entropy: at intervals, and when local_drift.c asks, the catalog's records of this node are
+// compared with the local state. Differences are pushed, and records that only the catalog has are
+// removed. The agent is right about its node, except for the tags of services with
+// EnableTagOverride.
 
 // Clusters up to this size use the base interval, which is added once more for each doubling.
 #define SCALE_FREE 128
+// A removal counts as so many rows of LOCAL_SYNC_STEP.
+#define REMOVAL_ROWS             8
+#define READ_FAILURE_INTERVAL_MS 10000u
 
-// Whether a record describes the cluster itself; the leader maintains these.
-static bool is_cluster_own(const char *service_id, const char *check_id)
+bool local_is_cluster_own(const char *service_id, const char *check_id)
 {
         return strcmp(service_id, "consul") == 0 || strcmp(check_id, "serfHealth") == 0;
 }
@@ -40,6 +43,11 @@ uint64_t local_retry_delay_ms(struct local_state *local)
 
         local->retry_ms = 2 * delay_ms < LOCAL_RETRY_MAX_MS ? 2 * delay_ms : LOCAL_RETRY_MAX_MS;
         return delay_ms + random_below(local, delay_ms);
+}
+
+uint64_t local_outage_delay_ms(struct local_state *local)
+{
+        return LOCAL_RETRY_MS + random_below(local, LOCAL_RETRY_MS);
 }
 
 uint64_t local_output_delay_ms(struct local_state *local)
@@ -68,19 +76,18 @@ static void schedule(struct local_state *local)
                        LOCAL_SYNC_MS + random_below(local, spread_ms), 0);
 }
 
-static void compare_service(struct local_state *local, struct local_service_entry *entry,
-                            const struct catalog_service *known)
+bool local_same_service(const struct local_service_entry *entry,
+                        const struct catalog_service *known)
 {
-        struct catalog_service own;
+        struct catalog_service own = entry->record->service;
 
-        if (entry->record->service.enable_tag_override)
-                local_take_tags(local, entry, &known->tags);
-        own = entry->record->service;
         own.node = known->node;
-        entry->pushed = virtual_ip_same_service(&own, known) ? entry->generation : 0;
+        if (own.enable_tag_override)
+                own.tags = known->tags;
+        return virtual_ip_same_service(&own, known);
 }
 
-static void compare_check(struct local_check_entry *entry, const struct catalog_check *known)
+bool local_same_check(const struct local_check_entry *entry, const struct catalog_check *known)
 {
         struct catalog_check own = entry->record->check;
 
@@ -91,56 +98,162 @@ static void compare_check(struct local_check_entry *entry, const struct catalog_
         // A delayed change may differ until it is pushed.
         if (entry->push.slot != 0)
                 own.output = known->output;
-        entry->pushed = catalog_check_equal(&own, known) ? entry->generation : 0;
+        return catalog_check_equal(&own, known);
 }
 
-static void take_for_unknown(struct local_state *local)
+// Compares a row of the catalog. returns  the work, in rows.
+static unsigned compare_service(struct local_state *local, const struct catalog_service *known)
 {
-        for (size_t i = 0; i < local->service_count; i++)
-                local->services[i]->pushed = 0;
-        for (size_t i = 0; i < local->check_count; i++)
-                local->checks[i]->pushed = 0;
+        struct local_service_entry *entry = local_find_service(local, known->id);
+
+        if (entry == NULL && !local_is_cluster_own(known->id, "")) {
+                local_push_removal(local, known->id, "", NULL, NULL);
+                return REMOVAL_ROWS;
+        }
+        if (entry != NULL && entry->record->service.enable_tag_override)
+                local_take_tags(local, entry, &known->tags);
+        if (entry != NULL)
+                entry->pushed = local_same_service(entry, known) ? entry->generation : 0;
+        return 1;
 }
 
-static void compare_services(struct local_state *local, const struct local_catalog_view *view)
+static unsigned compare_check(struct local_state *local, const struct catalog_check *known)
 {
-        for (size_t i = 0; i < view->service_count; i++) {
-                const struct catalog_service *known = view->services[i];
-                struct local_service_entry *entry = local_find_service(local, known->id);
+        struct local_check_entry *entry = local_find_check(local, known->id);
 
-                if (entry != NULL)
-                        compare_service(local, entry, known);
-                else if (!is_cluster_own(known->id, ""))
-                        local_push_removal(local, known->id, "", NULL, NULL);
+        if (entry != NULL)
+                entry->pushed = local_same_check(entry, known) ? entry->generation : 0;
+        // Checks of a removed service are removed with it.
+        if (entry != NULL || local_is_cluster_own("", known->id) ||
+            (known->service_id[0] != '\0' && local_find_service(local, known->service_id) == NULL))
+                return 1;
+        local_push_removal(local, "", known->id, NULL, NULL);
+        return REMOVAL_ROWS;
+}
+
+// --- A store is compared in steps, as a node may have any number of rows.
+
+// Marks the entry at a position of the walk as unpushed, unless @store has a row of exactly its id.
+static void mark_if_missing(struct local_state *local, const struct store *store, size_t position)
+{
+        const char *node = local->node->node.name, *id;
+        union store_row row = {NULL};
+
+        if (position < local->service_count) {
+                id = local->services[position]->record->service.id;
+                row.service = store != NULL ? store_service_get(store, node, id) : NULL;
+                if (row.service == NULL || strcmp(row.service->service.id, id) != 0)
+                        local->services[position]->pushed = 0;
+                return;
+        }
+        position -= local->service_count;
+        id = local->checks[position]->record->check.id;
+        row.check = store != NULL ? store_check_get(store, node, id) : NULL;
+        if (row.check == NULL || strcmp(row.check->check.id, id) != 0)
+                local->checks[position]->pushed = 0;
+}
+
+// A removal may be applied at once and end a walk of the store, so each row is sought by its id.
+static unsigned compare_next_row(struct local_state *local)
+{
+        struct local_comparison *c = &local->comparison;
+        const bool is_service = c->phase == COMPARING_SERVICES;
+        const union store_row row =
+            store_row_after(c->store, is_service ? STORE_SERVICES : STORE_CHECKS,
+                            local->node->node.name, c->last_id != NULL ? c->last_id : "");
+        unsigned work;
+
+        free(c->last_id);
+        c->last_id = row.record == NULL
+                         ? NULL
+                         : strdup(is_service ? row.service->service.id : row.check->check.id);
+        if (c->last_id == NULL) {
+                c->phase = is_service ? COMPARING_CHECKS : COMPARING_NOTHING;
+                return 1;
+        }
+        record_take(row.record);
+        work = is_service ? compare_service(local, &row.service->service)
+                          : compare_check(local, &row.check->check);
+        record_release(row.record);
+        return work;
+}
+
+static void compare_some(struct local_state *local)
+{
+        struct local_comparison *c = &local->comparison;
+
+        for (unsigned work = 0; work < LOCAL_SYNC_STEP && c->phase != COMPARING_NOTHING; work++) {
+                if (c->phase != COMPARING_OWN)
+                        work += compare_next_row(local);
+                else if (c->next < local->service_count + local->check_count)
+                        mark_if_missing(local, c->store, c->next++);
+                else
+                        c->phase = COMPARING_SERVICES;
+        }
+        if (c->phase != COMPARING_NOTHING) {
+                local_sync_step_soon(local);
+                return;
+        }
+        local_push_all(local);
+        if (c->is_due_again) {
+                c->is_due_again = false;
+                local_sync(local);
         }
 }
 
-static void compare_checks(struct local_state *local, const struct local_catalog_view *view)
+static void on_step(uv_timer_t *timer)
 {
-        for (size_t i = 0; i < view->check_count; i++) {
-                const struct catalog_check *known = view->checks[i];
-                struct local_check_entry *entry = local_find_check(local, known->id);
+        struct local_state *local = timer->data;
 
-                if (entry != NULL)
-                        compare_check(entry, known);
-                // Checks of a removed service are removed with it.
-                else if (!is_cluster_own("", known->id) &&
-                         (known->service_id[0] == '\0' ||
-                          local_find_service(local, known->service_id) != NULL))
-                        local_push_removal(local, "", known->id, NULL, NULL);
-        }
+        if (local->comparison.phase != COMPARING_NOTHING)
+                compare_some(local);
+        else
+                local_push_walk(local);
+}
+
+void local_sync_step_soon(struct local_state *local)
+{
+        if (!local->closing)
+                uv_timer_start(&local->step_timer, on_step, 1, 0);
+}
+
+// --- A round.
+
+static void compare_view(struct local_state *local, const struct local_catalog_view *view)
+{
+        for (size_t i = 0; i < local->service_count + local->check_count; i++)
+                mark_if_missing(local, NULL, i);
+        for (size_t i = 0; !local->row_is_anothers && i < view->service_count; i++)
+                compare_service(local, view->services[i]);
+        for (size_t i = 0; !local->row_is_anothers && i < view->check_count; i++)
+                compare_check(local, view->checks[i]);
+        local_push_all(local);
+}
+
+// A server holds a read while it has no leader, so that asking again soon costs it little.
+static void retry_read(struct local_state *local, int error)
+{
+        uint64_t others;
+
+        local->reads_told.interval_ms = READ_FAILURE_INTERVAL_MS;
+        if (log_limit_allow(&local->reads_told, uv_now(local->options.loop), &others))
+                log_warn(local->options.log, "agent", "Reading the catalog failed: error=\"%s\"",
+                         error == -EAGAIN ? "no server answers for it yet" : strerror(-error));
+        if (error == -EAGAIN)
+                uv_timer_start(&local->sync_timer, on_sync_timer, local_outage_delay_ms(local), 0);
+        else
+                local_sync_soon(local);
 }
 
 static void on_catalog_read(void *arg, int error, const struct local_catalog_view *view)
 {
         struct local_state *local = arg;
+        struct local_comparison *c = &local->comparison;
 
         if (local->closing)
                 goto release;
         if (error < 0) {
-                log_warn(local->options.log, "agent", "Reading the catalog failed: error=\"%s\"",
-                         error == -EAGAIN ? "no server answers for it yet" : strerror(-error));
-                local_sync_soon(local);
+                retry_read(local, error);
                 goto release;
         }
         if (view->node == NULL || !catalog_node_equal(&local->node->node, view->node))
@@ -148,13 +261,17 @@ static void on_catalog_read(void *arg, int error, const struct local_catalog_vie
         // While the catalog's node row has another node ID, compare nothing.
         local->row_is_anothers =
             view->node != NULL && strcmp(view->node->id, local->node->node.id) != 0;
-        take_for_unknown(local);
-        if (!local->row_is_anothers) {
-                compare_services(local, view);
-                compare_checks(local, view);
-        }
         schedule(local);
-        local_push_all(local);
+        if (view->store == NULL || local->row_is_anothers) {
+                c->phase = COMPARING_NOTHING;
+                compare_view(local, view);
+        } else if (c->phase != COMPARING_NOTHING) {
+                c->is_due_again = true;
+        } else {
+                free(c->last_id);
+                *c = (struct local_comparison){.store = view->store, .phase = COMPARING_OWN};
+                compare_some(local);
+        }
 release:
         local_release(local);
 }

@@ -85,9 +85,21 @@ free_all:
         release_all(&services, &checks, node);
 }
 
+static void show_store(struct store *store, const char *name, local_catalog_fn done, void *arg)
+{
+        const struct node_record *node = store_node_get(store, name);
+
+        done(arg, 0,
+             &(struct local_catalog_view){.node = node != NULL ? &node->node : NULL,
+                                          .store = store});
+}
+
+typedef void (*read_fn)(struct store *store, const char *name, local_catalog_fn done, void *arg);
+
 // A request that waits until the store may be read.
 struct reading {
         struct store *store;
+        read_fn read;
         local_catalog_fn done;
         void *arg;
         char node[];
@@ -100,19 +112,19 @@ static void on_ready(void *arg, const char *error)
         if (error != NULL)
                 reading->done(reading->arg, -EAGAIN, NULL);
         else
-                read_now(reading->store, reading->node, reading->done, reading->arg);
+                reading->read(reading->store, reading->node, reading->done, reading->arg);
         free(reading);
 }
 
-static void read_node(struct local_catalog *self, const char *name, local_catalog_fn done,
-                      void *arg)
+static void read_when_ready(struct local_catalog *self, read_fn read, const char *name,
+                            local_catalog_fn done, void *arg)
 {
         struct local_store_catalog *catalog = (struct local_store_catalog *)self;
         size_t size = strlen(name) + 1;
         struct reading *reading;
 
         if (catalog->wait == NULL) {
-                read_now(catalog->store, name, done, arg);
+                read(catalog->store, name, done, arg);
                 return;
         }
         reading = malloc(sizeof(*reading) + size);
@@ -120,9 +132,24 @@ static void read_node(struct local_catalog *self, const char *name, local_catalo
                 done(arg, -ENOMEM, NULL);
                 return;
         }
-        *reading = (struct reading){.store = catalog->store, .done = done, .arg = arg};
+        *reading =
+            (struct reading){.store = catalog->store, .read = read, .done = done, .arg = arg};
         memcpy(reading->node, name, size);
         catalog->wait(catalog->wait_arg, on_ready, reading);
+}
+
+static void read_node(struct local_catalog *self, const char *name, local_catalog_fn done,
+                      void *arg)
+{
+        read_when_ready(self, show_store, name, done, arg);
+}
+
+// The store knows no tokens.
+static void read_node_as(struct local_catalog *self, const char *token, const char *name,
+                         local_catalog_fn done, void *arg)
+{
+        (void)token;
+        read_when_ready(self, read_now, name, done, arg);
 }
 
 static void on_change(void *arg, uint64_t index, const struct store_change changes[], size_t count)
@@ -152,9 +179,10 @@ static void listen_store(struct local_catalog *self, local_catalog_change_fn fn,
 void local_store_catalog_init(struct local_store_catalog *catalog, struct store *store,
                               local_catalog_wait_fn wait, void *wait_arg)
 {
-        *catalog = (struct local_store_catalog){
-            .catalog = {.read_node = read_node, .listen = listen_store},
-            .store = store,
-            .wait = wait,
-            .wait_arg = wait_arg};
+        *catalog = (struct local_store_catalog){.catalog = {.read_node = read_node,
+                                                            .listen = listen_store,
+                                                            .read_node_as = read_node_as},
+                                                .store = store,
+                                                .wait = wait,
+                                                .wait_arg = wait_arg};
 }

@@ -15,6 +15,7 @@ struct local_catalog_view {
         size_t service_count;
         const struct catalog_check *const *checks;
         size_t check_count;
+        const struct store *store; // has the services and checks instead; NULL: they are above
 };
 
 /**
@@ -27,13 +28,13 @@ typedef void (*local_catalog_fn)(void *arg, int error, const struct local_catalo
 typedef void (*local_catalog_change_fn)(void *arg, const char *node);
 
 struct local_catalog {
-        /** Read a node; @done is called once, perhaps before return. */
+        /** Read a node; @done is called once, perhaps before return. The view may be a store. */
         void (*read_node)(struct local_catalog *self, const char *node, local_catalog_fn done,
                           void *arg);
         /** Set the one listener, or remove it with NULL. The member is NULL if changes are not
          * known. */
         void (*listen)(struct local_catalog *self, local_catalog_change_fn fn, void *arg);
-        /** read_node, but only what a token may read. NULL if that is everything. */
+        /** read_node, but only what a token may read, and never as a store. */
         void (*read_node_as)(struct local_catalog *self, const char *token, const char *node,
                              local_catalog_fn done, void *arg);
 };

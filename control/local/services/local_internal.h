@@ -1,6 +1,7 @@
 #ifndef CONTROL_LOCAL_SERVICES_LOCAL_INTERNAL_H
 #define CONTROL_LOCAL_SERVICES_LOCAL_INTERNAL_H
 
+#include "control/base/bytes/rate_limit.h"
 #include "control/base/bytes/timer_heap.h"
 #include "control/local/probes/probes.h"
 #include "control/local/services/definition/definition.h"
@@ -25,6 +26,8 @@
 #define LOCAL_DEADLINE_BURST 64
 // Proposals of local_push_all() that may be unanswered at a time.
 #define LOCAL_PUSH_WINDOW 512
+// Rows that anti-entropy looks at in one turn of the loop.
+#define LOCAL_SYNC_STEP 1024
 // How the output of a check begins whose TTL has run out.
 #define LOCAL_EXPIRED_TEXT "TTL expired"
 
@@ -89,6 +92,24 @@ struct local_walk {
         bool is_open, is_stepping;
 };
 
+// How far the comparison with a store has come.
+struct local_comparison {
+        const struct store *store;
+        enum { COMPARING_NOTHING, COMPARING_OWN, COMPARING_SERVICES, COMPARING_CHECKS } phase;
+        size_t next;   // as of the walk, among the agent's own
+        char *last_id; // among the catalog's rows; NULL before the first
+        bool is_due_again;
+};
+
+struct local_drift {
+        union store_row *suspects; // rows that differed, a reference each
+        size_t suspect_count, suspect_capacity;
+        bool is_found;
+        bool listens; // to the store
+        struct rate_limit repairs;
+        uv_timer_t timer;
+};
+
 struct local_state {
         struct local_options options;
         char *node_id;
@@ -114,6 +135,10 @@ struct local_state {
         struct local_removal *removals;
         size_t removal_count, removal_capacity;
         struct local_walk walk;
+        struct local_comparison comparison;
+        struct local_drift drift;
+        struct report_stamp stamp; // of the last report
+        uint64_t unstamped_until_ms;
 
         struct watch_hub *watches;
         local_proxy_fn report_proxy; // may be NULL
@@ -127,10 +152,11 @@ struct local_state {
         uv_timer_t timer;       // for the soonest deadline
         uv_timer_t retry_timer; // for failed pushes
         uv_timer_t sync_timer;  // for anti-entropy
+        uv_timer_t step_timer;  // for the next step of the comparison or the walk
         uint64_t retry_ms;      // the next wait
         uint64_t random;
         struct local_metrics figures;
-        struct log_limit failures_told;
+        struct log_limit failures_told, reads_told;
         size_t cluster_size;
         struct local_disk *durable;
         json_t *expiries;       // when TTLs expire; only while loading
@@ -200,11 +226,24 @@ void local_on_catalog_change(void *arg, const char *node);
 // local_proxies.c: after a registration; does nothing for other services.
 void local_report_proxy(const struct local_state *local, const struct local_service_entry *entry);
 
-// local_push.c: pushes changes to the catalog.
-void local_push_begin_register(const struct local_state *local, struct command *command);
+// local_stamp.c: the order of reports, and what follows from their results.
+struct report_stamp local_next_stamp(struct local_state *local);
+// returns  whether a report was turned down only for its stamp, so that the present state is to be
+//          reported at once.
+bool local_must_report_again(struct local_state *local, struct report_stamp sent,
+                             const struct fsm_result *result);
 // returns  whether the catalog has the change; if not, logs @failed and schedules a retry.
 bool local_push_note_result(struct local_state *local, const struct fsm_result *result,
                             const char *failed);
+
+// local_drift.c: notices when the catalog's rows of this node change. Opening takes a reference for
+// drift.timer.
+void local_drift_open(struct local_state *local);
+
+// local_push.c: pushes changes to the catalog.
+void local_push_begin_register(struct local_state *local, struct command *command);
+// Goes on with local_push_all().
+void local_push_walk(struct local_state *local);
 void local_push_node(struct local_state *local);
 void local_push_service(struct local_state *local, const struct local_service_entry *entry,
                         local_done_fn done, void *arg);
@@ -225,6 +264,16 @@ unsigned local_sync_scale(size_t node_count);
 void local_sync_soon(struct local_state *local);
 // The next wait after a failure, which doubles.
 uint64_t local_retry_delay_ms(struct local_state *local);
+// The wait while no leader is in reach, which stays short.
+uint64_t local_outage_delay_ms(struct local_state *local);
+// Has the comparison and the walk go on in a later turn.
+void local_sync_step_soon(struct local_state *local);
+// Whether a row describes the cluster itself; the leader maintains these.
+bool local_is_cluster_own(const char *service_id, const char *check_id);
+// Whether the catalog's row is as the agent wants it.
+bool local_same_service(const struct local_service_entry *entry,
+                        const struct catalog_service *known);
+bool local_same_check(const struct local_check_entry *entry, const struct catalog_check *known);
 // The delay of a change that concerns only the output.
 uint64_t local_output_delay_ms(struct local_state *local);
 

@@ -14,13 +14,17 @@ struct push {
         char *service_id;
         char *check_id;
         uint32_t generation; // the catalog gets no newer change by it
-        local_done_fn done;  // NULL if no client waits, or not any more
+        struct report_stamp stamp;
+        local_done_fn done; // NULL if no client waits, or not any more
         void *arg;
         struct deadline patience;
         bool is_of_walk;
 };
 
-static void walk_on(struct local_state *local);
+static void send_service(struct push *push, const struct local_service_entry *entry);
+static void send_check(struct push *push, const struct local_check_entry *entry);
+static void send_removal(struct push *push);
+static void send_node(struct push *push);
 
 static const char *own_token(const struct local_state *local, enum local_token which)
 {
@@ -76,18 +80,12 @@ static void finish(struct push *push)
         timer_heap_clear(&push->local->deadlines, &push->patience);
         if (push->is_of_walk) {
                 push->local->walk.in_flight--;
-                walk_on(push->local);
+                local_push_walk(push->local);
         }
         local_release(push->local);
         free(push->service_id);
         free(push->check_id);
         free(push);
-}
-
-// Reads the catalog again, as it may have lost something that the change needs.
-static void on_retry(uv_timer_t *timer)
-{
-        local_sync(timer->data);
 }
 
 // Says in Consul's words what the catalog has taken: "Synced service: service=web". Of checks only
@@ -102,18 +100,11 @@ static void tell(const struct push *push, const char *done)
                 log_info(log, "agent", "%s service: service=%s", done, push->service_id);
 }
 
-bool local_push_note_result(struct local_state *local, const struct fsm_result *result,
-                            const char *failed)
+static void propose(struct push *push, struct command *command, propose_done_fn done)
 {
-        if (fsm_result_ok(result)) {
-                local->retry_ms = LOCAL_RETRY_MS;
-                return true;
-        }
-        local_report_failure(local, failed, result->error.text);
-        // One timer for all failed pushes.
-        if (!local->closing && !uv_is_active((uv_handle_t *)&local->retry_timer))
-                uv_timer_start(&local->retry_timer, on_retry, local_retry_delay_ms(local), 0);
-        return false;
+        push->generation = push->local->generation;
+        push->stamp = command->stamp;
+        propose_command(push->local->options.proposer, command, done, push);
 }
 
 // returns  NULL without memory, after calling done().
@@ -128,7 +119,6 @@ static struct push *make_push(struct local_state *local, const char *service_id,
         *push = (struct push){.local = local,
                               .service_id = strdup(service_id),
                               .check_id = strdup(check_id),
-                              .generation = local->generation,
                               .done = done,
                               .arg = arg};
         push->patience = (struct deadline){.kind = LOCAL_DEADLINE_ANSWER, .owner = push};
@@ -180,10 +170,14 @@ static void on_service_pushed(void *arg, const struct fsm_result *result)
 {
         struct push *push = arg;
         struct local_state *local = push->local;
+        struct local_service_entry *service = local_find_service(local, push->service_id);
 
-        if (local_push_note_result(push->local, result, "Syncing service failed.")) {
-                struct local_service_entry *service = local_find_service(local, push->service_id);
-
+        if (local_must_report_again(local, push->stamp, result)) {
+                if (service != NULL && !local->closing) {
+                        send_service(push, service);
+                        return;
+                }
+        } else if (local_push_note_result(local, result, "Syncing service failed.")) {
                 tell(push, "Synced");
                 if (service != NULL)
                         mark(&service->pushed, service->generation, push->generation);
@@ -201,10 +195,14 @@ static void on_service_pushed(void *arg, const struct fsm_result *result)
 static void on_check_pushed(void *arg, const struct fsm_result *result)
 {
         struct push *push = arg;
+        struct local_check_entry *entry = local_find_check(push->local, push->check_id);
 
-        if (local_push_note_result(push->local, result, "Syncing check failed.")) {
-                struct local_check_entry *entry = local_find_check(push->local, push->check_id);
-
+        if (local_must_report_again(push->local, push->stamp, result)) {
+                if (entry != NULL && !push->local->closing) {
+                        send_check(push, entry);
+                        return;
+                }
+        } else if (local_push_note_result(push->local, result, "Syncing check failed.")) {
                 tell(push, "Synced");
                 if (entry != NULL)
                         mark(&entry->pushed, entry->generation, push->generation);
@@ -212,9 +210,9 @@ static void on_check_pushed(void *arg, const struct fsm_result *result)
         finish(push);
 }
 
-void local_push_begin_register(const struct local_state *local, struct command *command)
+void local_push_begin_register(struct local_state *local, struct command *command)
 {
-        *command = (struct command){.type = COMMAND_REGISTER};
+        *command = (struct command){.type = COMMAND_REGISTER, .stamp = local_next_stamp(local)};
         command->reg.node = local->node->node;
         // Includes the node until the catalog's row is known to be this agent's.
         // With ACLs it is always pushed by itself, as a service's token may not write it.
@@ -233,17 +231,14 @@ static size_t count_checks(const struct local_service_entry *service)
         return count;
 }
 
-void local_push_service(struct local_state *local, const struct local_service_entry *entry,
-                        local_done_fn done, void *arg)
+static void send_service(struct push *push, const struct local_service_entry *entry)
 {
-        struct push *push = make_push(local, entry->record->service.id, "", done, arg);
         struct catalog_check *checks = calloc(count_checks(entry) + 1, sizeof(*checks));
+        struct local_state *local = push->local;
         struct command command;
 
-        if (push == NULL || checks == NULL) {
-                if (push != NULL)
-                        finish(push);
-                free(checks);
+        if (checks == NULL) {
+                finish(push);
                 return;
         }
         local_push_begin_register(local, &command);
@@ -255,24 +250,38 @@ void local_push_service(struct local_state *local, const struct local_service_en
              check = check->next_of_service)
                 if (goes_with_service(local, check))
                         checks[command.reg.check_count++] = check->record->check;
-        propose_command(local->options.proposer, &command, on_service_pushed, push);
+        propose(push, &command, on_service_pushed);
         free(checks);
+}
+
+void local_push_service(struct local_state *local, const struct local_service_entry *entry,
+                        local_done_fn done, void *arg)
+{
+        struct push *push = make_push(local, entry->record->service.id, "", done, arg);
+
+        if (push != NULL)
+                send_service(push, entry);
+}
+
+static void send_check(struct push *push, const struct local_check_entry *entry)
+{
+        struct catalog_check check = entry->record->check;
+        struct command command;
+
+        local_push_begin_register(push->local, &command);
+        command.token = local_token_of_check(push->local, entry);
+        command.reg.checks = &check;
+        command.reg.check_count = 1;
+        propose(push, &command, on_check_pushed);
 }
 
 void local_push_check(struct local_state *local, const struct local_check_entry *entry,
                       local_done_fn done, void *arg)
 {
-        struct catalog_check check = entry->record->check;
-        struct push *push = make_push(local, "", check.id, done, arg);
-        struct command command;
+        struct push *push = make_push(local, "", entry->record->check.id, done, arg);
 
-        if (push == NULL)
-                return;
-        local_push_begin_register(local, &command);
-        command.token = local_token_of_check(local, entry);
-        command.reg.checks = &check;
-        command.reg.check_count = 1;
-        propose_command(local->options.proposer, &command, on_check_pushed, push);
+        if (push != NULL)
+                send_check(push, entry);
 }
 
 static int remember_removal(struct local_state *local, const char *service_id, const char *check_id)
@@ -294,27 +303,31 @@ static int remember_removal(struct local_state *local, const char *service_id, c
 static void on_removal_pushed(void *arg, const struct fsm_result *result)
 {
         struct push *push = arg;
-
+        struct local_state *local = push->local;
         // One that failed is repeated unless it has been registered again meanwhile.
-        if (local_push_note_result(push->local, result, "Deregistering failed."))
+        const bool is_gone = local_find_service(local, push->service_id) == NULL &&
+                             local_find_check(local, push->check_id) == NULL;
+
+        if (local_must_report_again(local, push->stamp, result)) {
+                if (is_gone && !local->closing) {
+                        send_removal(push);
+                        return;
+                }
+        } else if (local_push_note_result(local, result, "Deregistering failed.")) {
                 tell(push, "Deregistered");
-        else if (local_find_service(push->local, push->service_id) == NULL &&
-                 local_find_check(push->local, push->check_id) == NULL &&
-                 remember_removal(push->local, push->service_id, push->check_id) < 0)
-                log_error(push->local->options.log, "agent",
-                          "out of memory: a removal is not repeated");
+        } else if (is_gone && remember_removal(local, push->service_id, push->check_id) < 0) {
+                log_error(local->options.log, "agent", "out of memory: a removal is not repeated");
+        }
         finish(push);
 }
 
-void local_push_removal(struct local_state *local, const char *service_id, const char *check_id,
-                        local_done_fn done, void *arg)
+static void send_removal(struct push *push)
 {
-        struct push *push = make_push(local, service_id, check_id, done, arg);
+        struct local_state *local = push->local;
         struct command command = {.type = COMMAND_DEREGISTER,
-                                  .token = own_token(local, LOCAL_TOKEN_AGENT)};
+                                  .token = own_token(local, LOCAL_TOKEN_AGENT),
+                                  .stamp = local_next_stamp(local)};
 
-        if (push == NULL)
-                return;
         if (local->row_is_anothers) {
                 finish(push);
                 return;
@@ -324,7 +337,16 @@ void local_push_removal(struct local_state *local, const char *service_id, const
             .service_id = push->service_id,
             .check_id = push->check_id,
         };
-        propose_command(local->options.proposer, &command, on_removal_pushed, push);
+        propose(push, &command, on_removal_pushed);
+}
+
+void local_push_removal(struct local_state *local, const char *service_id, const char *check_id,
+                        local_done_fn done, void *arg)
+{
+        struct push *push = make_push(local, service_id, check_id, done, arg);
+
+        if (push != NULL)
+                send_removal(push);
 }
 
 static void on_node_pushed(void *arg, const struct fsm_result *result)
@@ -332,6 +354,10 @@ static void on_node_pushed(void *arg, const struct fsm_result *result)
         struct push *push = arg;
         struct local_state *local = push->local;
 
+        if (!local->closing && local_must_report_again(local, push->stamp, result)) {
+                send_node(push);
+                return;
+        }
         local->node_in_flight = false;
         // Services have their own tokens, and the leader registers the node as a member.
         if (error_is_acl_refusal(&result->error) && !local->row_is_anothers) {
@@ -352,18 +378,23 @@ static void on_node_pushed(void *arg, const struct fsm_result *result)
         finish(push);
 }
 
+static void send_node(struct push *push)
+{
+        struct command command;
+
+        local_push_begin_register(push->local, &command);
+        command.token = own_token(push->local, LOCAL_TOKEN_AGENT);
+        command.reg.skip_node_update = false;
+        push->local->node_in_flight = true;
+        propose(push, &command, on_node_pushed);
+}
+
 void local_push_node(struct local_state *local)
 {
         struct push *push = make_push(local, "", "", NULL, NULL);
-        struct command command;
 
-        if (push == NULL)
-                return;
-        local_push_begin_register(local, &command);
-        command.token = own_token(local, LOCAL_TOKEN_AGENT);
-        command.reg.skip_node_update = false;
-        local->node_in_flight = true;
-        propose_command(local->options.proposer, &command, on_node_pushed, push);
+        if (push != NULL)
+                send_node(push);
 }
 
 static void push_removals(struct local_state *local)
@@ -407,14 +438,18 @@ static void push_if_lacking(struct local_state *local, size_t position)
 
 // Each answer lets the walk go on, so that an agent with very many services does not bury its
 // server, and the edges behind them, under all of them at once.
-static void walk_on(struct local_state *local)
+void local_push_walk(struct local_state *local)
 {
         struct local_walk *walk = &local->walk;
 
         if (walk->is_stepping || local->closing)
                 return;
         walk->is_stepping = true;
-        while (walk->is_open && walk->in_flight < LOCAL_PUSH_WINDOW) {
+        for (unsigned rows = 0; walk->is_open && walk->in_flight < LOCAL_PUSH_WINDOW; rows++) {
+                if (rows == LOCAL_SYNC_STEP) {
+                        local_sync_step_soon(local);
+                        break;
+                }
                 walk->is_open = walk->next < local->service_count + local->check_count;
                 if (walk->is_open)
                         push_if_lacking(local, walk->next++);
@@ -435,5 +470,5 @@ void local_push_all(struct local_state *local)
         push_removals(local);
         local->walk.is_open = true;
         local->walk.next = 0;
-        walk_on(local);
+        local_push_walk(local);
 }

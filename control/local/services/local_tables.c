@@ -100,18 +100,13 @@ struct local_check_entry *local_add_check_entry(struct local_state *local, const
         return entry;
 }
 
-static void take_out(struct local_state *local, void **array, size_t *count, const void *entry)
+static void take_out(struct local_state *local, void **array, size_t *count, size_t i)
 {
-        size_t i = *count - 1;
-
-        // From the end, where the agent's stop takes all of them.
-        while (array[i] != entry)
-                i--;
         memmove(array + i, array + i + 1, (*count - i - 1) * sizeof(*array));
         (*count)--;
-        // The walk may see an entry twice, but must not miss one that has moved up.
-        if (local->walk.next > 0)
-                local->walk.next--;
+        // These may see an entry twice, but must not miss one that has moved up.
+        local->walk.next -= local->walk.next > 0;
+        local->comparison.next -= local->comparison.next > 0;
 }
 
 // A check takes its load along from one service to another.
@@ -158,10 +153,14 @@ void local_link_check(struct local_state *local, struct local_check_entry *entry
 
 void local_drop_service_entry(struct local_state *local, struct local_service_entry *entry)
 {
+        bool found;
+
         assert(entry->checks == NULL);
         edges_uncount_instance(local, entry);
         edges_drop_load(local, entry);
-        take_out(local, (void **)local->services, &local->service_count, entry);
+        take_out(
+            local, (void **)local->services, &local->service_count,
+            search(local, local->service_count, service_id_at, entry->record->service.id, &found));
         record_release(entry->record != NULL ? &entry->record->head : NULL);
         json_decref(entry->definition);
         free(entry);
@@ -169,10 +168,13 @@ void local_drop_service_entry(struct local_state *local, struct local_service_en
 
 void local_drop_check_entry(struct local_state *local, struct local_check_entry *entry)
 {
+        bool found;
+
         local_stop_check(local, entry);
         edges_note_removal(local, entry);
         unlink_check(local, entry);
-        take_out(local, (void **)local->checks, &local->check_count, entry);
+        take_out(local, (void **)local->checks, &local->check_count,
+                 search(local, local->check_count, check_id_at, entry->record->check.id, &found));
         timer_heap_clear(&local->deadlines, &entry->ttl);
         timer_heap_clear(&local->deadlines, &entry->reap);
         timer_heap_clear(&local->deadlines, &entry->settle);

@@ -9,6 +9,7 @@ lictor_core(ct_fsm
     fsm_restore.c
     fsm_txn.c
     propose.c
+    report_order.c
     result_codec.c
     virtual_ip.c
   DEPENDS PkgConfig::JANSSON PkgConfig::XXHASH)

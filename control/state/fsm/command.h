@@ -31,6 +31,9 @@
 #define COMMAND_COORDINATES_MAX 8192
 #define COMMAND_RESTORE_MAX     (UINT64_C(4) << 30) /* bytes of a state to be restored */
 
+#define COMMAND_TOO_NEW_TEXT                                                                       \
+        "a server of an older version could not read this change: upgrade all servers first"
+
 /* Numbers are part of the log's format and never reused. */
 enum command_type {
         COMMAND_NOOP = 0, /* a leader's first entry */
@@ -142,6 +145,12 @@ struct command_query_delete {
         const char *id;
 };
 
+/* Orders an agent's registrations and deregistrations: see report_order.h. */
+struct report_stamp {
+        uint64_t epoch;
+        uint64_t number; /* 0: no stamp */
+};
+
 struct command {
         enum command_type type;
         union {
@@ -163,6 +172,7 @@ struct command {
                 struct command_documents documents;
         };
         const char *token; /* in whose name an agent proposes it; not encoded; NULL: anonymous */
+        struct report_stamp stamp;
 };
 
 /** Whether an operation only reads, so that it needs no log. True for unknown verbs on keys. */

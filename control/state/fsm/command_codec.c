@@ -1,5 +1,6 @@
 #include "control/state/fsm/command.h"
 #include "control/state/fsm/fsm_internal.h"
+#include "control/state/fsm/report_order.h"
 #include "control/state/records/record_codec.h"
 #include <errno.h>
 #include <string.h>
@@ -195,6 +196,8 @@ int command_encode(const struct command *command, struct byte_buffer *out)
 
         byte_buffer_append(out, head, sizeof(head));
         ret = put_body(command, out);
+        if (ret == 0 && command->stamp.number != 0)
+                report_stamp_encode(command, out, start);
         if (ret == 0 && out->len - start > COMMAND_BYTES_MAX)
                 ret = -E2BIG;
         if (ret < 0)
@@ -470,16 +473,19 @@ static int get_body(struct input *in, struct command *out)
 
 int command_decode(const uint8_t *bytes, size_t len, struct arena *arena, struct command *out)
 {
+        const size_t stamp_len = report_is_stamped(bytes, len) ? REPORT_STAMP_LEN : 0;
         struct input in = {.arena = arena};
         int ret;
 
         memset(out, 0, sizeof(*out));
         if (len < 2 || len > COMMAND_BYTES_MAX)
                 return -EBADMSG;
-        if (!command_is_known(bytes, len))
+        if (!command_may_be_proposed(bytes, len))
                 return -ENOTSUP;
         out->type = (enum command_type)bytes[1];
-        in.reader = (struct msgpack_reader){bytes + 2, bytes + len};
+        in.reader = (struct msgpack_reader){bytes + 2, bytes + len - stamp_len};
         ret = get_body(&in, out);
+        if (ret == 0 && stamp_len > 0)
+                ret = report_stamp_decode(bytes + len - stamp_len, out);
         return ret == 0 && !msgpack_at_end(&in.reader) ? -EBADMSG : ret;
 }

@@ -238,6 +238,13 @@ union store_row {
         const struct document_record *document;
 };
 
+/**
+ * A node's service or check that follows the one with @id, or with "" its first.
+ * returns  .record is NULL when there is none.
+ */
+union store_row store_row_after(const struct store *s, enum store_table table, const char *node,
+                                const char *id);
+
 struct store_change {
         enum store_table table;
         union store_row before; /* .record is NULL for an insertion */

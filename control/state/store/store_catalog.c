@@ -228,3 +228,24 @@ bool store_delete_query(struct store *s, const char *id)
         store_put(s, STORE_QUERIES, row, NO_ROW);
         return true;
 }
+
+union store_row store_row_after(const struct store *s, enum store_table table, const char *node,
+                                const char *id)
+{
+        const char *const parts[] = {node, id};
+        struct btree_cursor c;
+        struct record_key key;
+        union store_row row;
+
+        // The NUL that closes the key makes it the smallest behind that of the id.
+        record_key_make(&key, parts, 2, RECORD_KEY_CLOSED);
+        btree_seek(table == STORE_SERVICES ? s->tables.services : s->tables.checks, key.bytes,
+                   key.len, &c);
+        record_key_fini(&key);
+        row.record = btree_cursor_next(&c, NULL, NULL);
+        if (row.record == NULL ||
+            !text_equal_fold(
+                table == STORE_SERVICES ? row.service->service.node : row.check->check.node, node))
+                return NO_ROW;
+        return row;
+}

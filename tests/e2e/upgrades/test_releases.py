@@ -62,6 +62,30 @@ class Cluster(TestCase):
     def test_rolling_from_0_2_0_with_the_client_first(self):
         self.roll("0.2.0", (3, 0, 1, 2))
 
+    def assertRepairs(self, server_program):
+        server = Member("s", [], bootstrap_expect=1)
+        server.ports.pop("grpc_tls")
+        server.binary = server_program
+        client = self.enterContext(Member("c", [self.enterContext(server)], server=False))
+        client.register("web", Check={"CheckID": "up", "TTL": "1h"})
+
+        def rows():
+            return [(c["CheckID"], c["Status"]) for c in server.get("/v1/health/node/c")[1] if c["ServiceID"]]
+        self.assertTrue(eventually(lambda: rows() == [("up", "critical")]), client.log())
+        for check in ("up", "stray"):
+            server.put("/v1/catalog/register", {"Node": "c", "SkipNodeUpdate": True, "Check": {
+                "CheckID": check, "Name": check, "ServiceID": "web", "Status": "passing"}})
+        # The interval of anti-entropy is longer than this waits.
+        self.assertTrue(eventually(lambda: rows() == [("up", "critical")]), client.log())
+        self.assertNotIn("not supported", client.log())
+
+    def test_a_client_repairs_its_rows(self):
+        self.assertRepairs(BINARY)
+
+    @needs_release("0.2.0")
+    def test_a_client_repairs_its_rows_at_a_server_of_0_2_0(self):
+        self.assertRepairs(program_of("0.2.0"))
+
     @needs_release("0.2.0")
     def test_in_place_from_0_2_0_answers_every_query(self):
         def begin(member):

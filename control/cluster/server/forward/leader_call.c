@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "control/cluster/server/forward/leader_call_internal.h"
+#include "control/state/fsm/report_order.h"
 #include "control/state/fsm/result_codec.h"
 
 #define TICK_MS             100u
@@ -370,7 +371,7 @@ static int propose(struct log_proposer *self, const uint8_t *bytes, size_t len,
         const struct leader_proposer *proposer = (const struct leader_proposer *)self;
         struct leader_call *call;
 
-        if (!command_is_known(bytes, len))
+        if (!command_may_be_proposed(bytes, len))
                 return -ENOTSUP;
         if (len > COMMAND_BYTES_MAX)
                 return -E2BIG;

@@ -168,3 +168,16 @@ const char *local_fixture_catalog(struct local_fixture *f, const char *check_id)
 
         return record != NULL ? record->check.status : "-";
 }
+
+unsigned local_fixture_sync(struct local_fixture *f)
+{
+        uv_timer_t *timer = &f->local->step_timer;
+        unsigned turns = 1;
+
+        local_sync(f->local);
+        for (; uv_is_active((uv_handle_t *)timer); turns++) {
+                uv_timer_stop(timer);
+                timer->timer_cb(timer);
+        }
+        return turns;
+}

@@ -47,6 +47,8 @@ void local_fixture_replace(struct local_fixture *f, const char *definition);
 void local_fixture_check(struct local_fixture *f, const char *definition);
 /** Run until all changes are on the disk, or have failed to get there. */
 void local_fixture_save(struct local_fixture *f);
+/** Run a whole round of anti-entropy. returns  the turns of the loop that it takes. */
+unsigned local_fixture_sync(struct local_fixture *f);
 /** Pass on the proposal that was kept. */
 void local_fixture_speak(struct local_fixture *f);
 /** A local_done_fn for a fixture. */

@@ -1,4 +1,5 @@
 #include <criterion/criterion.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "tests/control/local/services/local_fixture.h"
@@ -262,5 +263,79 @@ Test(local_sync, tokens_are_carried)
         cr_expect_str_eq(local_check_token(f.local, "service:t"), "secret");
         cr_expect_str_eq(local_service_token(f.local, "web"), "");
         cr_expect_str_eq(local_check_token(f.local, "disk"), "");
+        local_fixture_stop(&f);
+}
+
+// Lets the second pass after which rows that differed are looked at again.
+static void look_again(struct local_fixture *f)
+{
+        uv_timer_t *timer = &f->local->drift.timer;
+
+        if (uv_is_active((uv_handle_t *)timer))
+                timer->timer_cb(timer);
+}
+
+static void pass_behind(struct local_fixture *f, const char *id)
+{
+        struct catalog_check check = local_check(f->local, id)->check;
+        struct command command = registration(f);
+
+        check.status = "passing";
+        command.reg.checks = &check;
+        command.reg.check_count = 1;
+        apply(f, &command);
+}
+
+Test(local_drift, rows_that_another_has_changed_are_repaired_without_being_asked)
+{
+        struct local_fixture f;
+
+        start(&f);
+        pass_behind(&f, "service:web");
+        look_again(&f);
+        cr_expect_str_eq(local_fixture_catalog(&f, "service:web"), "critical");
+        register_behind(&f, "stray", NULL, 0);
+        look_again(&f);
+        cr_expect_null(store_service_get(f.store, "node1", "stray"));
+        deregister_behind(&f, "", "");
+        look_again(&f);
+        cr_expect_str_eq(local_fixture_catalog(&f, "disk"), "passing");
+        cr_expect_not(uv_is_active((uv_handle_t *)&f.local->drift.timer), "repairs are no drift");
+        local_stop_repairs(f.local);
+        deregister_behind(&f, "", "");
+        look_again(&f);
+        cr_expect_null(store_node_get(f.store, "node1"), "an agent that leaves stays away");
+        local_fixture_stop(&f);
+}
+
+Test(local_drift, repairs_back_off_from_a_writer_who_insists)
+{
+        struct local_fixture f;
+        unsigned repairs = 0;
+
+        start(&f);
+        for (int i = 0; i < 100; i++) {
+                pass_behind(&f, "service:web");
+                look_again(&f);
+                repairs += strcmp(local_fixture_catalog(&f, "service:web"), "critical") == 0;
+        }
+        cr_expect_eq(repairs, 20);
+        local_fixture_stop(&f);
+}
+
+Test(local_sync, many_rows_are_compared_in_steps)
+{
+        enum { STRAYS = 1000 };
+        struct local_fixture f;
+        char id[16];
+
+        start(&f);
+        for (int i = 0; i < STRAYS; i++) {
+                snprintf(id, sizeof(id), "stray-%d", i);
+                register_behind(&f, id, NULL, 0);
+        }
+        cr_expect_geq(local_fixture_sync(&f), STRAYS / 128);
+        cr_expect_eq(store_count(f.store, STORE_SERVICES), 2);
+        cr_expect_not_null(store_service_get(f.store, "node1", "web"));
         local_fixture_stop(&f);
 }

@@ -208,7 +208,7 @@ Test(edges, those_that_the_catalog_refused_are_batched_again)
         cr_expect_eq(local_edge_to_answer(f.local)->count, 0);
         cr_expect(uv_is_active((uv_handle_t *)&f.local->retry_timer));
         f.is_down = false;
-        local_sync(f.local);
+        local_fixture_sync(&f);
         settle();
         cr_expect_eq(critical(), MANY);
         cr_expect_eq(store_applied_index(f.store), index + 7);
@@ -248,7 +248,7 @@ Test(edges, a_check_may_go_while_its_batch_is_on_the_way)
         f.is_silent = false;
         local_deregister_service(f.local, "w0", NULL, NULL);
         local_fixture_speak(&f);
-        local_sync(f.local);
+        local_fixture_sync(&f);
         settle();
         cr_expect_eq(critical(), 1);
 }

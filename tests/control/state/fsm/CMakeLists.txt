@@ -1,5 +1,5 @@
 lictor_test(test_catalog SOURCES test_catalog.c machine.c LIBS ct_fsm lictor-cores)
-lictor_test(test_command SOURCES test_command.c LIBS ct_fsm lictor-cores)
+lictor_test(test_command SOURCES test_command.c test_report_order.c LIBS ct_fsm lictor-cores)
 lictor_test(test_kv SOURCES test_kv.c machine.c LIBS ct_fsm lictor-cores)
 lictor_test(test_kv_model SOURCES test_kv_model.c machine.c LIBS ct_fsm lictor-cores)
 lictor_test(test_restore SOURCES test_restore.c machine.c LIBS ct_fsm lictor-cores)
