@@ -3,7 +3,7 @@
 
 /**
  * The filter of a capture, e.g. "name ~ web and not (rcode = noerror or tcp)", compiled into a
- * short postfix program without jumps, which workers run. Pure. README.md has the language.
+ * short postfix program without jumps, which workers run. Pure. See docs/troubleshooting.md.
  */
 
 #include "dataplane/capture/record.h"

@@ -1,7 +1,7 @@
 #ifndef LICTOR_DNS_POLICY_H
 #define LICTOR_DNS_POLICY_H
 
-/** How answers depend on who asks, and what EDNS tells beside them. CLIENTS.md is the manual. */
+/** How answers depend on who asks, and what EDNS tells beside them (docs/views.md). */
 
 #include "dataplane/packet/prefix_map.h"
 

@@ -1,7 +1,7 @@
 #ifndef LICTOR_GUARD_RULES_H
 #define LICTOR_GUARD_RULES_H
 
-/** The guard's settings, and their compiled form. README.md says what they mean to clients. */
+/** The guard's settings, and their compiled form. docs/limits.md says what they mean. */
 
 #include "dataplane/packet/prefix_map.h"
 

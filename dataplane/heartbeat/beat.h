@@ -4,7 +4,7 @@
 /**
  * The table of heartbeat slots. The control thread fills it and takes its edges. Lanes, one for
  * each thread that receives, absorb datagrams for any slot and expire their own share of slots.
- * Pure and lock-free; README.md has the rules for sequences and pauses.
+ * Pure and lock-free; docs/internals/protocols.md has the rules for sequences and pauses.
  */
 
 #include <stdbool.h>

@@ -2,8 +2,8 @@
 #define LICTOR_RAFT_SNAPSHOT_FILES_H
 
 /**
- * Snapshot files: made aside, synced, renamed; the last two are kept. raft/README.md describes the
- * format.
+ * Snapshot files: made aside, synced, renamed; the last two are kept. docs/internals/formats.md
+ * describes the format.
  *
  * Every function blocks on the disk: run them off the event loop. A store is read-only after
  * snapshot_store_open and may be used by several threads; a writer, reader, sender or receiver

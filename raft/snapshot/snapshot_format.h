@@ -1,7 +1,7 @@
 #ifndef LICTOR_RAFT_SNAPSHOT_FORMAT_H
 #define LICTOR_RAFT_SNAPSHOT_FORMAT_H
 
-/** The bytes around a snapshot's compressed blocks; raft/README.md has the tables. */
+/** The bytes around a snapshot's compressed blocks; docs/internals/formats.md has the tables. */
 
 #include <stddef.h>
 #include <stdint.h>

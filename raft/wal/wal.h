@@ -2,8 +2,8 @@
 #define LICTOR_RAFT_WAL_H
 
 /**
- * The write-ahead log: what raft_collect's effects say must be on disk. raft/README.md describes
- * the files.
+ * The write-ahead log: what raft_collect's effects say must be on disk. docs/internals/formats.md
+ * describes the files.
  *
  * Every function blocks on the disk: run them off the event loop, one at a time per log, in the
  * order of the batches. None touches a buffer's reference count, so entries may be lent from the

@@ -2,9 +2,9 @@
 #define LICTOR_RAFT_WAL_FORMAT_H
 
 /**
- * The bytes of log segments; raft/README.md has the tables. Every record is checked with the key of
- * its segment and its place in it, so that what an earlier use of the file left behind, or what
- * belongs elsewhere, is never taken for a record.
+ * The bytes of log segments; docs/internals/formats.md has the tables. Every record is checked with
+ * the key of its segment and its place in it, so that what an earlier use of the file left behind,
+ * or what belongs elsewhere, is never taken for a record.
  */
 
 #include <stdbool.h>

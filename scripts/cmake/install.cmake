@@ -45,11 +45,10 @@ set(CMAKE_INSTALL_DEFAULT_COMPONENT_NAME agent)
 add_dependencies(lictor-installable lictor)
 install(TARGETS lictor)
 install(TARGETS lictor COMPONENT Unspecified EXCLUDE_FROM_ALL) # its component in 0.1.0
-install(FILES README.md CHANGELOG.md SECURITY.md TYPE DOC)
-install(DIRECTORY docs TYPE DOC OPTIONAL)
-install(FILES ${packaging}/README.md TYPE DOC RENAME running.md)
+install(FILES README.md CHANGELOG.md CONTRIBUTING.md SECURITY.md TYPE DOC)
+install(DIRECTORY docs TYPE DOC)
 install(FILES ${packaging}/lictor.hcl ${packaging}/af_xdp.conf DESTINATION ${CMAKE_INSTALL_DATADIR}/lictor)
-install(DIRECTORY scripts/monitoring DESTINATION ${CMAKE_INSTALL_DATADIR}/lictor PATTERN README.md EXCLUDE)
+install(DIRECTORY scripts/monitoring DESTINATION ${CMAKE_INSTALL_DATADIR}/lictor)
 install(FILES ${packaging}/_lictor DESTINATION ${CMAKE_INSTALL_DATADIR}/zsh/site-functions)
 
 # The unit names the program's path, and --prefix is known only while installing.

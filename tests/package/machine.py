@@ -41,8 +41,8 @@ def packages():
 
 
 def readme_line(beginning):
-    return next(line.strip() for line in (SOURCE / "README.md").read_text().splitlines()
-                if line.startswith(f"    {beginning}"))
+    pages = (SOURCE / "README.md").read_text() + (SOURCE / "docs/embedding.md").read_text()
+    return next(line for line in pages.splitlines() if line.startswith(beginning))
 
 
 def remove_cgroup(path):

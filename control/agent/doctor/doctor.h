@@ -2,7 +2,7 @@
 #define CONTROL_AGENT_DOCTOR_DOCTOR_H
 
 /**
- * Whether a host suits an agent's configuration (README.md). Facts are gathered in plain values,
+ * Whether a host suits an agent's configuration. Facts are gathered in plain values,
  * which borrow nothing, and then judged by pure functions.
  */
 

@@ -8,7 +8,7 @@
 #include "dataplane/port/ethdev/device_backing.h"
 #include "dataplane/port/ethdev/eal.h"
 
-// Answers a second of one core, rounded down from bench/README.md.
+// Answers a second of one core, rounded down from docs/benchmarks.md.
 #define SOCKET_RATE 200000u
 #define XDP_RATE    600000u
 #define DPDK_RATE   5000000u

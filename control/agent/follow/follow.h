@@ -3,7 +3,7 @@
 
 /**
  * An agent with -follow: answers DNS for a Consul that it reads by the HTTP API alone. It has no
- * gossip and no servers. README.md beside this file is its manual.
+ * gossip and no servers. docs/consul.md is its manual.
  *
  * context  the control thread.
  */

@@ -3,7 +3,7 @@
 
 /**
  * A copy of a Consul's catalog in a store, kept current part by part. It keeps what it has while
- * that Consul is away. README.md beside this file explains the method.
+ * that Consul is away. docs/internals/protocols.md explains the method.
  *
  * context  the loop's thread.
  */

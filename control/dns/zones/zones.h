@@ -3,7 +3,7 @@
 
 /**
  * dns_config.zones: zone files, static records, and the names that registrations ask for
- * (README.md). A set of zones is built apart and replaces the one in use as a whole.
+ * (docs/zones.md). A set of zones is built apart and replaces the one in use as a whole.
  */
 
 #include <stdbool.h>

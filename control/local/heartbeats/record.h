@@ -5,7 +5,7 @@
 
 #include "control/base/msgpack/pack.h"
 
-// The file begins with a magic text and its version; dataplane/heartbeat/README.md has the format.
+// The file begins with a magic text and its version; docs/internals/formats.md has the format.
 #define HEARTBEATS_FILE_VERSION 1u
 #define HEARTBEATS_HEADER_SIZE  12u
 

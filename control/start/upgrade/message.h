@@ -1,7 +1,7 @@
 #ifndef CONTROL_START_UPGRADE_MESSAGE_H
 #define CONTROL_START_UPGRADE_MESSAGE_H
 
-/** The messages of an upgrade; README.md has their layout and order. Pure. */
+/** The messages of an upgrade; docs/internals/protocols.md has their layout and order. Pure. */
 
 #include <stddef.h>
 #include <stdint.h>

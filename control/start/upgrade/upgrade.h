@@ -2,7 +2,7 @@
 #define CONTROL_START_UPGRADE_UPGRADE_H
 
 /**
- * Replaces the agent's process without a gap in DNS (README.md). Calls that take @error return 0,
+ * Replaces the agent's process without a gap in DNS. Calls that take @error return 0,
  * or a negative errno with one line for the operator.
  *
  * context  the control thread.

@@ -14,7 +14,7 @@
  * The version byte is the lowest version that can read the command. Whoever adds a type, or a key
  * to a type, raises COMMAND_VERSION and makes command_version_needed() return it for commands that
  * use them, and for no others: so that servers of both releases agree during an upgrade
- * (raft/README.md).
+ * (docs/internals/formats.md).
  */
 
 #include "control/state/fsm/documents.h"

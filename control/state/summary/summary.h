@@ -2,7 +2,7 @@
 #define CONTROL_STATE_SUMMARY_SUMMARY_H
 
 /**
- * The health of services and nodes, summed up for people (control/api/v1/lictor/README.md). Pure.
+ * The health of services and nodes, summed up for people (docs/http-api.md). Pure.
  * The writers add members to an open JSON object.
  */
 

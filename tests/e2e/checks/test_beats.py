@@ -15,7 +15,7 @@ from heartbeats import (CRITICAL, METRICS, PASSING, SILENT, WARNING, Sender, awa
                         counters, enrol, register, status_of)
 from lictor_e2e import Agent, eventually
 
-README = pathlib.Path(__file__).resolve().parents[3] / "dataplane/heartbeat/README.md"
+README = pathlib.Path(__file__).resolve().parents[3] / "docs/heartbeats.md"
 # Never regenerate this sample: a new version of the format gets another beside it.
 STORED_V1 = pathlib.Path(__file__).resolve().parents[1] / "stored/heartbeats-v1"
 

@@ -1,4 +1,4 @@
-"""A sender of heartbeats, written from the layout in dataplane/heartbeat/README.md."""
+"""A sender of heartbeats, written from the layout in docs/internals/protocols.md."""
 import hashlib
 import socket
 import struct

@@ -1,4 +1,4 @@
-"""Data folders of each format (raft/README.md) open whole. Their secrets and keys were made for this test alone.
+"""Data folders of each format (docs/internals/formats.md) open whole. Their secrets and keys were made for this test alone.
 
 A stored sample is never replaced. For a new format, `test_data_folder.py record PATH` writes PATH.tar.gz and PATH.json.
 """

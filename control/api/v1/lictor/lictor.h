@@ -1,7 +1,7 @@
 #ifndef LICTOR_LICTOR_H
 #define LICTOR_LICTOR_H
 
-/** Lictor's own endpoints for people: README.md has their answers. context  the control thread. */
+/** Lictor's own endpoints for people (docs/http-api.md). context  the control thread. */
 
 #include <stdint.h>
 

@@ -3,7 +3,7 @@
 
 /**
  * A client agent's copy of the catalog of Consul's servers. It is a mirror
- * (../README.md) that reads gRPC streams of each service and of their names from the leader,
+ * (../mirror.h) that reads gRPC streams of each service and of their names from the leader,
  * and uses blocking calls for the rest and where a server has no such stream.
  *
  * context  the loop's thread.
