@@ -30,6 +30,7 @@ lictor_shell(ct_api_v1
     agent/members.c
     agent/metrics.c
     agent/monitor.c
+    agent/debug_config.c
     agent/self.c
     agent/service.c
     operator/keyring.c

@@ -6,9 +6,9 @@
 
 #include "control/api/request/render.h"
 #include "control/api/request/write.h"
+#include "control/api/v1/agent/debug_config.h"
 #include "control/api/v1/handlers.h"
 #include "control/cluster/server/server.h"
-#include "control/config/settings.h"
 #include "control/gossip/member/members.h"
 #include "control/local/services/local.h"
 #include "lictor/version.h"
@@ -47,137 +47,6 @@ static void write_config(const struct api *api, struct json_writer *w)
         json_writer_put_string(w, "Version", LICTOR_CONSUL_API_VERSION);
         json_writer_put_string(w, "BuildDate", LICTOR_BUILD_DATE);
         json_writer_put_string(w, "LictorVersion", LICTOR_VERSION);
-        json_writer_end_object(w);
-}
-
-// "udp://127.0.0.1:8600" and the like, as clients look for them.
-static void write_dns_addresses(const struct config_listen *listen, struct json_writer *w)
-{
-        static const char *const networks[] = {"tcp", "udp"};
-
-        json_writer_key(w, "DNSAddrs");
-        json_writer_begin_array(w);
-        for (size_t i = 0; i < 2 * listen->count; i++) {
-                char address[CONFIG_ADDRESS_TEXT_MAX], text[CONFIG_ADDRESS_TEXT_MAX + 8];
-
-                config_address_text(&listen->addresses[i / 2], address);
-                snprintf(text, sizeof(text), "%s://%s", networks[i % 2], address);
-                json_writer_string(w, text);
-        }
-        json_writer_end_array(w);
-}
-
-static void put_endpoint(struct json_writer *w, const char *key, const char *address, int port)
-{
-        char text[CONFIG_ADDRESS_TEXT_MAX + 8] = "";
-
-        if (port > 0)
-                snprintf(text, sizeof(text),
-                         strchr(address, ':') != NULL ? "tcp://[%s]:%d" : "tcp://%s:%d", address,
-                         port);
-        json_writer_put_string(w, key, text);
-}
-
-static void put_acl_settings(const struct config_acl *acl, struct json_writer *w)
-{
-        json_writer_put_bool(w, "ACLsEnabled", acl->enabled);
-        json_writer_put_string(w, "ACLInitialManagementToken", "hidden");
-        json_writer_key(w, "ACLResolverSettings");
-        json_writer_begin_object(w);
-        json_writer_put_bool(w, "ACLsEnabled", acl->enabled);
-        json_writer_put_string(w, "ACLDefaultPolicy", acl->default_allows ? "allow" : "deny");
-        json_writer_put_string(w, "ACLDownPolicy", config_down_policy_name(acl->down_policy));
-        json_writer_end_object(w);
-}
-
-static void put_optional(struct json_writer *w, const char *key, const char *text)
-{
-        json_writer_put_string(w, key, text != NULL ? text : "");
-}
-
-static void put_tls_listener(struct json_writer *w, const char *key, const struct config_tls *tls,
-                             enum tls_listener which)
-{
-        static const char *const versions[] = {"TLS_AUTO", "TLSv1_0", "TLSv1_1", "TLSv1_2",
-                                               "TLSv1_3"};
-        const struct config_tls_listener *listener = &tls->listeners[which];
-
-        begin_group(w, key);
-        put_optional(w, "CAFile", listener->ca_file);
-        put_optional(w, "CAPath", listener->ca_path);
-        put_optional(w, "CertFile", listener->cert_file);
-        json_writer_key(w, "CipherSuites");
-        json_writer_begin_array(w);
-        for (unsigned i = 0; i < TLS_SUITE_COUNT; i++) {
-                if (listener->suites & 1u << i)
-                        json_writer_string(w, tls_suites[i].name);
-        }
-        json_writer_end_array(w);
-        json_writer_put_string(w, "KeyFile", "hidden");
-        json_writer_put_string(w, "TLSMinVersion", versions[listener->min_version]);
-        json_writer_put_bool(w, "UseAutoCert", which == TLS_GRPC && tls->grpc_uses_auto_cert);
-        json_writer_put_bool(w, "VerifyIncoming", listener->verify_incoming);
-        json_writer_put_bool(w, "VerifyOutgoing", listener->verify_outgoing);
-        json_writer_put_bool(w, "VerifyServerHostname",
-                             which == TLS_RPC && tls->verify_server_hostname);
-        json_writer_end_object(w);
-}
-
-static void put_tls_settings(const struct config *config, struct json_writer *w)
-{
-        begin_group(w, "TLS");
-        json_writer_put_bool(w, "AutoTLS", config->tls.is_automatic);
-        json_writer_put_string(w, "Domain", setting_string(config->merged, "domain", "consul."));
-        json_writer_put_bool(w, "EnableAgentTLSForChecks", config->tls.is_for_checks);
-        put_tls_listener(w, "GRPC", &config->tls, TLS_GRPC);
-        put_tls_listener(w, "HTTPS", &config->tls, TLS_HTTPS);
-        put_tls_listener(w, "InternalRPC", &config->tls, TLS_RPC);
-        json_writer_put_string(w, "NodeName", config->node_name);
-        json_writer_put_bool(w, "ServerMode", config->server);
-        json_writer_put_string(w, "ServerName", setting_string(config->merged, "server_name", ""));
-        json_writer_end_object(w);
-}
-
-static void write_debug_config(const struct api *api, struct json_writer *w)
-{
-        const struct config *config = api->agent->config;
-
-        json_writer_begin_object(w);
-        put_acl_settings(&config->acl, w);
-        json_writer_put_string(w, "AdvertiseAddrLAN", config->advertise_address);
-        json_writer_put_string(w, "AdvertiseAddrWAN", config->advertise_address_wan);
-        json_writer_put_string(w, "BindAddr", config->bind_address);
-        json_writer_put_bool(w, "Bootstrap", config->bootstrap);
-        json_writer_put_string(w, "DNSDomain", config->domain);
-        json_writer_put_string(w, "DNSAltDomain", config->alt_domain);
-        json_writer_put_string(w, "DataDir", config->data_dir);
-        json_writer_put_string(w, "Datacenter", config->datacenter);
-        json_writer_put_bool(w, "DevMode", config->dev_mode);
-        json_writer_put_bool(w, "EnableLocalScriptChecks", config->enable_local_script_checks);
-        json_writer_put_bool(w, "EnableRemoteScriptChecks", config->enable_remote_script_checks);
-        write_dns_addresses(&config->dns_listen, w);
-        json_writer_put_int(w, "DNSPort", config->ports.dns);
-        json_writer_put_bool(w, "EnableDebug",
-                             setting_bool(config->merged, "enable_debug", config->dev_mode));
-        json_writer_put_bool(w, "ConnectEnabled",
-                             setting_bool(config->merged, "connect.enabled", true));
-        json_writer_put_bool(w, "PeeringEnabled",
-                             setting_bool(config->merged, "peering.enabled", true));
-        json_writer_put_int(w, "GRPCPort", config->ports.grpc);
-        json_writer_put_int(w, "GRPCTLSPort", config->ports.grpc_tls);
-        json_writer_put_int(w, "HTTPPort", config->ports.http);
-        json_writer_put_int(w, "HTTPSPort", config->ports.https);
-        json_writer_put_string(w, "NodeID", api->agent->node_id);
-        json_writer_put_string(w, "NodeName", config->node_name);
-        put_endpoint(w, "RPCAdvertiseAddr", config->advertise_address, config->ports.server);
-        put_endpoint(w, "SerfAdvertiseAddrLAN", config->advertise_address, config->ports.serf_lan);
-        put_endpoint(w, "SerfAdvertiseAddrWAN", config->advertise_address_wan,
-                     config->ports.serf_wan);
-        json_writer_put_int(w, "SerfPortLAN", config->ports.serf_lan);
-        json_writer_put_int(w, "SerfPortWAN", config->ports.serf_wan);
-        json_writer_put_bool(w, "ServerMode", config->server);
-        json_writer_put_int(w, "ServerPort", config->ports.server);
-        put_tls_settings(config, w);
         json_writer_end_object(w);
 }
 
@@ -298,7 +167,7 @@ void api_agent_self(struct http_request *request, void *app)
         json_writer_key(&w, "Config");
         write_config(api, &w);
         json_writer_key(&w, "DebugConfig");
-        write_debug_config(api, &w);
+        api_write_debug_config(api->agent->config, api->agent->node_id, &w);
         json_writer_key(&w, "Coord");
         write_coordinate(api, &w);
         json_writer_key(&w, "Member");
