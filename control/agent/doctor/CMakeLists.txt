@@ -1,9 +1,11 @@
 lictor_shell(ct_doctor
   SOURCES
+    facts_files.c
     facts_host.c
     facts_network.c
     report.c
     rules.c
+    rules_cluster.c
     rules_dataplane.c
     rules_host.c
     rules_network.c

@@ -13,6 +13,7 @@
 #define DOCTOR_LISTENERS_MAX 64u
 #define DOCTOR_DEVICES_MAX   32u
 #define DOCTOR_HOSTS_MAX     8u
+#define DOCTOR_FILES_MAX     32u
 
 struct agent;
 
@@ -48,6 +49,13 @@ struct doctor_host {
         uint64_t lookup_ms;
 };
 
+/* A file that the agent reads, or a folder of them. */
+struct doctor_file {
+        char path[512];
+        bool is_settings;   /* of a folder only *.hcl and *.json count */
+        char problem[1024]; /* "": it can be read */
+};
+
 enum doctor_token {
         DOCTOR_TOKEN_UNJUDGED,
         DOCTOR_TOKEN_GOOD,
@@ -68,10 +76,15 @@ struct doctor_facts {
         struct doctor_listener listeners[DOCTOR_LISTENERS_MAX];
         struct doctor_host hosts[DOCTOR_HOSTS_MAX];
         size_t device_count, listener_count, host_count;
+        struct doctor_file files[DOCTOR_FILES_MAX];
+        size_t file_count;
+        char user[64];      /* who is to read them; "": this process */
+        bool is_rebindable; /* HTTP has no allowed_hosts, and serves callers without a token */
 
         /* From a running agent. */
         bool is_running, has_leader;
         bool is_copy_refused; /* so a client cannot tell whether there is a leader */
+        unsigned server_count, servers_alive; /* voters; on a client, the servers in gossip */
         enum doctor_token dns_token, agent_token;
         struct runtime_choice choices[RUNTIME_PORT_MAX];
         size_t choice_count;

@@ -13,6 +13,10 @@
 /** The beginning of a file; "" if it cannot be read. returns  @out. */
 char *doctor_read_file(const char *path, char *out, size_t size);
 void doctor_gather_facts_network(struct doctor_facts *facts);
+/** List the files that the settings name; and try to read them. */
+void doctor_list_files(struct doctor_facts *facts, const struct config *config,
+                       const struct config_input *input);
+void doctor_gather_facts_files(struct doctor_facts *facts);
 
 /** A socket address without its port. returns  the port. */
 unsigned doctor_split_address(const struct sockaddr_storage *address, char host[INET6_ADDRSTRLEN]);
@@ -47,6 +51,7 @@ static inline bool doctor_is_capable(const struct doctor_facts *facts, unsigned 
         return facts->capabilities >> capability & 1;
 }
 
+void doctor_rules_cluster(struct doctor_report *report);
 void doctor_rules_dataplane(struct doctor_report *report);
 void doctor_rules_host(struct doctor_report *report);
 void doctor_rules_network(struct doctor_report *report);

@@ -173,4 +173,5 @@ void doctor_gather_facts(struct doctor_facts *facts)
         for (size_t i = 0; i < facts->device_count; i++)
                 examine_device(&facts->devices[i]);
         doctor_gather_facts_network(facts);
+        doctor_gather_facts_files(facts);
 }

@@ -1,4 +1,4 @@
-// Findings about name resolution, MTUs, ports, tokens and the leader.
+// Findings about name resolution, MTUs, ports and tokens.
 
 #include <errno.h>
 #include <inttypes.h>
@@ -217,13 +217,4 @@ void doctor_rules_network(struct doctor_report *report)
                 judge_device_mtu(report, &facts->devices[i]);
         judge_ports(report);
         judge_tokens(report);
-        report->topic = "cluster";
-        if (facts->has_leader) {
-                doctor_find(report, DOCTOR_OK, "There is a leader.");
-        } else if (facts->is_running && !facts->is_copy_refused) {
-                doctor_find(report, DOCTOR_FAILURE,
-                            "No leader is known: writes fail, and DNS answers grow old.");
-                doctor_fix(report, "lictor members  # start the failed servers; if none is listed: "
-                                   "lictor join SERVER");
-        }
 }

@@ -8,7 +8,11 @@
 #include "control/agent/agent.h"
 #include "control/agent/doctor/doctor_internal.h"
 #include "control/agent/rpc_client.h"
+#include "control/base/json/json_text.h"
 #include "control/cluster/feed/feed_client.h"
+#include "control/cluster/server/server.h"
+#include "control/config/settings.h"
+#include "control/gossip/member/members.h"
 #include "dataplane/port/kernel/hugepages.h"
 
 unsigned doctor_split_address(const struct sockaddr_storage *address, char host[INET6_ADDRSTRLEN])
@@ -151,6 +155,15 @@ static void add_dpdk(struct doctor_facts *facts, const struct runtime_config *da
                 add_devices(facts, &dataplane->ports[i], i);
 }
 
+static bool is_rebindable(const struct config *config)
+{
+        const bool needs_token = config->acl.enabled && !config->acl.default_allows &&
+                                 *json_text(config->acl.tokens, "default") == '\0';
+
+        return config->http_listen.count > 0 && !needs_token && !config->dev_mode &&
+               json_array_size(setting_get(config->merged, "http_config.allowed_hosts")) == 0;
+}
+
 struct doctor_facts *doctor_facts_create(const struct config *config,
                                          const struct config_input *input)
 {
@@ -174,6 +187,8 @@ struct doctor_facts *doctor_facts_create(const struct config *config,
                 add_dpdk(facts, &config->dataplane);
         add_ports(facts, config);
         add_names(facts, config);
+        doctor_list_files(facts, config, input);
+        facts->is_rebindable = is_rebindable(config);
         return facts;
 }
 
@@ -202,6 +217,37 @@ static void add_tokens(struct doctor_facts *facts, const struct agent *agent)
             node, acl_allows(node->identity, ACL_NODE, ACL_WRITE, agent->config->node_name));
 }
 
+static bool votes(const struct raft_configuration *raft, const char *node_id)
+{
+        for (unsigned i = 0; i < raft->server_count; i++) {
+                if (strcmp(raft->servers[i].node_id, node_id) == 0)
+                        return raft->servers[i].voter;
+        }
+        return false;
+}
+
+// Raft knows who votes, and gossip who is alive. A client has only gossip.
+static void count_servers(struct doctor_facts *facts, const struct agent *agent)
+{
+        const struct serf *serf = members_serf(agent->members, MEMBER_LAN);
+        const struct raft_configuration *raft =
+            agent->server != NULL ? raft_node_configuration(server_raft_node(agent->server)) : NULL;
+
+        for (unsigned i = 0; raft != NULL && i < raft->server_count; i++)
+                facts->server_count += raft->servers[i].voter;
+        for (size_t i = 0; serf != NULL && i < serf_member_count(serf); i++) {
+                const struct serf_member *member = serf_member_at(serf, i);
+                struct member_info info;
+
+                members_info(member, &info);
+                if (info.role != MEMBER_SERVER ||
+                    (raft != NULL ? !votes(raft, info.node_id) : info.nonvoter))
+                        continue;
+                facts->servers_alive += member->status == SERF_ALIVE;
+                facts->server_count += raft == NULL && member->status != SERF_LEFT;
+        }
+}
+
 void doctor_add_agent(struct doctor_facts *facts, const struct agent *agent)
 {
         const struct runtime_choice *choice;
@@ -214,6 +260,8 @@ void doctor_add_agent(struct doctor_facts *facts, const struct agent *agent)
                 rpc_client_copy_state(agent, &copy);
                 facts->has_leader = copy.following && copy.known_leader;
         }
+        if (!facts->has_leader && agent->members != NULL)
+                count_servers(facts, agent);
         add_tokens(facts, agent);
         if (agent->runtime == NULL)
                 return;

@@ -1,8 +1,11 @@
 #include "control/agent/doctor/doctor.h"
 
 #include <errno.h>
+#include <pwd.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include "control/cli/agent/agent_flags.h"
 #include "control/cli/common/fetch.h"
@@ -15,6 +18,7 @@ struct options {
         struct output_options output;
         char *agent_flags[AGENT_FLAGS_MAX];
         int agent_flag_count;
+        const char *user;
 };
 
 static int pass_on(void *context, const struct flag *flag, const char *value, const char **why)
@@ -42,6 +46,10 @@ static const struct flag flags[] = {
     {"dev", FLAG_BOOL, "", "Examine the settings of a development agent.", pass_on, NULL},
     {"hcl", FLAG_STRING, "<text>", "As for the agent.", pass_on, NULL},
     {"server", FLAG_BOOL, "", "As for the agent.", pass_on, NULL},
+    {"user", FLAG_STRING, "<name>",
+     "For root, with settings: the agent's user, who must be able to read its files. The default "
+     "is the owner of the data folder.",
+     FLAG_OPTION(user)},
 };
 
 const struct flag_set doctor_flag_set = {
@@ -57,6 +65,21 @@ const struct flag_set doctor_flag_set = {
     ARRAY_LEN(flags),
 };
 
+// returns  false for a user who does not exist.
+static bool choose_user(const char *name, struct doctor_facts *facts)
+{
+        const struct passwd *user = NULL;
+        struct stat status;
+
+        if (name != NULL)
+                user = getpwnam(name);
+        else if (stat(facts->data_dir, &status) == 0)
+                user = getpwuid(status.st_uid);
+        if (user != NULL && geteuid() == 0)
+                snprintf(facts->user, sizeof(facts->user), "%s", user->pw_name);
+        return name == NULL || user != NULL;
+}
+
 static json_t *examine_settings(const struct options *options)
 {
         struct config_report problems;
@@ -69,7 +92,9 @@ static json_t *examine_settings(const struct options *options)
                 return NULL;
         if (config_build(&parsed.input, &config, &problems) == 0)
                 facts = doctor_facts_create(config, &parsed.input);
-        if (facts != NULL) {
+        if (facts != NULL && !choose_user(options->user, facts)) {
+                problems.error = strdup("-user names nobody on this host");
+        } else if (facts != NULL) {
                 doctor_gather_facts(facts);
                 report = doctor_apply_rules(facts);
         }

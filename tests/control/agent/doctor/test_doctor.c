@@ -56,6 +56,12 @@ static const struct {
     {"sockets", "ports", "ambient-caps=+net_bind_service",
      FACTS(.listener_count = 1, .listeners = {{.name = "dns", .error = EACCES}})},
     {"sockets", "cluster", "members", FACTS(.is_running = true, .has_leader = false)},
+    {"sockets", "cluster", "members",
+     FACTS(.is_running = true, .has_leader = false, .server_count = 3, .servers_alive = 2)},
+    {"sockets", "cluster", "list-peers",
+     FACTS(.is_running = true, .has_leader = false, .server_count = 4, .servers_alive = 2)},
+    {"sockets", "files", "chown -R lictor '/k'",
+     FACTS(.user = "lictor", .file_count = 1, .files = {{"/k", false, "cannot use /k"}})},
 };
 
 Test(doctor, each_trouble_is_one_finding_with_a_command)
