@@ -14,7 +14,7 @@ RUN useradd --uid 8500 --user-group --home-dir /var/lib/lictor --shell /usr/sbin
  && apt-get update -q \
  && DEBIAN_FRONTEND=noninteractive apt-get install -qy --install-recommends /tmp/lictor_*.deb \
  && apt-get clean \
- && rm -r /tmp/lictor_*.deb /var/lib/apt/lists/* /etc/lictor.d/lictor.hcl
+ && rm -r /tmp/lictor_*.deb /var/lib/apt/lists/* /etc/lictor.d/*.hcl
 
 USER 8500:8500
 VOLUME /var/lib/lictor

@@ -30,7 +30,8 @@ ui_config {
 }
 
 # Where HTTP and DNS listen. Without ACLs, whoever reaches HTTP may change everything: read
-# SECURITY.md in /usr/share/doc/lictor before opening it.
+# SECURITY.md in /usr/share/doc/lictor before opening it. Clients that address the agent by a name
+# need that name in http_config.allowed_hosts, which new installations set in allowed-hosts.hcl.
 #client_addr = "127.0.0.1"
 #acl {
 #  enabled        = true

@@ -166,6 +166,18 @@ class Service(TestCase):
         self.sh(f"systemctl stop lictor; rm /etc/lictor.d/test.json; dpkg -i {PACKAGE}")
         self.assertEqual((self.unit("ActiveState"), self.unit("Result")), ("inactive", "success"))
 
+    def test_10a_only_a_new_installation_refuses_foreign_host_names(self):
+        def status():
+            return run(*self.machine.network, "curl", "-so", "/dev/null", "-w", "%{http_code}", "--noproxy", "*",
+                       "-H", "Host: rebound.test", "127.0.0.1:8500/v1/agent/self")
+        if not PREVIOUS.endswith(".deb"):
+            self.restart()
+            self.assertEqual(status(), "403")
+        self.sh(f"systemctl stop lictor; rm -f /etc/lictor.d/allowed-hosts.hcl; dpkg -i {PACKAGE}")
+        self.restart()
+        self.assertEqual(status(), "200")
+        self.assertIn("allowed_hosts", self.sh("lictor doctor || true"))
+
     def test_11_removing_stops_it_and_keeps_the_data(self):
         self.restart()
         self.sh("dpkg --remove lictor; test -f /etc/lictor.d/lictor.hcl; test -d /var/lib/lictor/raft")

@@ -77,6 +77,10 @@ getent passwd lictor >/dev/null ||
 
 %post
 %{?systemd_post:%systemd_post lictor.service}
+# Not on upgrades: it would shut out clients that use a host name.
+if [ "$1" = 1 ] && [ ! -e %{_sysconfdir}/lictor.d/allowed-hosts.hcl ]; then
+        install -m 644 %{_datadir}/lictor/allowed-hosts.hcl %{_sysconfdir}/lictor.d/
+fi
 :
 
 %preun
