@@ -70,7 +70,6 @@ lictor_shell(ct_cli
     exec/watch.c
     heartbeat/beat.c
     heartbeat/beat_sender.c
-    hints/nearest_flag.c
     hints/second_agent.c
     kv/delete.c
     kv/export.c
@@ -89,6 +88,9 @@ lictor_shell(ct_cli
     operator/usage.c
     peering/export.c
     peering/peering.c
+    setup/commands.c
+    setup/host_files.c
+    setup/output_folder.c
     snapshot/inspect.c
     snapshot/name.c
     snapshot/snapshot.c

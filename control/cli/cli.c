@@ -4,6 +4,7 @@
 #include <string.h>
 #include <sys/prctl.h>
 
+#include "control/base/text/nearest.h"
 #include "control/cli/completion.h"
 #include "lictor/bytes.h"
 
@@ -27,6 +28,18 @@ static void print_group(const char *path, const struct command *group, FILE *out
         fprintf(out, "Usage: lictor %s <subcommand> [options] [args]\n\n  %s.\n\nSubcommands:\n",
                 path, group->about);
         print_parts(group->parts, out);
+}
+
+// Below the list of commands, where the eye comes to rest. @path  "" or a group's words.
+static void print_nearest(const char *path, const struct command *parts, const char *typed)
+{
+        struct nearest nearest = {.typed = typed, .length = strlen(typed)};
+
+        for (; parts->name != NULL; parts++)
+                nearest_offer(&nearest, parts->name);
+        if (nearest.name != NULL)
+                fprintf(stderr, "Did you mean `lictor %s%s%s`?\n", path, *path != '\0' ? " " : "",
+                        nearest.name);
 }
 
 static bool is_any(const char *argument, const char *const names[], size_t count)
@@ -56,6 +69,8 @@ static int run_command(const struct command *command, int argc, char *const argv
                                 asked = is_any(argv[i], help, ARRAY_LEN(help));
 
                         print_group(path, command, asked ? stdout : stderr);
+                        if (!asked && argc > 0)
+                                print_nearest(path, command->parts, argv[0]);
                         return asked ? 0 : 1;
                 }
                 used += (size_t)snprintf(path + used, sizeof(path) - used, " %s", part->name);
@@ -93,5 +108,7 @@ int cli_run(int argc, char *const argv[])
         if (argc > 1 && completion_is_request(argv[1]))
                 return completion_manage(argc, argv);
         print_commands(stderr);
+        if (argc > 1)
+                print_nearest("", commands, argv[1]);
         return 127;
 }

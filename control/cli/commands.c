@@ -7,6 +7,7 @@
 #include "control/cli/config_entries/commands.h"
 #include "control/cli/connect/connect.h"
 #include "control/cli/diagnose/commands.h"
+#include "control/cli/setup/setup.h"
 
 #define COMMAND(name, about, id)                                                                   \
         {                                                                                          \
@@ -29,6 +30,12 @@ static const struct command catalog_commands[] = {
     COMMAND("datacenters", "Lists all known datacenters", catalog_datacenters),
     COMMAND("nodes", "Lists all nodes in the given datacenter", catalog_nodes),
     COMMAND("services", "Lists all registered services in a datacenter", catalog_services),
+    END,
+};
+
+static const struct command cluster_commands[] = {
+    COMMAND("add", "Write the files for further hosts of a running cluster", cluster_add),
+    COMMAND("create", "Write the files for each host of a protected cluster", cluster_create),
     END,
 };
 
@@ -167,6 +174,7 @@ const struct command commands[] = {
     COMMAND("beat", "Renews TTL checks by UDP heartbeats", beat),
     COMMAND("capture", "Show or record the DNS traffic of an agent", capture),
     GROUP("catalog", "Interact with the catalog", catalog),
+    GROUP("cluster", "Sets up a cluster with TLS, gossip encryption and ACLs", cluster),
     GROUP("config", "Interact with central configurations", config),
     GROUP("connect", "Interact with the service mesh", connect),
     COMMAND("debug", "Records a debugging archive for operators", debug),

@@ -3,9 +3,9 @@
 #include <string.h>
 
 #include "control/base/text/duration.h"
+#include "control/base/text/nearest.h"
 #include "control/base/text/strconv.h"
 #include "control/cli/cli.h"
-#include "control/cli/hints/hints.h"
 #include "lictor/bytes.h"
 
 #define HELP_WIDTH 76
@@ -108,11 +108,13 @@ static enum flags_outcome parse_one(const struct flag_set *set, int argc, char *
                 return FLAGS_HELP;
         }
         if (flag == NULL) {
-                const char *nearest = hint_nearest_flag(set, name, length);
+                struct nearest nearest = {.typed = name, .length = length};
 
+                for (size_t i = 0; i < set->flag_count; i++)
+                        nearest_offer(&nearest, set->flags[i].name);
                 fprintf(stderr, "flag provided but not defined: -%.*s\n", (int)length, name);
-                if (nearest != NULL)
-                        fprintf(stderr, "Did you mean -%s?\n", nearest);
+                if (nearest.name != NULL)
+                        fprintf(stderr, "Did you mean -%s?\n", nearest.name);
                 return bad(set);
         }
         if (value == NULL && flag->kind == FLAG_BOOL)

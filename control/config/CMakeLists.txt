@@ -39,4 +39,5 @@ lictor_shell(ct_config
     schema/durations.c
     schema/features.c
     schema/keys.c
+    schema/mistyped.c
   DEPENDS PkgConfig::JANSSON PkgConfig::URCU PkgConfig::GNUTLS)

@@ -25,20 +25,47 @@ static int gather_definition(json_t *settings, const char *one, const char *many
         return json_object_del(settings, one) < 0 ? -ENOMEM : 0;
 }
 
-static int add_settings(json_t *merged, const char *name, const json_t *raw, bool hcl,
-                        struct lines *later, char **error)
+// Settings as they were written, and where.
+struct written {
+        const char *name;
+        const char *text; // NULL: they come from none
+        const json_t *settings;
+        bool is_hcl;
+};
+
+// Consul's words come first and unchanged, since scripts look for them.
+static char *describe_faults(const struct written *written, const char *problem,
+                             const json_t *mistyped)
+{
+        char *text = NULL;
+        size_t size;
+        FILE *out = open_memstream(&text, &size);
+
+        if (out == NULL)
+                return NULL;
+        fprintf(out, "failed to parse %s: %s", written->name, problem);
+        if (json_array_size(mistyped) > 0 && problem[strlen(problem) - 1] != '\n')
+                fputs("\n\n", out);
+        mistyped_print(mistyped, written->name, written->text, out);
+        fclose(out);
+        return text;
+}
+
+static int add_settings(json_t *merged, const struct written *written, struct lines *later,
+                        char **error)
 {
         char *problem = NULL;
-        json_t *settings = settings_check(raw, hcl, later, &problem);
-        int ret;
+        json_t *mistyped = json_array();
+        json_t *settings =
+            settings_check(written->settings, written->is_hcl, later, mistyped, &problem);
+        int ret = problem != NULL ? -EINVAL : -ENOMEM;
 
-        if (settings == NULL) {
-                ret = problem != NULL ? -EINVAL : -ENOMEM;
-                if (problem != NULL && asprintf(error, "failed to parse %s: %s", name, problem) < 0)
-                        *error = NULL;
-                free(problem);
+        if (problem != NULL)
+                *error = describe_faults(written, problem, mistyped);
+        free(problem);
+        json_decref(mistyped);
+        if (settings == NULL)
                 return ret;
-        }
         deprecated_supersede(merged, settings);
         ret = gather_definition(settings, "service", "services");
         if (ret == 0)
@@ -54,11 +81,14 @@ static int add_file(const struct config_input *input, json_t *merged, const char
 {
         enum config_format format = source_format(path, input->format);
         json_t *raw = NULL;
-        int ret = source_read_file(path, format, &raw, error);
+        char *text = NULL;
+        int ret = source_read_file(path, format, &raw, &text, error);
 
         if (ret < 0)
                 return ret;
-        ret = add_settings(merged, path, raw, format == CONFIG_FORMAT_HCL, later, error);
+        ret = add_settings(merged, &(struct written){path, text, raw, format == CONFIG_FORMAT_HCL},
+                           later, error);
+        free(text);
         json_decref(raw);
         return ret;
 }
@@ -113,7 +143,7 @@ static int add_fragment(json_t *merged, const char *text, size_t number, struct 
         snprintf(name, sizeof(name), "flags-%zu.hcl", number);
         if (copy == NULL)
                 return -ENOMEM;
-        raw = source_parse(copy, strlen(copy), CONFIG_FORMAT_HCL, &problem);
+        raw = source_parse(copy, strlen(copy), CONFIG_FORMAT_HCL, NULL, &problem);
         free(copy);
         if (raw == NULL) {
                 if (problem == NULL || asprintf(error, "failed to parse %s: %s", name, problem) < 0)
@@ -121,7 +151,7 @@ static int add_fragment(json_t *merged, const char *text, size_t number, struct 
                 free(problem);
                 return -EINVAL;
         }
-        ret = add_settings(merged, name, raw, true, later, error);
+        ret = add_settings(merged, &(struct written){name, text, raw, true}, later, error);
         json_decref(raw);
         return ret;
 }
@@ -137,15 +167,19 @@ static int add_all(const struct config_input *input, json_t *merged, struct line
         if (input->automatic != NULL) {
                 json_t *settings = automatic_settings(input->automatic);
 
-                ret = settings != NULL
-                          ? add_settings(merged, "auto_config", settings, false, later, error)
-                          : -ENOMEM;
+                ret = settings != NULL ? add_settings(merged,
+                                                      &(struct written){.name = "auto_config",
+                                                                        .settings = settings},
+                                                      later, error)
+                                       : -ENOMEM;
                 json_decref(settings);
         }
         for (size_t i = 0; ret == 0 && i < input->source_count; i++)
                 ret = add_source(input, merged, input->sources[i].path, later, warnings, error);
         if (ret == 0 && input->flags != NULL)
-                ret = add_settings(merged, "command line", input->flags, false, later, error);
+                ret = add_settings(
+                    merged, &(struct written){.name = "command line", .settings = input->flags},
+                    later, error);
         for (size_t i = 0; ret == 0 && i < input->fragment_count; i++)
                 ret = add_fragment(merged, input->fragments[i], i, later, error);
         return ret;

@@ -7,6 +7,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdio.h>
 
 #include "control/base/json/json_schema.h"
 #include "control/config/config.h"
@@ -50,10 +51,18 @@ char *lines_join(const struct lines *lines, bool listed);
  * Check settings against the schema and rewrite their keys in the schema's spelling.
  * @hcl     the settings come from HCL, where an object may stand for a list of one.
  * @later   gets the names of settings that have no effect.
+ * @mistyped  an array for mistyped_note(), or NULL.
  * @error   all values of a wrong type, else all unknown keys; owned by the caller.
  * returns  a new reference; NULL with an error, or without one when memory ran out.
  */
-json_t *settings_check(const json_t *settings, bool hcl, struct lines *later, char **error);
+json_t *settings_check(const json_t *settings, bool hcl, struct lines *later, json_t *mistyped,
+                       char **error);
+
+/** Note a key that a block lacks, with the key that was probably meant. @path  ends with it. */
+void mistyped_note(json_t *mistyped, const struct schema_field *block, const char *path,
+                   const char *key);
+/** Write such notes as lines "NAME:LINE: ...". @text  after source_parse(), or NULL. */
+void mistyped_print(const json_t *mistyped, const char *name, const char *text, FILE *out);
 
 /** Check all durations in merged settings; adds lines "KEY: invalid duration: ...". */
 int settings_check_durations(const json_t *merged, struct lines *errors);
@@ -73,13 +82,16 @@ enum config_format source_format(const char *path, enum config_format forced);
 /**
  * Read a text of one of the formats.
  * @text    ends with a NUL after length bytes; overwritten.
+ * @parsed  unless NULL, gets the text as it was parsed, in UTF-8; owned by the caller.
  * @error   set on failure, without the source's name; owned by the caller.
  * returns  an object owned by the caller, or NULL.
  */
-json_t *source_parse(char *text, size_t length, enum config_format format, char **error);
+json_t *source_parse(char *text, size_t length, enum config_format format, char **parsed,
+                     char **error);
 
-/** Read one file's settings as written. @error set on failure; owned by the caller. */
-int source_read_file(const char *path, enum config_format format, json_t **out, char **error);
+/** Read one file's settings as written. @parsed and @error as above. */
+int source_read_file(const char *path, enum config_format format, json_t **out, char **parsed,
+                     char **error);
 
 /**
  * List the files of a path in the order they are read: itself, or those of a directory.

@@ -189,7 +189,8 @@ static json_t *parse_text(char *text, size_t length, enum config_format format, 
         return value;
 }
 
-json_t *source_parse(char *text, size_t length, enum config_format format, char **error)
+json_t *source_parse(char *text, size_t length, enum config_format format, char **parsed,
+                     char **error)
 {
         struct encoded_text decoded;
         json_t *value;
@@ -201,6 +202,8 @@ json_t *source_parse(char *text, size_t length, enum config_format format, char 
         length = encoding_unify_lines(start, decoded.length);
         start[length] = '\0';
         value = parse_text(start, length, format, error);
+        if (value != NULL && parsed != NULL)
+                *parsed = strdup(start);
         free(decoded.owned);
         return value;
 }
@@ -213,7 +216,8 @@ static int fail_open(const char *path, int status, char **error)
         return status;
 }
 
-int source_read_file(const char *path, enum config_format format, json_t **out, char **error)
+int source_read_file(const char *path, enum config_format format, json_t **out, char **parsed,
+                     char **error)
 {
         char *text = NULL, *problem = NULL;
         size_t length = 0;
@@ -221,7 +225,7 @@ int source_read_file(const char *path, enum config_format format, json_t **out, 
 
         if (ret < 0)
                 return fail_open(path, ret, error);
-        *out = source_parse(text, length, format, &problem);
+        *out = source_parse(text, length, format, parsed, &problem);
         free(text);
         if (*out != NULL)
                 return 0;

@@ -15,12 +15,12 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
         memcpy(text, data, size);
         text[size] = '\0';
-        raw = source_parse(text, size, CONFIG_FORMAT_JSON, &error);
+        raw = source_parse(text, size, CONFIG_FORMAT_JSON, NULL, &error);
         free(text);
         free(error);
         error = NULL;
         if (json_is_object(raw))
-                settings = settings_check(raw, size % 2 == 1, &later, &error);
+                settings = settings_check(raw, size % 2 == 1, &later, NULL, &error);
         free(error);
         if (settings != NULL) {
                 settings_check_durations(settings, &errors);

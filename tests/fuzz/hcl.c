@@ -12,6 +12,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         json_t *value = hcl_read((const char *)data, size, &error);
         char *text;
 
+        if (hcl_locate((const char *)data, size, "a[0].b", 0) > size + 1)
+                abort();
         if (value == NULL) {
                 // A refusal says where and why.
                 if (error.line == 0 || error.column == 0 || error.text[0] == '\0')

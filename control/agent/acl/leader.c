@@ -2,6 +2,7 @@
 // them, and in the primary datacenter creates the built-in objects.
 
 #include "control/agent/acl/resolver_internal.h"
+#include "control/config/settings.h"
 
 #define RETRY_MS     1000
 #define SLEEP_MAX_MS 60000 // the system's clock may be set meanwhile
@@ -43,11 +44,12 @@ static void lead(struct acl_resolver *resolver, bool has_expired)
                 // A restored snapshot may come from a cluster without ACLs.
                 resolver->is_initialized = false;
                 resolver->initialized_restores = store_restore_count(resolver->agent->store);
-                resolver->duty =
-                    acl_call(resolver->agent, &acl_initialize,
-                             json_pack("{ss}", "Secret",
-                                       json_text(resolver->config->tokens, CONFIG_INITIAL_TOKEN)),
-                             on_done, resolver);
+                resolver->duty = acl_call(
+                    resolver->agent, &acl_initialize,
+                    json_pack("{sssO*}", "Secret",
+                              json_text(resolver->config->tokens, CONFIG_INITIAL_TOKEN), "Initial",
+                              setting_get(resolver->agent->config->merged, "acl.initial_tokens")),
+                    on_done, resolver);
         } else if (has_expired) {
                 resolver->duty =
                     acl_call(resolver->agent, &acl_reap, json_object(), on_done, resolver);

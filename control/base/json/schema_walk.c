@@ -5,8 +5,6 @@
 
 #include "control/base/bytes/ascii.h"
 
-#define NAME_SIZE 128
-
 static bool is_upper(char c)
 {
         return c >= 'A' && c <= 'Z';
@@ -17,12 +15,11 @@ static bool is_lower(char c)
         return c >= 'a' && c <= 'z';
 }
 
-// "TLSSkipVerify" is "tls_skip_verify", "H2PingUseTLS" is "h2ping_use_tls".
-static const char *snake_case(const char *name, char out[NAME_SIZE])
+const char *schema_snake_case(const char *name, char out[SCHEMA_NAME_SIZE])
 {
         size_t len = 0;
 
-        for (const char *c = name; *c != '\0' && len + 2 < NAME_SIZE; c++) {
+        for (const char *c = name; *c != '\0' && len + 2 < SCHEMA_NAME_SIZE; c++) {
                 if (c > name && is_upper(*c) &&
                     (is_lower(c[-1]) || (is_upper(c[-1]) && is_lower(c[1]))))
                         out[len++] = '_';
@@ -33,9 +30,9 @@ static const char *snake_case(const char *name, char out[NAME_SIZE])
 }
 
 static const char *name_of(const struct schema_walk *walk, const struct schema_field *field,
-                           char out[NAME_SIZE])
+                           char out[SCHEMA_NAME_SIZE])
 {
-        return walk->dialect->is_snake_case ? snake_case(field->name, out) : field->name;
+        return walk->dialect->is_snake_case ? schema_snake_case(field->name, out) : field->name;
 }
 
 // Letter case never counts.
@@ -55,7 +52,7 @@ static const struct schema_field *find_field(const struct schema_dialect *dialec
                                              const struct schema_place *object, const char *key)
 {
         const struct schema_field *field;
-        char snake[NAME_SIZE];
+        char snake[SCHEMA_NAME_SIZE];
 
         for (field = object->field->fields; field->name != NULL; field++) {
                 if (is_key_of(key, field->name, object->is_loose) &&
@@ -64,7 +61,7 @@ static const struct schema_field *find_field(const struct schema_dialect *dialec
         }
         for (field = object->field->fields; field->name != NULL; field++) {
                 if ((field->flags & SCHEMA_ALSO_SNAKE) &&
-                    is_key_of(key, snake_case(field->name, snake), false))
+                    is_key_of(key, schema_snake_case(field->name, snake), false))
                         return field;
                 if (field->alias != NULL && is_key_of(key, field->alias, object->is_loose))
                         return field;
@@ -128,7 +125,7 @@ static void add_member(struct schema_walk *walk, const struct schema_place *obje
             .depth = object->depth + 1,
             .is_loose = object->is_loose || (field->flags & SCHEMA_LOOSE),
         };
-        char name[NAME_SIZE];
+        char name[SCHEMA_NAME_SIZE];
 
         if ((field->flags & SCHEMA_IGNORED) || (json_is_null(value) && !walk->keeps_nulls))
                 return;
@@ -206,16 +203,16 @@ static void append_place(const struct schema_walk *walk, const struct schema_pla
                          bool is_entered, char path[SCHEMA_PATH_MAX])
 {
         const bool in_files = walk->dialect->is_snake_case;
-        char text[NAME_SIZE];
+        char text[SCHEMA_NAME_SIZE];
 
         if (place->outer == NULL)
                 return;
         append_place(walk, place->outer, place->outer->form == 0, path);
         if (place->outer->form == 0) {
-                append(path, ".", name_of(walk, place->field, text), NAME_SIZE, "");
+                append(path, ".", name_of(walk, place->field, text), SCHEMA_NAME_SIZE, "");
         } else if (place->key == NULL) {
                 snprintf(text, sizeof(text), "%zu", place->index);
-                append(path, "[", text, NAME_SIZE, "]");
+                append(path, "[", text, SCHEMA_NAME_SIZE, "]");
         } else if (in_files && is_entered) {
                 append(path, ".", place->key, 100, "");
         } else {

@@ -8,6 +8,7 @@
 /* Of objects within objects. Only a schema that contains itself lets a value get there. */
 #define SCHEMA_DEPTH_MAX 64
 #define SCHEMA_PATH_MAX  512
+#define SCHEMA_NAME_SIZE 128
 
 /* A value and the way to it. */
 struct schema_place {
@@ -55,6 +56,9 @@ struct schema_walk {
  * returns   a new reference; NULL after a fault or, if the dialect has seen none, without memory.
  */
 json_t *schema_walk(struct schema_walk *walk, const struct schema_place *root);
+
+/** "TLSSkipVerify" is "tls_skip_verify", "H2PingUseTLS" is "h2ping_use_tls". returns  @out. */
+const char *schema_snake_case(const char *name, char out[SCHEMA_NAME_SIZE]);
 
 /** Write the path of a place, "a.b[2].c", and of its member @key unless NULL. returns  @out. */
 const char *schema_path(const struct schema_walk *walk, const struct schema_place *place,

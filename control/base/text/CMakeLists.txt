@@ -3,6 +3,7 @@ lictor_core(ct_text
     base64.c
     duration.c
     encoding.c
+    nearest.c
     service_rules.c
     strconv.c
     timestamp.c

@@ -29,3 +29,12 @@ const char *weights_fault(int64_t passing, int64_t warning)
                    ? "DNS Weight must be between 0 and 65535"
                    : NULL;
 }
+
+bool acl_is_identity_name(const char *name)
+{
+        const size_t length = strlen(name);
+
+        return length > 0 && length <= 256 &&
+               strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789-_") == length &&
+               strchr("-_", name[0]) == NULL && strchr("-_", name[length - 1]) == NULL;
+}

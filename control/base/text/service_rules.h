@@ -6,6 +6,7 @@
  * return what is wrong in Consul's words, or NULL. Pure.
  */
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #define META_PAIRS_MAX 64
@@ -16,5 +17,8 @@ const char *meta_fault(const char *kind, const char *key, const char *value);
 
 /** Check a service's weights. */
 const char *weights_fault(int64_t passing, int64_t warning);
+
+/** Whether a service or node of that name can have an identity in ACLs. */
+bool acl_is_identity_name(const char *name);
 
 #endif

@@ -190,6 +190,11 @@ static int build_and_run(const struct agent_flags *flags)
 
         if (ret < 0) {
                 fprintf(stderr, "==> %s\n", report.error != NULL ? report.error : strerror(-ret));
+                if (flags->source_count == 0 && flags->fragment_count == 0 && !flags->dev_mode &&
+                    json_object_size(flags->settings) == 0)
+                        fputs("    To try it out, keeping nothing: lictor agent -dev\n"
+                              "    With your settings: lictor agent -config-dir=/etc/lictor.d\n",
+                              stderr);
                 successor_fail(report.error != NULL ? report.error : strerror(-ret));
         } else if (log_level_parse(options.config->log_level_text, &log.level) < 0) {
                 fprintf(stderr,

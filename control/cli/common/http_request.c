@@ -51,6 +51,20 @@ static size_t collect(char *data, size_t size, size_t count, void *arg)
         return size * count;
 }
 
+// Once for a command, however many requests it makes.
+static void note_hidden_rows(const char *header, size_t length)
+{
+        static const char filtered[] = "X-Consul-Results-Filtered-By-ACLs: true";
+        static bool is_noted;
+
+        if (is_noted || length < strlen(filtered) ||
+            strncasecmp(header, filtered, strlen(filtered)) != 0)
+                return;
+        is_noted = true;
+        fputs("Note: some results are left out, because the ACL token may not read them.\n",
+              stderr);
+}
+
 static size_t take_header(char *data, size_t size, size_t count, void *arg)
 {
         const struct cli_request *x = arg;
@@ -61,6 +75,7 @@ static size_t take_header(char *data, size_t size, size_t count, void *arg)
                     {"X-Lictor-Snapshot-Bytes:", &x->reply->expected}};
         char line[64];
 
+        note_hidden_rows(data, size * count);
         for (size_t i = 0; i < ARRAY_LEN(rows) && size * count < sizeof(line); i++) {
                 size_t length = strlen(rows[i].name);
 

@@ -3,17 +3,7 @@
 
 /** What to type instead, after a command line that did not work. */
 
-#include <stddef.h>
-
 struct config_ports;
-struct flag_set;
-
-/**
- * The flag that a mistyped or shortened name most likely means.
- * @typed  without dashes; length bytes.
- * returns  its name, or NULL when none is near.
- */
-const char *hint_nearest_flag(const struct flag_set *set, const char *typed, size_t length);
 
 /**
  * The flags with which an agent that failed to start can run beside the one that has its ports or

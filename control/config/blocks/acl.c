@@ -2,6 +2,8 @@
 #include <string.h>
 
 #include "control/base/bytes/ascii.h"
+#include "control/base/bytes/uuid.h"
+#include "control/base/text/service_rules.h"
 #include "control/config/blocks/acl.h"
 #include "control/config/internal.h"
 #include "lictor/bytes.h"
@@ -81,6 +83,33 @@ static uint64_t ttl_ms(const json_t *merged, const char *path, int64_t fallback_
         return ns > 0 ? (uint64_t)ns / 1000000 : 0;
 }
 
+// Secrets that begin with zeros are kept for built-in tokens.
+static bool is_secret(const json_t *secret)
+{
+        return uuid_is_valid(json_string_value(secret)) &&
+               strncmp(json_string_value(secret), "00000000-0000-", 14) != 0;
+}
+
+// A token that the leader could not create would keep it from creating the others.
+static int check_initial_tokens(struct build *build)
+{
+        const json_t *dns = setting_get(build->merged, "acl.initial_tokens.dns");
+        json_t *nodes = json_object_get(setting_get(build->merged, "acl.initial_tokens"), "nodes");
+        const char *node;
+        json_t *secret;
+
+        if (dns != NULL && !is_secret(dns))
+                return lines_add(&build->errors, "acl.initial_tokens.dns must be a random UUID");
+        json_object_foreach(nodes, node, secret)
+        {
+                if (!acl_is_identity_name(node) || !is_secret(secret))
+                        return lines_add(&build->errors,
+                                         "acl.initial_tokens.nodes must map names of lower-case "
+                                         "letters, digits, - and _ to random UUIDs");
+        }
+        return 0;
+}
+
 int build_acl(struct build *build)
 {
         const json_t *merged = build->merged, *given = setting_get(merged, "acl.tokens");
@@ -119,5 +148,5 @@ int build_acl(struct build *build)
                 if (secret != NULL && json_object_set(acl->tokens, token_names[i].name, secret) < 0)
                         return -ENOMEM;
         }
-        return 0;
+        return check_initial_tokens(build);
 }

@@ -123,7 +123,7 @@ int config_follow_adopt(struct config *config, const json_t *learned, char *erro
 {
         struct build build = {.config = calloc(1, sizeof(*config))};
         char *problem = NULL;
-        json_t *checked = settings_check(learned, false, &build.warnings, &problem);
+        json_t *checked = settings_check(learned, false, &build.warnings, NULL, &problem);
         json_t *merged = json_deep_copy(checked);
         int ret = -ENOMEM;
 

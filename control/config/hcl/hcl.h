@@ -34,4 +34,13 @@ struct hcl_error {
  */
 json_t *hcl_read(const char *text, size_t length, struct hcl_error *error);
 
+/**
+ * Find a key in HCL, or in JSON without comments. Letter case and underscores do not count.
+ * @path     as errors show it, "services[1].port"; positions in lists do not count either.
+ * @earlier  how many keys with that path to pass over.
+ * returns   its line, or 0.
+ * context   pure.
+ */
+unsigned hcl_locate(const char *text, size_t length, const char *path, size_t earlier);
+
 #endif

@@ -16,6 +16,7 @@ struct check {
         bool hcl; // an object may stand for a list of one
         struct lines types;
         json_t *unknown, *later; // notes of paths
+        json_t *mistyped;
 };
 
 // Go's name for the type its JSON or HCL decoder makes of a value.
@@ -196,10 +197,11 @@ static json_t *convert(struct schema_walk *walk, const struct schema_place *plac
 static bool note_unknown(struct schema_walk *walk, const struct schema_place *object,
                          const char *key)
 {
+        struct check *check = (struct check *)walk;
         char path[SCHEMA_PATH_MAX];
 
-        schema_note(&((struct check *)walk)->unknown, object->depth,
-                    schema_path(walk, object, key, path));
+        schema_note(&check->unknown, object->depth, schema_path(walk, object, key, path));
+        mistyped_note(check->mistyped, object->field->fields, path, key);
         return false;
 }
 
@@ -238,7 +240,8 @@ static char *describe(struct check *check)
         return text;
 }
 
-json_t *settings_check(const json_t *settings, bool hcl, struct lines *later, char **error)
+json_t *settings_check(const json_t *settings, bool hcl, struct lines *later, json_t *mistyped,
+                       char **error)
 {
         static const struct schema_dialect dialect = {.convert = convert,
                                                       .unknown = note_unknown,
@@ -247,7 +250,7 @@ json_t *settings_check(const json_t *settings, bool hcl, struct lines *later, ch
         static const struct schema_field file = {
             .name = "", .type = SCHEMA_OBJECT, .fields = config_schema};
         const struct schema_place root = {.field = &file, .value = settings};
-        struct check check = {.walk = {.dialect = &dialect}, .hcl = hcl};
+        struct check check = {.walk = {.dialect = &dialect}, .hcl = hcl, .mistyped = mistyped};
         json_t *out = schema_walk(&check.walk, &root);
 
         *error = out == NULL ? describe(&check) : NULL;

@@ -15,6 +15,8 @@ static const struct schema_field acl_token_fields[] = {
     END,
 };
 
+static const struct schema_field initial_token_fields[] = {TEXT("dns"), TEXT_MAP("nodes"), END};
+
 static const struct schema_field acl_fields[] = {
     FLAG("enabled"),
     LATER("disabled_ttl", TEXT),
@@ -23,6 +25,7 @@ static const struct schema_field acl_fields[] = {
     FLAG("enable_key_list_policy"),
     FLAG("enable_token_persistence"),
     FLAG("enable_token_replication"),
+    OBJECT("initial_tokens", initial_token_fields),
     DURATION("policy_ttl"),
     DURATION("role_ttl"),
     DURATION("token_ttl"),

@@ -15,6 +15,43 @@ static void add_missing(struct acl_request *r, enum acl_kind kind, json_t *take_
         json_decref(take_value);
 }
 
+json_t *acl_node_token(const char *secret, const char *node, const char *datacenter)
+{
+        return json_pack("{ssss+s[{ssss}]}", "SecretID", secret, "Description", "Agent of ", node,
+                         "NodeIdentities", "NodeName", node, "Datacenter", datacenter);
+}
+
+static json_t *dns_token(const char *secret)
+{
+        return json_pack("{sssss[{ss}]}", "SecretID", secret, "Description", "DNS of all agents",
+                         "TemplatedPolicies", "TemplateName", "builtin/dns");
+}
+
+static bool is_missing(const struct acl_request *r, const char *secret)
+{
+        return *secret != '\0' && acl_model_find(r->model, ACL_TOKENS, secret) == NULL;
+}
+
+// The first token of acl.initial_tokens that does not exist; NULL when all do.
+static json_t *next_initial_token(const struct acl_request *r)
+{
+        const json_t *initial = json_object_get(r->args, "Initial");
+        const char *node;
+        json_t *secret;
+
+        // Only a new cluster gets them, so that one that was deleted stays so.
+        if (store_document_get(r->store, ACL_BOOTSTRAP_MARK, ACL_BOOTSTRAP_MARK) != NULL)
+                return NULL;
+        if (is_missing(r, json_text(initial, "dns")))
+                return dns_token(json_text(initial, "dns"));
+        json_object_foreach(json_object_get(initial, "nodes"), node, secret)
+        {
+                if (is_missing(r, json_string_value(secret)))
+                        return acl_node_token(json_string_value(secret), node, r->datacenter);
+        }
+        return NULL;
+}
+
 static enum acl_outcome initialize(struct acl_request *r)
 {
         const char *secret = json_text(r->args, "Secret");
@@ -26,8 +63,10 @@ static enum acl_outcome initialize(struct acl_request *r)
                     json_pack("{ssssssss}", "AccessorID", ACL_ANONYMOUS_ACCESSOR, "SecretID",
                               ACL_ANONYMOUS_SECRET, "Description", "Anonymous Token", "CreateTime",
                               timestamp_format(r->now, now)));
-        if (*secret == '\0' || strcmp(secret, ACL_ANONYMOUS_SECRET) == 0 ||
-            acl_model_find(r->model, ACL_TOKENS, secret) != NULL)
+        r->answer = next_initial_token(r);
+        if (r->answer != NULL)
+                return acl_create_token(r) == ACL_DONE ? ACL_PARTLY_DONE : ACL_FAILED;
+        if (!is_missing(r, secret) || strcmp(secret, ACL_ANONYMOUS_SECRET) == 0)
                 return acl_answer(r, json_true());
         return acl_create_manager(r, secret, "Initial Management Token");
 }

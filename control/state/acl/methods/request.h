@@ -74,11 +74,15 @@ struct acl_request {
 const struct acl_method *acl_method_find(const char *name);
 
 /* The leader's own methods, which have no name that others could call. */
-extern const struct acl_method acl_initialize; /* built-in objects; {"Secret"} of a manager */
-extern const struct acl_method acl_reap;       /* deletes expired tokens */
-extern const struct acl_method acl_issue;      /* ACL.TokenSet without a right, for auto_config */
+/* Built-in objects; {"Secret"} of a manager; {"Initial"}: the block acl.initial_tokens. */
+extern const struct acl_method acl_initialize;
+extern const struct acl_method acl_reap;  /* deletes expired tokens */
+extern const struct acl_method acl_issue; /* ACL.TokenSet without a right, for auto_config */
 /* {"Kind": number, "Set": [objects], "Keep": {ID: any}}: with Keep, other global ones go. */
 extern const struct acl_method acl_replicate;
+
+/** The token with which an agent keeps its node, for ACL.TokenSet. returns  a new reference. */
+json_t *acl_node_token(const char *secret, const char *node, const char *datacenter);
 
 /** Whether a call reads a token by its secret, for which it needs no right. */
 bool acl_reads_by_secret(const struct acl_method *method, const json_t *args);

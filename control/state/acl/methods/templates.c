@@ -55,14 +55,6 @@ bool acl_is_plain_name(const char *name, size_t max)
         return length > 0 && length <= max && name[length] == '\0';
 }
 
-bool acl_is_identity_name(const char *name)
-{
-        size_t length = strspn(name, LOWER);
-
-        return acl_is_plain_name(name, 256) && name[length] == '\0' &&
-               strchr("-_", name[0]) == NULL && strchr("-_", name[length - 1]) == NULL;
-}
-
 json_t *acl_builtin_policy(bool writes)
 {
         return json_pack(

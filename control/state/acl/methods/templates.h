@@ -5,6 +5,9 @@
 
 #include <jansson.h>
 #include <stdbool.h>
+#include <stddef.h>
+
+#include "control/base/text/service_rules.h"
 
 /** The policy global-management, or builtin/global-read-only. returns  a new reference. */
 json_t *acl_builtin_policy(bool writes);
@@ -26,7 +29,5 @@ json_t *acl_template_policy(const char *template, const char *variable);
 
 /** Whether a name has 1 to @max letters, digits, '-' and '_'. */
 bool acl_is_plain_name(const char *name, size_t max);
-/** Whether a name is plain, in lower case, and begins and ends with a letter or digit. */
-bool acl_is_identity_name(const char *name);
 
 #endif
