@@ -31,6 +31,7 @@ lictor_shell(ct_api_v1
     agent/metrics.c
     agent/monitor.c
     agent/debug_config.c
+    agent/debug_config_listeners.c
     agent/self.c
     agent/service.c
     operator/keyring.c

@@ -52,14 +52,15 @@ class Setup(TestCase):
             self.agents[name] = subprocess.Popen(
                 [*DIES_WITH_TEST, "unshare", "--mount", "sh", "-c", AS_HOST, self.shared, host, self.program, "agent",
                  f"-config-dir={self.shared}/etc", "-hcl", SHARED_HOST % ADDRESSES[name],
-                 "-hcl", 'addresses { grpc_tls = "%s" }' % ADDRESSES[name]], cwd="/", stdout=log, stderr=log)
+                 "-hcl", f'addresses {{ grpc_tls = "{ADDRESSES[name]}" }}'], cwd="/", stdout=log, stderr=log)
 
     def expect(self, condition):
         if not eventually(condition, pause_s=0.2):
             self.fail("".join(log.read_text() for log in self.top.glob("*.log")))
 
     def resolves(self, at, node):
-        return Answer(self.sh(f"dig +tries=1 +time=1 -p 8600 @{ADDRESSES[at]} {node}.node.consul").stdout).data == [ADDRESSES[node]]
+        said = self.sh(f"dig +tries=1 +time=1 -p 8600 @{ADDRESSES[at]} {node}.node.consul")
+        return Answer(said.stdout).data == [ADDRESSES[node]]
 
     def findings(self, script, topic):
         report = json.loads(self.operator(f"lictor doctor -format=json {script} || true").stdout)

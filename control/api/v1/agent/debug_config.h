@@ -10,4 +10,7 @@ struct json_writer;
 void api_write_debug_config(const struct config *config, const char *node_id,
                             struct json_writer *w);
 
+/** Write those of its members that tell where the agent listens, and with what TLS. */
+void api_put_listener_settings(const struct config *config, struct json_writer *w);
+
 #endif
