@@ -87,6 +87,9 @@ static uint32_t glue_size(const struct dns_reply *reply, const struct dns_block 
 
         if (count == 0)
                 return 0;
+        // The address is owned by the target, which lies before the end.
+        if (lean && !reply->full_owners && end < DNS_POINTER_REACH)
+                return dns_glue_length(glue);
         if (!lean && !reply->full_owners &&
             (block->node_length == 0 || !reply->query->alt_domain) &&
             end + block->glue_length < DNS_POINTER_REACH)
@@ -239,36 +242,11 @@ static uint32_t reply_many(struct dns_reply *reply, const struct dns_payload *pa
         return emitted;
 }
 
-// Whether a block is one record and one address of its target, as in nearly every SRV answer.
-static inline bool is_plain_pair(const struct dns_reply *reply, const struct dns_block *block)
-{
-        return !reply->full_owners && !reply->query->alt_domain && block->glue_count == 1 &&
-               block->node_length == 0 &&
-               dns_reply_room(reply) >= block->record_length + block->glue_length &&
-               reply->at < DNS_POINTER_REACH - DNS_NAME_MAX;
-}
-
-static inline void emit_plain_pair(struct dns_reply *reply, enum dns_section section,
-                                   const struct dns_block *block)
-{
-        uint32_t target_at = reply->at + block->target;
-        uint8_t *glue = reply->data + reply->at + block->record_length;
-
-        dns_reply_copy(reply, dns_block_wire(block), block->record_length + block->glue_length);
-        store_be16(glue, (uint16_t)(DNS_POINTER | target_at));
-        reply->counts[section]++;
-        reply->counts[DNS_ADDITIONAL]++;
-}
-
 static inline uint32_t reply_one(struct dns_reply *reply, const struct dns_payload *payload,
                                  enum dns_section section, enum dns_block_owner owner)
 {
         const struct dns_block *block = dns_payload_block(payload, 0);
 
-        if (owner == DNS_OWNER_QUESTION && is_plain_pair(reply, block)) {
-                emit_plain_pair(reply, section, block);
-                return 1;
-        }
         if (dns_reply_room(reply) < block_size(reply, block, owner))
                 return 0;
         emit_aside(reply, payload, block, emit_block(reply, section, owner, block), false);

@@ -6,49 +6,74 @@
 
 #define FEW 8u
 
-// Floyd's permutation of a random subset (Bentley, "A Sample of Brilliance"): an index drawn twice
-// is replaced by the newest one, put right behind its double.
+// Cards of a deck that are set at once.
+#define DECK_ROW 16u
+
+static_assert(DNS_CHOICE_WINDOW % DECK_ROW == 0, "the deck is whole rows");
+
+// What lies at a place of the deck after @count steps, each of which has moved one card.
+static uint32_t card_at(uint32_t place, const uint32_t places[], const uint32_t cards[],
+                        uint32_t count)
+{
+        uint32_t card = place;
+
+        for (uint32_t i = 0; i < count; i++)
+                card = places[i] == place ? cards[i] : card;
+        return card;
+}
+
+// The shuffle of Fisher and Yates without its deck: only the cards that were moved are noted.
 static void choose_few(struct dns_random *random, uint32_t n, uint32_t k, uint32_t picks[])
 {
-        for (uint32_t count = 0; count < k; count++) {
-                uint32_t newest = n - k + count;
-                uint32_t drawn = dns_random_below(random, newest + 1);
-                uint32_t place = 0;
+        uint32_t places[FEW], cards[FEW];
+        uint64_t word = 0;
 
-                for (uint32_t i = 0; i < count; i++) {
-                        if (picks[i] == drawn) {
-                                place = i + 1;
-                                drawn = newest;
-                                break;
-                        }
-                }
-                for (uint32_t i = count; i > place; i--)
-                        picks[i] = picks[i - 1];
-                picks[place] = drawn;
+        for (uint32_t i = 0; i < k; i++) {
+                if (i % DNS_DRAWS_PER_WORD == 0 || n > DNS_CHOICE_WINDOW)
+                        word = random_next(&random->state);
+                places[i] = i + dns_random_take(&word, n - i);
+                picks[i] = card_at(places[i], places, cards, i);
+                cards[i] = card_at(i, places, cards, i);
         }
+}
+
+static void shuffle(struct dns_random *random, uint32_t n, uint32_t k, uint32_t picks[])
+{
+        uint16_t deck[DNS_CHOICE_WINDOW];
+        uint64_t state = random->state, word = 0;
+
+        for (size_t row = 0; row < n; row += DECK_ROW)
+                for (size_t i = 0; i < DECK_ROW; i++)
+                        deck[row + i] = (uint16_t)(row + i);
+        for (uint32_t i = 0; i < k; i++) {
+                uint32_t other;
+
+                if (i % DNS_DRAWS_PER_WORD == 0)
+                        word = random_next(&state);
+                other = i + dns_random_take(&word, n - i);
+                // NOLINTNEXTLINE(clang-analyzer-core.uninitialized.Assign): other < n
+                picks[i] = deck[other];
+                deck[other] = deck[i];
+        }
+        random->state = state;
 }
 
 void dns_choose(struct dns_random *random, uint32_t n, uint32_t k, uint32_t picks[])
 {
-        uint16_t deck[DNS_CHOICE_WINDOW];
-        uint32_t window = n < DNS_CHOICE_WINDOW ? n : DNS_CHOICE_WINDOW;
-        uint32_t start = 0;
+        uint32_t start;
 
-        assert(k <= window);
-        if (k <= FEW) {
+        assert(k <= n && k <= DNS_CHOICE_WINDOW);
+        if (k == 3 && n <= DNS_CHOICE_WINDOW) {
+                dns_choose_three(random, n, picks);
+        } else if (k <= FEW && n > FEW * DECK_ROW) {
                 choose_few(random, n, k, picks);
-                return;
-        }
-        if (n > window)
+        } else if (n <= DNS_CHOICE_WINDOW) {
+                shuffle(random, n, k, picks);
+        } else {
                 start = dns_random_below(random, n);
-        for (uint32_t i = 0; i < window; i++)
-                deck[i] = (uint16_t)i;
-        for (uint32_t i = 0; i < k; i++) {
-                uint32_t other = i + dns_random_below(random, window - i);
-                uint64_t pick = (uint64_t)start + deck[other];
-
-                deck[other] = deck[i];
-                picks[i] = (uint32_t)(pick < n ? pick : pick - n);
+                shuffle(random, DNS_CHOICE_WINDOW, k, picks);
+                for (uint32_t i = 0; i < k; i++)
+                        picks[i] += picks[i] < n - start ? start : start - n;
         }
 }
 

@@ -6,7 +6,8 @@
  *
  * First comes the head, with all that nearly every answer needs to know of the records right behind
  * it; then those records; and last the lists, which lead any other answer to its records. So an A
- * answer of a service with one instance reads one cache line of its entry, an SRV answer two.
+ * answer of a service with one instance reads one cache line of its entry, an SRV answer two or
+ * three.
  *
  * Every record begins with a two-byte owner, the pointer to the question's name; an answer that
  * needs another owner replaces it. Offsets are in bytes from the payload's first byte. Behind every
@@ -44,24 +45,34 @@ static inline const struct dns_page_hashes *dns_page_of(const uint8_t *list, uin
         return ((const struct dns_page_hashes *const *)(const void *)list)[i / DNS_PAGE_RECORDS];
 }
 
-/*
- * Questions whose answer is ready: the same records every time, copied in one piece. Such a piece
- * is an A record, or an SRV record and then its target's address.
- */
-enum dns_ready { DNS_READY_A, DNS_READY_SRV, DNS_READY_COUNT, DNS_NOT_READY = DNS_READY_COUNT };
+/* What a question asks a service for. Services never have records of the types behind the last. */
+enum dns_ask { DNS_ASK_A, DNS_ASK_AAAA, DNS_ASK_SRV, DNS_ASK_OTHER };
 
-/* Bytes copied at once; as many are readable from where a ready answer begins. */
-#define DNS_READY_COPY 64u
+/* The forms of answers that the fast path writes, each by a loop of its own (fast/dns_fast.h). */
+enum dns_shape {
+        DNS_SHAPE_GENERAL,   /* none of them */
+        DNS_SHAPE_ONE_A,     /* the record behind the head */
+        DNS_SHAPE_SOME_A,    /* of the a_count records behind the head */
+        DNS_SHAPE_ADDRESSES, /* of any list */
+        DNS_SHAPE_ONE_SRV,   /* the bytes at srv_at: a record, and glue that its target owns */
+        DNS_SHAPE_SRV,       /* of the blocks, each of which has an address */
+        DNS_SHAPE_NO_DATA,
+        DNS_SHAPE_NO_NAME, /* there is no entry */
+        DNS_SHAPE_COUNT
+};
+
+#define DNS_SHAPE_BITS 4u
 
 struct dns_payload {
-        uint8_t kind;  /* enum dns_kind */
-        uint8_t flags; /* DNS_PAYLOAD_* */
-        /* checksum_add sum of each ready answer, with the second record's owner as zero. */
-        uint16_t ready_sum[DNS_READY_COUNT];
-        uint8_t ready_length[DNS_READY_COUNT]; /* 0: there is none */
-        uint8_t ready_at[DNS_READY_COUNT];
-        uint8_t ready_second[DNS_READY_COUNT]; /* where in it a second record begins, or 0 */
-        uint32_t lists;                        /* offset of struct dns_lists */
+        uint8_t kind;    /* enum dns_kind */
+        uint8_t flags;   /* DNS_PAYLOAD_* */
+        uint16_t shapes; /* DNS_SHAPE_BITS for each enum dns_ask, the first one lowest */
+        /* checksum_add sums of the two answers that never vary, with the glue's owners as zero. */
+        uint16_t a_sum, srv_sum;
+        uint8_t a_count;
+        uint8_t srv_at, srv_length;
+        uint8_t srv_glue; /* where in those bytes the glue begins */
+        uint32_t lists;   /* offset of struct dns_lists */
 };
 static_assert(sizeof(struct dns_payload) == 16, "with key and A record a head fills a cache line");
 
@@ -122,6 +133,11 @@ static inline const struct dns_lists *dns_payload_lists(const struct dns_payload
         return (const struct dns_lists *)(const void *)dns_payload_at(payload, payload->lists);
 }
 
+static inline bool dns_payload_is_paged(const struct dns_payload *payload)
+{
+        return (payload->flags & DNS_PAYLOAD_PAGED) != 0;
+}
+
 /* NULL when the payload has none. */
 static inline const struct dns_more_lists *dns_payload_more(const struct dns_payload *payload)
 {
@@ -137,9 +153,12 @@ static inline uint32_t dns_payload_cname_count(const struct dns_payload *payload
         return more == NULL ? 0 : more->cname_count;
 }
 
-/** The i-th record of a list in pages. Not inline, so that answers without pages stay short code.
- */
-const uint8_t *dns_paged_record(const uint8_t *list, uint32_t i, uint32_t length);
+/* The i-th record of a list in pages. */
+static inline const uint8_t *dns_paged_record(const uint8_t *list, uint32_t i, uint32_t length)
+{
+        return (const uint8_t *)(dns_page_of(list, i) + 1) +
+               (size_t)(i % DNS_PAGE_RECORDS) * length;
+}
 
 /* The i-th of the equally long records in a list. */
 static inline const uint8_t *dns_list_record(const uint8_t *list, bool paged, uint32_t i,

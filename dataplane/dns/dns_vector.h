@@ -122,13 +122,13 @@ static inline void dns_vector_store(uint8_t *to, dns_vector v)
         memcpy(to, &v, sizeof(v));
 }
 
-/** A mask of two vectors: n bytes of ones (0 to 32), then zeros. */
+/** A mask of two vectors: n bytes of ones (0 to 64), then zeros. */
 static inline const uint8_t *dns_vector_mask(size_t n)
 {
         static _Alignas(LICTOR_CACHE_LINE)
-            const uint64_t ones_then_zeros[8] = {UINT64_MAX, UINT64_MAX, UINT64_MAX, UINT64_MAX};
+            const int64_t ones_then_zeros[16] = {0, 0, 0, 0, -1, -1, -1, -1, -1, -1, -1, -1};
 
-        return (const uint8_t *)&ones_then_zeros[4] - n;
+        return (const uint8_t *)&ones_then_zeros[12] - n;
 }
 
 #endif

@@ -21,6 +21,7 @@ enum dns_type {
         DNS_TYPE_NAPTR = 35,
         DNS_TYPE_OPT = 41,
         DNS_TYPE_DS = 43,
+        DNS_TYPE_HTTPS = 65,
         DNS_TYPE_IXFR = 251,
         DNS_TYPE_AXFR = 252,
         DNS_TYPE_ANY = 255

@@ -46,7 +46,7 @@ static bool ends_in(const struct dns_name *name, const struct dns_name *end)
 
 // @datacenter  its label, or "" for names without one.
 static void plain_suffix_init(struct dns_plain_suffix *suffix, const struct dns_zone *zone,
-                              const char *datacenter)
+                              const char *kind, const char *datacenter)
 {
         const struct dns_domain *main = dns_zone_main(zone);
         const struct dns_domain *other = &zone->domains[1 - zone->main_domain];
@@ -58,7 +58,7 @@ static void plain_suffix_init(struct dns_plain_suffix *suffix, const struct dns_
                 return;
         if (datacenter[0] != '\0' && dns_label_has_meaning(zone->datacenter.wire))
                 return;
-        if (dns_name_append(&name, "service") < 0 || dns_name_append(&name, datacenter) < 0 ||
+        if (dns_name_append(&name, kind) < 0 || dns_name_append(&name, datacenter) < 0 ||
             dns_name_append_wire(&name, main->name.wire, main->length) < 0 ||
             name.length > DNS_PLAIN_SUFFIX_MAX)
                 return;
@@ -97,9 +97,30 @@ static int zone_set_names(struct dns_zone *zone, const struct lictor_zone *confi
         if (ret < 0)
                 return ret;
         dns_name_lower(&zone->datacenter);
-        plain_suffix_init(&zone->plain_suffix, zone, "");
-        plain_suffix_init(&zone->datacenter_suffix, zone, config->datacenter);
+        plain_suffix_init(&zone->plain_suffix, zone, "service", "");
+        plain_suffix_init(&zone->datacenter_suffix, zone, "service", config->datacenter);
+        plain_suffix_init(&zone->query_suffix, zone, "query", "");
         return 0;
+}
+
+// What the fast path needs for answers without records.
+static void prepare_denials(struct dns_zone *zone)
+{
+        static const uint8_t fields[] = "\0\6\0\1TTL.\0\46\2ns..\12hostmaster";
+        const struct dns_domain *main = dns_zone_main(zone);
+        uint8_t *record = zone->soa_record;
+
+        memcpy(record, fields, sizeof(fields));
+        store_be32(record + DNS_RECORD_TTL - DNS_RECORD_TYPE, zone->soa.min_ttl_s);
+        store_be32(record + DNS_SOA_SERIAL + 4, zone->soa.refresh_s);
+        store_be32(record + DNS_SOA_SERIAL + 8, zone->soa.retry_s);
+        store_be32(record + DNS_SOA_SERIAL + 12, zone->soa.expire_s);
+        store_be32(record + DNS_SOA_SERIAL + 16, zone->soa.min_ttl_s);
+        if (main->length > DNS_PLAIN_SUFFIX_MAX)
+                return;
+        zone->exact_domain.length = main->length;
+        memcpy(zone->exact_domain.bytes, main->name.wire, main->length);
+        memset(zone->exact_domain.mask, 0xFF, main->length);
 }
 
 int dns_zone_create(const struct lictor_zone *config, struct dns_zone **out)
@@ -127,9 +148,10 @@ int dns_zone_create(const struct lictor_zone *config, struct dns_zone **out)
                                      ? config->udp_answer_limit
                                      : DNS_UDP_ANSWERS_MAX;
         zone->a_record_limit = config->a_record_limit == 0 ? UINT32_MAX : config->a_record_limit;
-        zone->ready_answers = !zone->disable_compression && zone->udp_answer_limit > 0;
+        zone->has_fast_path = !zone->disable_compression && zone->udp_answer_limit > 0;
         zone->node_ttl_s = config->node_ttl_s;
         zone->soa = config->soa;
+        prepare_denials(zone);
         *out = zone;
         return 0;
 }

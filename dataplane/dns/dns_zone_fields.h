@@ -21,12 +21,15 @@ struct dns_domain {
 
 #define DNS_PLAIN_SUFFIX_MAX 128u
 
-/* The labels behind the service's name in a plain question (dns_plain.h). */
+/* The labels behind the key in a plain question (dns_plain.h). */
 struct dns_plain_suffix {
         uint8_t bytes[DNS_PLAIN_SUFFIX_MAX];
         uint8_t mask[DNS_PLAIN_SUFFIX_MAX]; /* the bits that count: not a letter's case */
         uint16_t length; /* UINT16_MAX, which no message holds, where no question is plain */
 };
+
+/* The SOA record behind its owner, with pointers for the domain: where they and the serial go. */
+enum { DNS_SOA_MNAME = 13, DNS_SOA_RNAME = 26, DNS_SOA_SERIAL = 28, DNS_SOA_LENGTH = 48 };
 
 struct dns_zone {
         struct dns_domain domains[2]; /* longest first: it decides when one ends in the other */
@@ -40,7 +43,7 @@ struct dns_zone {
         bool datacenters;
         bool unready;
         bool stale;
-        bool ready_answers;        /* whether ready answers of entries may be used */
+        bool has_fast_path;        /* the settings allow the answers that it writes */
         uint16_t answer_flags;     /* QR, and RA with recursion */
         uint32_t udp_answer_limit; /* at most DNS_UDP_ANSWERS_MAX */
         uint32_t a_record_limit;   /* UINT32_MAX when there is none */
@@ -48,7 +51,10 @@ struct dns_zone {
         struct lictor_soa soa;
         struct dns_plain_suffix plain_suffix;      /* service.DOMAIN */
         struct dns_plain_suffix datacenter_suffix; /* service.DC.DOMAIN */
-        struct dns_name datacenter;                /* one lower-cased label, without root */
+        struct dns_plain_suffix query_suffix;      /* query.DOMAIN */
+        struct dns_plain_suffix exact_domain;      /* DOMAIN, in lower case only */
+        uint8_t soa_record[DNS_SOA_LENGTH];
+        struct dns_name datacenter; /* one lower-cased label, without root */
 };
 
 static inline const struct dns_domain *dns_zone_main(const struct dns_zone *zone)

@@ -37,6 +37,33 @@ static inline const struct svc_bucket *svc_lookup_bucket(const struct svc_direct
         return bucket;
 }
 
+/** The first entry of a home bucket with the hash's fingerprint, or NULL. It is not read. */
+static inline const struct svc_entry *svc_lookup_at_home(const struct svc_bucket *bucket,
+                                                         uint64_t hash)
+{
+        const uint64_t tags = atomic_load_explicit(&bucket->tags, memory_order_acquire);
+        const uint64_t match = svc_tags_match(tags, svc_fingerprint(hash));
+        const struct svc_entry *entry;
+
+        if (__builtin_expect(match == 0, 0))
+                return NULL;
+        entry = atomic_load_explicit(&bucket->entry[svc_match_slot(match)], memory_order_acquire);
+        // A slot is filled before its fingerprint, and never emptied.
+        if (entry == NULL)
+                __builtin_unreachable();
+        return entry;
+}
+
+/** Whether entries have passed a home bucket. The next one is prefetched then. */
+static inline bool svc_lookup_goes_on(const struct svc_bucket *bucket)
+{
+        const bool goes_on =
+            svc_tags_overflow(atomic_load_explicit(&bucket->tags, memory_order_acquire)) != 0;
+
+        __builtin_prefetch(bucket + goes_on);
+        return goes_on;
+}
+
 /** svc_lookup_candidate in the buckets behind the home bucket. */
 const struct svc_entry *svc_lookup_displaced(const struct svc_directory *directory, uint64_t hash);
 
@@ -48,13 +75,11 @@ static inline const struct svc_entry *svc_lookup_candidate(const struct svc_dire
                                                            const struct svc_bucket *bucket,
                                                            uint64_t hash)
 {
-        const uint64_t tags = atomic_load_explicit(&bucket->tags, memory_order_acquire);
-        const uint64_t match = svc_tags_match(tags, svc_fingerprint(hash));
+        const struct svc_entry *entry = svc_lookup_at_home(bucket, hash);
 
-        if (__builtin_expect(match != 0, 1))
-                return atomic_load_explicit(&bucket->entry[svc_match_slot(match)],
-                                            memory_order_acquire);
-        return svc_tags_overflow(tags) == 0 ? NULL : svc_lookup_displaced(directory, hash);
+        if (entry != NULL || !svc_lookup_goes_on(bucket))
+                return entry;
+        return svc_lookup_displaced(directory, hash);
 }
 
 /** The whole lookup at once, for a key whose candidate has another. returns  NULL on a miss. */

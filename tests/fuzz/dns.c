@@ -10,9 +10,8 @@
 #include <urcu-qsbr.h>
 
 #include "dataplane/dns/compile/dns_compile.h"
-#include "dataplane/dns/dns_burst.h"
+#include "dataplane/dns/dns_answer.h"
 #include "dataplane/dns/dns_wire.h"
-#include "dataplane/dns/parse/dns_plain.h"
 #include "dataplane/packet/checksum.h"
 #include "lictor/bytes.h"
 #include "tests/dataplane/dns/dns_text.h"
@@ -174,24 +173,22 @@ static void check_answer(const struct dns_message *message, const uint8_t *query
         }
 }
 
-// What the short way in understands, the long one understands alike.
-static void check_parsed(const struct dns_env *env, const struct dns_message *message)
+// The general path alone gives the same answer.
+static void check_general(struct dns_env env, const struct dns_message *fast, const uint8_t *query,
+                          size_t length)
 {
-        struct dns_query query, any;
-        struct dns_plain plain;
+        struct dns_message general = {malloc(fast->capacity + 1u), (uint16_t)length,
+                                      .capacity = fast->capacity};
+        struct dns_query parsed;
 
-        if (!dns_plain_parse(&env->zone->plain_suffix, message, &plain) &&
-            !dns_plain_parse(&env->zone->datacenter_suffix, message, &plain))
-                return;
-        dns_plain_to_query(env->zone, message, &plain, &query);
-        dns_parse(env->zone, message, &any);
-        CHECK(any.action == DNS_LOOK_UP && query.action == any.action && query.kind == any.kind);
-        CHECK(query.type == any.type && query.end == any.end);
-        CHECK(query.name_length == any.name_length && query.domain_offset == any.domain_offset);
-        CHECK(query.main_domain == any.main_domain && !any.has_ecs);
-        CHECK(query.has_edns == any.has_edns && query.udp_size == any.udp_size);
-        CHECK(query.key_length == any.key_length &&
-              memcmp(dns_query_key(&query), dns_query_key(&any), any.key_length) == 0);
+        CHECK(general.data != NULL);
+        memcpy(general.data, query, length);
+        dns_parse(env.zone, &general, &parsed);
+        env.client = dns_policy_client(env.policy, env.sources[0], &parsed);
+        dns_respond(&env, &general, &parsed);
+        CHECK(general.verdict == fast->verdict && general.length == fast->length);
+        CHECK(memcmp(general.data, fast->data, fast->length) == 0);
+        free(general.data);
 }
 
 // The sum of an answer whose change is known is the query's and that.
@@ -239,9 +236,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         message.data = malloc(message.capacity > 0 ? message.capacity : 1);
         CHECK(message.data != NULL);
         memcpy(message.data, data + 1, length);
-        check_parsed(&env, &message);
         dns_respond_burst(&env, &message, 1);
         CHECK(hash == 0 || dns_has_records(&message));
+        random.state = size;
+        check_general(env, &message, data + 1, length);
         check_sum(&message, data + 1, length);
         if (message.verdict == DNS_ANSWERED)
                 check_answer(&message, data + 1, length, options);

@@ -8,9 +8,6 @@
 #include "dataplane/packet/checksum.h"
 #include "lictor/bytes.h"
 
-// A ready answer's offset and length are kept in one byte each.
-#define READY_MAX UINT8_MAX
-
 void dns_build_init(struct dns_build *build, enum dns_kind kind)
 {
         memset(build, 0, offsetof(struct dns_build, small_records));
@@ -67,34 +64,56 @@ static uint8_t *grow_records(struct dns_build *build, size_t length)
         return grow(build, &build->records, build->small_records, length);
 }
 
-static void set_ready(struct dns_build *build, enum dns_ready ready, size_t at, size_t length,
-                      size_t second)
+static void set_shape(struct dns_payload *head, enum dns_ask ask, enum dns_shape shape)
 {
-        struct dns_payload *head = &build->head;
+        const unsigned shift = ask * DNS_SHAPE_BITS, mask = (1u << DNS_SHAPE_BITS) - 1;
 
-        if (at > READY_MAX || length > READY_MAX)
-                return;
-        head->ready_at[ready] = (uint8_t)at;
-        head->ready_length[ready] = (uint8_t)length;
-        head->ready_second[ready] = (uint8_t)second;
-        head->ready_sum[ready] =
-            checksum_fold(checksum_add_long(0, build->records.data + at, length));
+        head->shapes = (uint16_t)((head->shapes & ~(mask << shift)) | (unsigned)shape << shift);
 }
 
-void dns_build_ready(struct dns_build *build)
+void dns_build_shapes(struct dns_payload *head, const struct dns_lists *lists,
+                      const struct dns_more_lists *more)
+{
+        const enum dns_shape none = more->cname_count == 0 ? DNS_SHAPE_NO_DATA : DNS_SHAPE_GENERAL;
+        const bool has_hosts =
+            (head->flags & (DNS_PAYLOAD_SRV_ALIAS | DNS_PAYLOAD_SRV_FOREIGN)) != 0;
+
+        set_shape(head, DNS_ASK_A, lists->a_count > 0 ? DNS_SHAPE_ADDRESSES : none);
+        set_shape(head, DNS_ASK_AAAA, lists->aaaa_count > 0 ? DNS_SHAPE_ADDRESSES : none);
+        set_shape(head, DNS_ASK_OTHER, none);
+        if (!has_hosts)
+                set_shape(head, DNS_ASK_SRV,
+                          lists->block_count > 0 ? DNS_SHAPE_SRV : DNS_SHAPE_NO_DATA);
+}
+
+static uint16_t sum_of(const struct dns_build *build, size_t at, size_t length)
+{
+        return checksum_fold(checksum_add_long(0, build->records.data + at, length));
+}
+
+void dns_build_service_shapes(struct dns_build *build)
 {
         const struct dns_lists *lists = &build->lists;
         const struct dns_block *block = (const struct dns_block *)(const void *)build->blocks.data;
+        struct dns_payload *head = &build->head;
 
         if (build->error < 0)
                 return;
-        if (lists->a_count == 1)
-                set_ready(build, DNS_READY_A, lists->a_at, DNS_RECORD_A_LENGTH, 0);
-        // One SRV record and one address, owned by its target.
-        if (lists->block_count == 1 && block->flags == 0 && block->glue_count == 1 &&
-            block->node_length == 0 && block->target == DNS_SRV_TARGET)
-                set_ready(build, DNS_READY_SRV, (size_t)block->wire_at,
-                          block->record_length + (size_t)block->glue_length, block->record_length);
+        dns_build_shapes(head, lists, &build->more);
+        if (lists->a_count > 0 && lists->a_count <= UINT8_MAX && lists->a_at == sizeof(*head)) {
+                set_shape(head, DNS_ASK_A,
+                          lists->a_count == 1 ? DNS_SHAPE_ONE_A : DNS_SHAPE_SOME_A);
+                head->a_count = (uint8_t)lists->a_count;
+                head->a_sum = sum_of(build, lists->a_at, DNS_RECORD_A_LENGTH);
+        }
+        if (lists->block_count == 1 && block->flags == 0 && block->node_length == 0 &&
+            block->wire_at <= UINT8_MAX && block->record_length + block->glue_length <= UINT8_MAX) {
+                set_shape(head, DNS_ASK_SRV, DNS_SHAPE_ONE_SRV);
+                head->srv_at = (uint8_t)block->wire_at;
+                head->srv_length = (uint8_t)(block->record_length + block->glue_length);
+                head->srv_glue = (uint8_t)block->record_length;
+                head->srv_sum = sum_of(build, head->srv_at, head->srv_length);
+        }
 }
 
 // Place the lists. Returns the payload's size, with what copies may read behind the records.
@@ -115,9 +134,6 @@ static size_t lay_out(struct dns_build *build)
         end += sizeof(*lists) + ((head->flags & DNS_PAYLOAD_MORE) != 0 ? sizeof(*more) : 0);
         lists->block_at = (uint32_t)end;
         more->cname_at = (uint32_t)(end + (size_t)lists->block_count * sizeof(struct dns_block));
-        for (unsigned i = 0; i < DNS_READY_COUNT; i++)
-                if (readable < head->ready_at[i] + (size_t)DNS_READY_COPY)
-                        readable = head->ready_at[i] + (size_t)DNS_READY_COPY;
         end += build->blocks.length;
         return end > readable ? end : readable;
 }

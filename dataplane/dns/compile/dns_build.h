@@ -38,8 +38,12 @@ struct dns_build {
 void dns_build_init(struct dns_build *build, enum dns_kind kind);
 void dns_build_fini(struct dns_build *build);
 
-/** Prepare answers that never vary (enum dns_ready). The last call before dns_build_publish. */
-void dns_build_ready(struct dns_build *build);
+/** Tell the fast path how to answer for a service: the last call before dns_build_publish. */
+void dns_build_service_shapes(struct dns_build *build);
+
+/** The part of that which holds for lists in pages, too. @head  has its flags. */
+void dns_build_shapes(struct dns_payload *head, const struct dns_lists *lists,
+                      const struct dns_more_lists *more);
 
 /**
  * Make an entry of the payload: in the table, or when @apart is not NULL only there.

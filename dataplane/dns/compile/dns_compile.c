@@ -126,7 +126,7 @@ static void put_service(struct dns_build *build, const struct dns_zone *zone,
         build->more.cname_count = (uint32_t)targets->host_count;
         for (size_t i = 0; i < targets->host_count; i++)
                 dns_put_cname(build, zone, &targets->hosts[i], service->ttl_s, i);
-        dns_build_ready(build);
+        dns_build_service_shapes(build);
 }
 
 int dns_service_key(struct dns_key *key, const struct dns_zone *zone,

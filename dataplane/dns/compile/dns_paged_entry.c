@@ -25,12 +25,6 @@ static_assert(offsetof(struct paged_payload, more) ==
                   sizeof(struct dns_payload) + sizeof(struct dns_lists),
               "lists follow as dns_layout.h says");
 
-const uint8_t *dns_paged_record(const uint8_t *list, uint32_t i, uint32_t length)
-{
-        return (const uint8_t *)(dns_page_of(list, i) + 1) +
-               (size_t)(i % DNS_PAGE_RECORDS) * length;
-}
-
 int dns_paged_entry_create(struct svc_table *t, const struct dns_zone *zone,
                            const struct lictor_service *service, struct dns_paged_entry **out)
 {
@@ -279,6 +273,7 @@ static void write_payload(const struct dns_paged_entry *r, struct paged_payload 
         payload->more.cname_count = d[DNS_LIST_CNAME].size;
         payload->more.cname_at = put_list(&d[DNS_LIST_CNAME], payload, &end);
         payload->owner = r;
+        dns_build_shapes(&payload->head, &payload->lists, &payload->more);
 }
 
 static int put_entry(struct dns_paged_entry *r)

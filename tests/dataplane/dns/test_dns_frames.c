@@ -162,6 +162,7 @@ static void compare(const struct lictor_zone *zone, unsigned frame_count)
         add_services();
         for (unsigned done = 0; done < frame_count; done += b.count) {
                 const struct dns_random random = w.random;
+                const uint64_t before = wanted.frames[FRAME_DNS];
 
                 b.count = 1 + below(PORT_BURST_MAX);
                 for (unsigned i = 0; i < b.count; i++) {
@@ -169,12 +170,12 @@ static void compare(const struct lictor_zone *zone, unsigned frame_count)
                         copies[i] = frames[i];
                 }
                 burst_serve_frames(&b, &host, &w.env, false, NULL, guard, &got);
-                w.random = random;
                 for (unsigned i = 0; i < b.count; i++) {
                         const uint16_t capacity = b.packets[i].capacity;
-                        const uint16_t length =
-                            answer_generally(&host, &copies[i], capacity, &wanted);
+                        uint16_t length;
 
+                        w.random = dns_random_of_message(random, wanted.frames[FRAME_DNS] - before);
+                        length = answer_generally(&host, &copies[i], capacity, &wanted);
                         if (length != (b.fates[i] == BURST_SEND ? b.packets[i].length : 0) ||
                             memcmp(frames[i].bytes, copies[i].bytes, length) != 0 ||
                             memcmp(frames[i].bytes + capacity, copies[i].bytes + capacity,

@@ -359,6 +359,7 @@ static int ask_aged(const struct zone_set *set, char label)
             0);
         dns_respond_burst(&(struct dns_env){.zone = zone,
                                             .table = set->auth.table,
+                                            .random = &(struct dns_random){0},
                                             .auth = &set->auth,
                                             .policy = policy,
                                             .origin = {1, DNS_STALE_AGE_S + 1}},
