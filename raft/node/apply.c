@@ -137,10 +137,10 @@ static void apply_command(struct raft_node *node, const struct raft_entry *entry
                                     .bytes = entry->data->bytes,
                                     .length = entry->data->length,
                                     .proposal = proposal->cookie,
-                                    .more = node->to_apply.count > 0};
+                                    .more = node->to_apply.count > 1};
 
         node->options.machine.apply(node->options.machine.arg, &e);
-        if (proposal->index != 0)
+        if (proposal->index != 0 && !node->applies_later)
                 latency_add(&node->metrics.commit, node_now_us() - proposal->began_us);
 }
 
@@ -191,6 +191,41 @@ static void answer_reads(struct raft_node *node)
         }
 }
 
+void raft_node_apply_later(struct raft_node *node)
+{
+        node->applies_later = true;
+}
+
+// returns  false when the machine has put the entry off: then all is as before.
+static bool apply_entry(struct raft_node *node, const struct raft_entry *entry)
+{
+        const raft_index index_before = node->applied;
+        const raft_term term_before = node->applied_term;
+        struct proposal_queue *queue = &node->proposals;
+        struct proposal proposal;
+
+        node->applied = entry->index;
+        node->applied_term = entry->term;
+        node->applies_later = false;
+        proposal = settle_proposals(node, entry->index, entry->term);
+        if (entry->type == RAFT_ENTRY_COMMAND && entry->data != NULL)
+                apply_command(node, entry, &proposal);
+        else if (entry->type == RAFT_ENTRY_NOOP)
+                apply_noop(node, entry);
+        else
+                membership_applied(node, entry);
+        if (!node->applies_later)
+                return true;
+        node->applied = index_before;
+        node->applied_term = term_before;
+        if (proposal.index != 0) {
+                queue->start = (queue->start - 1) & (queue->capacity - 1);
+                queue->count++;
+                *proposal_at(queue, 0) = proposal;
+        }
+        return false;
+}
+
 bool apply_run(struct raft_node *node)
 {
         struct entry_list *list = &node->to_apply;
@@ -199,27 +234,15 @@ bool apply_run(struct raft_node *node)
         bool held = false;
 
         for (; n < count; n++) {
-                struct raft_entry entry = list->items[list->start];
-                struct proposal proposal;
+                const struct raft_entry entry = list->items[list->start];
 
                 // Bounded by time, as a transaction may take as long as a hundred other entries.
                 if (n > 0 && node_now_us() >= began_us + NODE_APPLY_US)
                         break;
-                held = !may_apply(node, &entry);
+                held = !may_apply(node, &entry) || !apply_entry(node, &entry);
                 if (held)
                         break;
-                raft_buffer_ref(entry.data);
                 entry_list_pop(list, 1);
-                node->applied = entry.index;
-                node->applied_term = entry.term;
-                proposal = settle_proposals(node, entry.index, entry.term);
-                if (entry.type == RAFT_ENTRY_COMMAND && entry.data != NULL)
-                        apply_command(node, &entry, &proposal);
-                else if (entry.type == RAFT_ENTRY_NOOP)
-                        apply_noop(node, &entry);
-                else
-                        membership_applied(node, &entry);
-                raft_buffer_unref(entry.data);
         }
         if (n > 0) {
                 latency_add(&node->metrics.apply, node_now_us() - began_us);

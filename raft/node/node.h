@@ -186,6 +186,12 @@ int raft_node_propose(struct raft_node *node, const void *bytes, size_t length, 
                       raft_index *index, raft_term *term);
 
 /**
+ * From within machine.apply, before it has proposed anything: the entry does not count as applied,
+ * and comes again once machine.ready allows it.
+ */
+void raft_node_apply_later(struct raft_node *node);
+
+/**
  * Ask for a linearizable read: with status 0 the state machine shows everything that was committed
  * when this was called.
  * @lease  answer from the leader's lease when there is one: trusts that clocks run alike to 10 %,

@@ -156,6 +156,7 @@ struct raft_node {
         struct entry_list to_apply;
         raft_index applied;
         raft_term applied_term;
+        bool applies_later; // the entry that the machine is being given
         struct proposal_queue proposals;
         struct waiting_read *reads;
         uint64_t read_ticket; /* the latest */

@@ -110,6 +110,14 @@ bool btree_is_frozen_as(const struct btree *ix, const struct btree *frozen);
 /** Nodes that only it used become garbage for btree_collect(). NULL is allowed. */
 void btree_frozen_release(const struct btree *take_frozen);
 
+/**
+ * Make a copy in constant time, which any one thread may change. Until it is merged @ix must not
+ * change, and a frozen state of it as it is now must be held.
+ */
+struct btree *btree_fork(const struct btree *ix);
+/** Replace the entries of an index by those of its fork, in constant time. */
+void btree_merge(struct btree *ix, struct btree *take_fork);
+
 /** Free up to @limit nodes of garbage. returns  the unused part of @limit. */
 size_t btree_collect(struct btree *ix, size_t limit);
 

@@ -1,5 +1,6 @@
 #include "control/base/btree/btree_internal.h"
 #include "control/base/bytes/memory.h"
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -174,4 +175,35 @@ void btree_own_path(struct btree *ix, struct path *path)
                 link = &path->inners[level]->children[path->slots[level]];
         }
         path->leaf = btree_own(ix, link);
+}
+
+// A fork has a frozen state of its own, which only collects the nodes that it replaces.
+struct btree *btree_fork(const struct btree *ix)
+{
+        struct btree *fork = memory_get(sizeof(*fork));
+
+        assert(ix->newest != NULL && btree_is_frozen_as(ix, &ix->newest->tree));
+        *fork = *ix;
+        fork->garbage = NULL;
+        fork->newest = memory_get(sizeof(*fork->newest));
+        *fork->newest = (struct frozen){.tree = ix->newest->tree};
+        return fork;
+}
+
+void btree_merge(struct btree *ix, struct btree *take_fork)
+{
+        struct frozen *f = ix->newest, *replaced = take_fork->newest;
+
+        assert(btree_is_frozen_as(ix, &f->tree) && ix->version == take_fork->version);
+        if (replaced->retired != NULL) {
+                replaced->last_retired->next_retired = f->retired;
+                if (f->retired == NULL)
+                        f->last_retired = replaced->last_retired;
+                f->retired = replaced->retired;
+        }
+        take_fork->newest = f;
+        take_fork->garbage = ix->garbage;
+        *ix = *take_fork;
+        free(replaced);
+        free(take_fork);
 }

@@ -21,6 +21,9 @@
 #define TOMBSTONE_INTERVAL_MS 30000
 #define TOMBSTONE_SLOTS       31
 
+// Timers that are started, stopped or expired in one turn of the loop.
+#define TIMERS_STEP 256u
+
 // A session with a TTL.
 struct session_timer {
         struct deadline deadline;
@@ -36,6 +39,10 @@ struct leader {
         uint64_t applied_index[TOMBSTONE_SLOTS]; // at the end of each of the last intervals
         unsigned slot;
         struct lock_delays *delays;
+        const struct session_record *ending; // the last that ended, whose locks follow it; or NULL
+        uint64_t ending_index;
+        const struct session_record *started; // the last whose timer a new leader has started
+        bool is_starting;
         uv_timer_t timer, reaping;
         unsigned open_timers;
         bool leads;
@@ -53,11 +60,14 @@ static void arm(struct leader *leader)
         const struct deadline *first = timer_heap_first(&leader->heap);
         uint64_t now = now_ms(leader);
 
-        if (first == NULL)
+        // Work that is left goes on in a later turn, which a timeout of 0 does not ensure.
+        if (leader->is_starting || (!leader->leads && btree_count(leader->timers) > 0))
+                uv_timer_start(&leader->timer, on_timer, 1, 0);
+        else if (first == NULL)
                 uv_timer_stop(&leader->timer);
         else
                 uv_timer_start(&leader->timer, on_timer,
-                               first->at_ms > now ? first->at_ms - now : 0, 0);
+                               first->at_ms > now ? first->at_ms - now : 1, 0);
 }
 
 static void propose(struct leader *leader, struct command *command)
@@ -88,16 +98,6 @@ static void reap_tombstones(uv_timer_t *handle)
         if (leader->leads && command.reap_index > 0 &&
             store_oldest_tombstone(leader->options.store) <= command.reap_index)
                 propose(leader, &command);
-}
-
-static void on_timer(uv_timer_t *handle)
-{
-        struct leader *leader = handle->data;
-        struct deadline *first;
-
-        while ((first = timer_heap_first(&leader->heap)) != NULL && first->at_ms <= now_ms(leader))
-                end_session(leader, first->owner);
-        arm(leader);
 }
 
 static struct session_timer *find(const struct leader *leader, const char *id)
@@ -138,80 +138,98 @@ static void stop_session(struct leader *leader, const char *id)
         free(timer);
 }
 
-// Delay the keys that the session still held.
-static void delay_locks(struct leader *leader, const struct catalog_session *session,
-                        const struct store_change changes[], size_t count)
+// Delays a key that the session which has just ended still held.
+static void delay_lock(struct leader *leader, const struct kv_record *before)
 {
-        uint64_t delay_ms = (uint64_t)(session->lock_delay_ns / NS_PER_MS);
+        const struct catalog_session *session = &leader->ending->session;
+        const uint64_t delay_ms = (uint64_t)(session->lock_delay_ns / NS_PER_MS);
 
-        if (session->lock_delay_ns <= 0)
-                return;
-        if (delay_ms > LOCK_DELAY_MAX_MS)
-                delay_ms = LOCK_DELAY_MAX_MS;
-        for (size_t i = 0; i < count; i++) {
-                const struct kv_record *before = changes[i].before.kv;
+        if (session->lock_delay_ns > 0 && before != NULL && before->session_len > 0 &&
+            strcmp(kv_record_session(before), session->id) == 0)
+                lock_delays_add(leader->delays, kv_record_key(before),
+                                now_ms(leader) +
+                                    (delay_ms < LOCK_DELAY_MAX_MS ? delay_ms : LOCK_DELAY_MAX_MS));
+}
 
-                if (changes[i].table == STORE_KV && before != NULL && before->session_len > 0 &&
-                    strcmp(kv_record_session(before), session->id) == 0)
-                        lock_delays_add(leader->delays, kv_record_key(before),
-                                        now_ms(leader) + delay_ms);
-        }
+static void hold(const struct session_record **held, const struct session_record *session)
+{
+        record_take(session != NULL ? &session->head : NULL);
+        record_release(*held != NULL ? &(*held)->head : NULL);
+        *held = session;
 }
 
 static void on_change(void *arg, uint64_t index, const struct store_change changes[], size_t count)
 {
         struct leader *leader = arg;
 
-        (void)index;
-        for (size_t i = 0; i < count; i++) {
-                if (changes[i].table != STORE_SESSIONS)
+        for (const struct store_change *c = changes; c < changes + count; c++) {
+                if (c->table == STORE_KV && leader->ending != NULL && leader->ending_index == index)
+                        delay_lock(leader, c->before.kv);
+                if (c->table != STORE_SESSIONS)
                         continue;
-                if (changes[i].after.session == NULL) {
-                        const struct catalog_session *gone = &changes[i].before.session->session;
-
-                        delay_locks(leader, gone, changes, count);
-                        stop_session(leader, gone->id);
+                if (c->after.session == NULL) {
+                        hold(&leader->ending, c->before.session);
+                        leader->ending_index = index;
+                        stop_session(leader, c->before.session->session.id);
                 } else if (leader->leads) {
-                        start_session(leader, &changes[i].after.session->session);
+                        start_session(leader, &c->after.session->session);
                 }
                 arm(leader);
         }
 }
 
-static void start_leading(struct leader *leader)
+// A new leader gives every session its whole TTL.
+static void start_timers(struct leader *leader)
 {
-        const struct session_record *session;
+        const struct session_record *session = NULL;
         struct store_iter it;
 
-        store_sessions(leader->options.store, &it);
-        while ((session = store_next_session(&it)) != NULL)
+        store_sessions_from(leader->options.store, leader->started, &it);
+        for (unsigned i = 0; i < TIMERS_STEP && (session = store_next_session(&it)) != NULL; i++)
                 start_session(leader, &session->session);
+        hold(&leader->started, session);
+        leader->is_starting = session != NULL;
 }
 
-static void stop_leading(struct leader *leader)
+static void stop_timers(struct leader *leader, size_t limit)
 {
-        struct session_timer *timer;
-        struct btree_cursor c;
+        const struct deadline *first;
 
-        for (;;) {
-                btree_seek(leader->timers, NULL, 0, &c);
-                timer = btree_cursor_next(&c, NULL, NULL);
-                if (timer == NULL)
-                        break;
-                stop_session(leader, timer->id);
-        }
+        for (; limit > 0 && (first = timer_heap_first(&leader->heap)) != NULL; limit--)
+                stop_session(leader, ((const struct session_timer *)first->owner)->id);
+}
+
+static void end_expired(struct leader *leader)
+{
+        struct deadline *first;
+
+        for (unsigned i = 0; i < TIMERS_STEP && (first = timer_heap_first(&leader->heap)) != NULL &&
+                             first->at_ms <= now_ms(leader);
+             i++)
+                end_session(leader, first->owner);
+}
+
+// Timers of an earlier term may be left, so none expires before all have been started anew.
+static void on_timer(uv_timer_t *handle)
+{
+        struct leader *leader = handle->data;
+
+        if (!leader->leads)
+                stop_timers(leader, TIMERS_STEP);
+        else if (leader->is_starting)
+                start_timers(leader);
+        else
+                end_expired(leader);
+        arm(leader);
 }
 
 void leader_set(struct leader *leader, bool leads)
 {
         if (leads == leader->leads)
                 return;
-        leader->leads = leads;
-        if (leads)
-                start_leading(leader);
-        else
-                stop_leading(leader);
-        arm(leader);
+        leader->leads = leader->is_starting = leads;
+        hold(&leader->started, NULL);
+        on_timer(&leader->timer);
 }
 
 void leader_renew_session(struct leader *leader, const char *id)
@@ -245,7 +263,7 @@ int leader_create(struct leader **out, const struct leader_options *options)
         int ret;
 
         leader->options = *options;
-        ret = store_listen(options->store, on_change, leader);
+        ret = store_listen_in_parts(options->store, on_change, leader);
         if (ret < 0) {
                 free(leader);
                 return ret;
@@ -267,7 +285,9 @@ void leader_destroy(struct leader *take_leader)
         if (take_leader == NULL)
                 return;
         store_unlisten(take_leader->options.store, on_change, take_leader);
-        stop_leading(take_leader);
+        stop_timers(take_leader, SIZE_MAX);
+        hold(&take_leader->started, NULL);
+        hold(&take_leader->ending, NULL);
         btree_destroy(take_leader->timers);
         lock_delays_destroy(take_leader->delays);
         timer_heap_fini(&take_leader->heap);

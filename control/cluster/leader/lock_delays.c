@@ -5,6 +5,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+// Past delays that one question removes at most.
+#define FORGET_STEP 1024u
+
 struct delay {
         struct deadline deadline;
         uint32_t key_len;
@@ -58,7 +61,9 @@ static void forget_past(struct lock_delays *delays, uint64_t now_ms)
 {
         struct deadline *first;
 
-        while ((first = timer_heap_first(&delays->heap)) != NULL && first->at_ms <= now_ms) {
+        for (unsigned i = 0; i < FORGET_STEP && (first = timer_heap_first(&delays->heap)) != NULL &&
+                             first->at_ms <= now_ms;
+             i++) {
                 struct delay *delay = first->owner;
 
                 timer_heap_clear(&delays->heap, first);
@@ -68,6 +73,9 @@ static void forget_past(struct lock_delays *delays, uint64_t now_ms)
 
 bool lock_delays_has(struct lock_delays *delays, const char *key, uint64_t now_ms)
 {
+        const struct delay *delay;
+
         forget_past(delays, now_ms);
-        return btree_get(delays->by_key, (const uint8_t *)key, strlen(key)) != NULL;
+        delay = btree_get(delays->by_key, (const uint8_t *)key, strlen(key));
+        return delay != NULL && delay->deadline.at_ms > now_ms;
 }

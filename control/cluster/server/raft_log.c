@@ -23,9 +23,10 @@ struct raft_log {
         struct raft_log_options options;
         struct raft_node *node;
         struct background_work background_work;
-        bool decoding; // the next entry is being decoded
+        bool in_pool;  // the next entry is being decoded, or written to a draft
         bool refusing; // the next entry cannot be read: the server stops
         struct decode_job decode;
+        uv_work_t draft_work;
         unsigned parts_open; // open while closing
         void (*closed)(void *arg);
         void *closed_arg;
@@ -82,6 +83,43 @@ const struct command_times *raft_log_times(const struct raft_log *log, enum comm
         return &log->times[type];
 }
 
+// --- An entry that is too large for a turn is written to a draft in the thread pool. Raft counts
+// it as applied when all listeners know it, so that reads which wait for it find its effects
+// complete.
+
+static void part_closed(void *arg);
+
+static void write_draft(uv_work_t *work)
+{
+        const struct raft_log *log = work->data;
+
+        fsm_draft_write(log->options.fsm);
+}
+
+static void on_draft_written(uv_work_t *work, int status)
+{
+        struct raft_log *log = work->data;
+
+        (void)status;
+        log->in_pool = false;
+        if (log->parts_open > 0) {
+                part_closed(log);
+                return;
+        }
+        fsm_draft_merge(log->options.fsm);
+        settle(log);
+}
+
+static void put_off(struct raft_log *log)
+{
+        raft_node_apply_later(log->node);
+        log->draft_work.data = log;
+        log->in_pool = true;
+        // It fails only without a function.
+        (void)uv_queue_work(log->options.node.loop, &log->draft_work, write_draft,
+                            on_draft_written);
+}
+
 static void apply(void *arg, const struct raft_node_entry *entry)
 {
         const struct proposal *proposal = entry->proposal;
@@ -90,7 +128,13 @@ static void apply(void *arg, const struct raft_node_entry *entry)
         struct fsm_result result;
 
         store_announce_more(log->options.store, entry->more);
-        fsm_apply(log->options.fsm, entry->index, entry->bytes, entry->length, &result);
+        if (log->node == NULL) {
+                fsm_apply(log->options.fsm, entry->index, entry->bytes, entry->length, &result);
+        } else if (!fsm_try_apply(log->options.fsm, entry->index, entry->bytes, entry->length,
+                                  &result)) {
+                put_off(log);
+                return;
+        }
         if (store_is_settling(log->options.store))
                 settle(log);
         if (entry->length > 1 && entry->bytes[1] < COMMAND_TYPE_COUNT)
@@ -155,15 +199,13 @@ static void take_decoded(struct raft_log *log)
                 refuse(log, log->decode.index, "a state of a newer format");
 }
 
-static void part_closed(void *arg);
-
 static void decode_back(uv_work_t *work, int status)
 {
         struct raft_log *log = work->data;
 
         (void)status;
         take_decoded(log);
-        log->decoding = false;
+        log->in_pool = false;
         if (log->parts_open > 0)
                 part_closed(log);
         else
@@ -190,7 +232,7 @@ static bool ready(void *arg, const struct raft_node_entry *entry)
         struct raft_log *log = arg;
         struct decode_job *job = &log->decode;
 
-        if (log->refusing || log->decoding || store_is_settling(log->options.store))
+        if (log->refusing || log->in_pool || store_is_busy(log->options.store))
                 return false;
         if (entry != NULL && !command_is_known(entry->bytes, entry->length)) {
                 refuse_command(log, entry);
@@ -201,13 +243,13 @@ static bool ready(void *arg, const struct raft_node_entry *entry)
                 return true;
         job->work.data = log;
         job->index = entry->index;
-        log->decoding =
+        log->in_pool =
             uv_queue_work(log->options.node.loop, &job->work, decode_in_pool, decode_back) == 0;
-        if (!log->decoding) {
+        if (!log->in_pool) {
                 decode(job);
                 take_decoded(log);
         }
-        return !log->decoding && !log->refusing;
+        return !log->in_pool && !log->refusing;
 }
 
 static int restore_decode(void *arg, const uint8_t *bytes, size_t length, void **state)
@@ -226,6 +268,7 @@ static void restore_swap(void *arg, raft_index index, void *take_state)
         struct raft_log *log = arg;
 
         fsm_forget_restore(log->options.fsm);
+        fsm_forget_draft(log->options.fsm);
         store_adopt(log->options.store, take_state);
         log_info(log->options.log, "server.fsm", "snapshot restored: index=%llu",
                  (unsigned long long)index);
@@ -242,8 +285,9 @@ static void *snapshot_begin(void *arg)
 {
         struct raft_log *log = arg;
 
-        return fsm_is_restoring(log->options.fsm) ? NULL
-                                                  : store_snapshot_gather(log->options.store);
+        return fsm_is_restoring(log->options.fsm) || fsm_has_draft(log->options.fsm)
+                   ? NULL
+                   : store_snapshot_gather(log->options.store);
 }
 
 struct snapshot_output {
@@ -331,7 +375,7 @@ void raft_log_close(struct raft_log *take_log, void (*closed)(void *arg), void *
 {
         take_log->closed = closed;
         take_log->closed_arg = arg;
-        take_log->parts_open = take_log->decoding ? 2 : 1;
+        take_log->parts_open = take_log->in_pool ? 2 : 1;
         raft_node_close(take_log->node, on_closed, take_log);
 }
 

@@ -159,7 +159,8 @@ void edges_push(struct local_state *local)
         struct command command;
 
         if (!edges->listens && local->options.store != NULL)
-                edges->listens = store_listen(local->options.store, on_changes, local) == 0;
+                edges->listens =
+                    store_listen_in_parts(local->options.store, on_changes, local) == 0;
         *batch = (struct batch){.local = local, .generation = local->generation};
         local_push_begin_register(local, &command);
         batch->stamp = command.stamp;

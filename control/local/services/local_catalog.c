@@ -172,7 +172,7 @@ static void listen_store(struct local_catalog *self, local_catalog_change_fn fn,
         catalog->fn = fn;
         catalog->arg = arg;
         // When the store has no room for another listener, aliases poll.
-        if (fn != NULL && store_listen(catalog->store, on_change, catalog) < 0)
+        if (fn != NULL && store_listen_in_parts(catalog->store, on_change, catalog) < 0)
                 catalog->fn = NULL;
 }
 

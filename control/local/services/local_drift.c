@@ -161,7 +161,7 @@ void local_drift_open(struct local_state *local)
         local->reference_count++;
         rate_limit_init(&drift->repairs, REPAIRS_PER_S, REPAIR_BURST, uv_now(local->options.loop));
         drift->listens = local->options.catalog != NULL && local->options.store != NULL &&
-                         store_listen(local->options.store, on_changes, local) == 0;
+                         store_listen_in_parts(local->options.store, on_changes, local) == 0;
 }
 
 void local_stop_repairs(struct local_state *local)

@@ -9,6 +9,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+// Rows that a command may visit or write in the loop's turn: about a millisecond.
+#define TURN_ROWS 1024
+
 struct fsm *fsm_create(struct store *store)
 {
         struct fsm *fsm = memory_get_zeroed(1, sizeof(*fsm));
@@ -21,6 +24,9 @@ void fsm_destroy(struct fsm *fsm)
 {
         if (fsm == NULL)
                 return;
+        if (fsm->large.draft != NULL)
+                fsm_draft_merge(fsm);
+        fsm_forget_draft(fsm);
         fsm_forget_restore(fsm);
         arena_fini(&fsm->arena);
         free(fsm);
@@ -49,7 +55,7 @@ static int apply_register(struct store *s, const struct command_register *reg, s
                 return fsm_name_failure(error, "node");
         if (reg->has_service && virtual_ip_set_service(s, &reg->service, error) < 0)
                 return fsm_name_failure(error, "service");
-        for (uint32_t i = 0; i < reg->check_count; i++)
+        for (uint32_t i = 0; i < reg->check_count && work_meter_add(store_meter(s), 1); i++)
                 if (store_set_check(s, &reg->checks[i], error) < 0)
                         return name_failed_check(error, reg->checks[i].node);
         return 0;
@@ -135,7 +141,8 @@ static int apply_command(struct store *s, const struct command *command, struct 
                 store_kv_reap(s, command->reap_index);
                 return 0;
         case COMMAND_COORDINATES:
-                for (uint32_t i = 0; i < command->coordinates.count; i++)
+                for (uint32_t i = 0;
+                     i < command->coordinates.count && work_meter_add(store_meter(s), 1); i++)
                         store_set_coordinate(s, &command->coordinates.items[i]);
                 return 0;
         case COMMAND_SETTING:
@@ -151,10 +158,67 @@ static int apply_command(struct store *s, const struct command *command, struct 
         return -EINVAL;
 }
 
-void fsm_apply(struct fsm *fsm, uint64_t index, const uint8_t *bytes, size_t len,
+// Runs a decoded command between begin and its end. @decoding  the result of command_decode().
+static int run(struct store *s, const struct command *command, int decoding, const uint8_t *bytes,
                struct fsm_result *result)
 {
+        const unsigned long long index = result->index;
+        int ret;
+
+        if (decoding == -ENOTSUP)
+                return error_format(&result->error,
+                                    "log entry %llu has version %u and type %u, which are unknown",
+                                    index, bytes[0], bytes[1]);
+        if (decoding < 0)
+                return error_format(&result->error, "log entry %llu is damaged", index);
+        ret = apply_command(s, command, result);
+        if (ret == 0 && work_meter_add(store_meter(s), 0))
+                virtual_ip_settle(s);
+        return ret;
+}
+
+static bool stop(void *arg)
+{
+        (void)arg;
+        return false;
+}
+
+// Stopped walks look as if they had ended, so a command that runs out of rows ends soon, in a state
+// that is only fit to be undone.
+static bool apply_within(struct fsm *fsm, uint64_t index, const struct command *command,
+                         int decoding, const uint8_t *bytes, bool is_bounded,
+                         struct fsm_result *result)
+{
+        struct store *s = fsm->store;
+        struct work_meter *meter = store_meter(s);
+        const struct work_meter former = *meter;
+        uint64_t rows;
+        bool fits;
+        int ret;
+
+        store_begin(s, index);
+        *meter = (struct work_meter){.ask_at = TURN_ROWS, .may_go_on = is_bounded ? stop : NULL};
+        ret = run(s, command, decoding, bytes, result);
+        if (ret == 0 && is_bounded)
+                store_meter_commit(s);
+        fits = !meter->has_stopped;
+        rows = meter->rows;
+        *meter = former;
+        meter->rows += rows;
+        if (!fits)
+                store_undo(s);
+        else if (ret < 0)
+                store_abort(s);
+        else
+                store_commit(s);
+        return fits;
+}
+
+static bool apply(struct fsm *fsm, uint64_t index, const uint8_t *bytes, size_t len,
+                  bool is_bounded, struct fsm_result *result)
+{
         struct command command;
+        bool fits = true;
         int ret;
 
         index += store_index_offset(fsm->store);
@@ -162,26 +226,76 @@ void fsm_apply(struct fsm *fsm, uint64_t index, const uint8_t *bytes, size_t len
         result->index = index;
         fsm_expire_restore(fsm, index);
         ret = command_decode(bytes, len, &fsm->arena, &command);
-        if (ret == 0 && command.type == COMMAND_RESTORE) {
+        if (ret == 0 && command.type == COMMAND_RESTORE)
                 fsm_apply_restore(fsm, index, &command.restore, result);
-                arena_reset(&fsm->arena);
-                return;
-        }
-        store_begin(fsm->store, index);
-        if (ret == -ENOTSUP)
-                error_format(&result->error,
-                             "log entry %llu has version %u and type %u, which are unknown",
-                             (unsigned long long)index, bytes[0], bytes[1]);
-        else if (ret < 0)
-                error_format(&result->error, "log entry %llu is damaged",
-                             (unsigned long long)index);
         else
-                ret = apply_command(fsm->store, &command, result);
-        if (ret < 0) {
-                store_abort(fsm->store);
-        } else {
-                virtual_ip_settle(fsm->store);
-                store_commit(fsm->store);
-        }
+                fits = apply_within(fsm, index, &command, ret, bytes, is_bounded, result);
         arena_reset(&fsm->arena);
+        return fits;
+}
+
+void fsm_apply(struct fsm *fsm, uint64_t index, const uint8_t *bytes, size_t len,
+               struct fsm_result *result)
+{
+        apply(fsm, index, bytes, len, false, result);
+}
+
+// --- Large commands.
+
+bool fsm_try_apply(struct fsm *fsm, uint64_t index, const uint8_t *bytes, size_t len,
+                   struct fsm_result *result)
+{
+        struct fsm_large *large = &fsm->large;
+
+        if (large->index != 0) {
+                assert(large->index == index && large->draft == NULL);
+                *result = large->result;
+                large->index = 0;
+                return true;
+        }
+        if (apply(fsm, index, bytes, len, true, result))
+                return true;
+        *large = (struct fsm_large){.index = index,
+                                    .draft = store_draft_begin(fsm->store),
+                                    .bytes = memcpy(memory_get(len), bytes, len),
+                                    .len = len};
+        fsm_result_init(&large->result);
+        large->result.index = result->index;
+        fsm_result_fini(result);
+        return false;
+}
+
+void fsm_draft_write(struct fsm *fsm)
+{
+        struct fsm_large *large = &fsm->large;
+        struct arena arena = ARENA_INIT;
+        struct command command;
+        const int decoding = command_decode(large->bytes, large->len, &arena, &command);
+
+        store_begin(large->draft, large->result.index);
+        if (run(large->draft, &command, decoding, large->bytes, &large->result) < 0)
+                store_abort(large->draft);
+        else
+                store_draft_commit(large->draft);
+        arena_fini(&arena);
+}
+
+void fsm_draft_merge(struct fsm *fsm)
+{
+        store_draft_merge(fsm->store, fsm->large.draft);
+        fsm->large.draft = NULL;
+        free(fsm->large.bytes);
+}
+
+bool fsm_has_draft(const struct fsm *fsm)
+{
+        return fsm->large.index != 0;
+}
+
+void fsm_forget_draft(struct fsm *fsm)
+{
+        assert(fsm->large.draft == NULL);
+        if (fsm->large.index != 0)
+                fsm_result_fini(&fsm->large.result);
+        fsm->large.index = 0;
 }

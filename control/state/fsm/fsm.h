@@ -27,6 +27,23 @@ void fsm_apply(struct fsm *fsm, uint64_t index, const uint8_t *bytes, size_t len
                struct fsm_result *result);
 
 /**
+ * Apply an entry as fsm_apply() does, unless it is too large for one turn of the loop. Then nothing
+ * has changed, and the caller goes on with fsm_draft_write() in another thread, fsm_draft_merge(),
+ * and store_background_step() while the store is busy. The same call then gives the result. No
+ * other entry may be applied meanwhile. returns  whether there is a result.
+ */
+bool fsm_try_apply(struct fsm *fsm, uint64_t index, const uint8_t *bytes, size_t len,
+                   struct fsm_result *result);
+void fsm_draft_write(struct fsm *fsm);
+void fsm_draft_merge(struct fsm *fsm);
+
+/** Whether an entry has been put off, and its result not been taken. */
+bool fsm_has_draft(const struct fsm *fsm);
+
+/** Drop the result of a merged draft: a snapshot has replaced the log that held its entry. */
+void fsm_forget_draft(struct fsm *fsm);
+
+/**
  * Whether pieces of a restore have been applied, but not the last. They are in the log only, so it
  * must not be compacted now.
  */

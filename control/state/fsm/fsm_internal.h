@@ -6,8 +6,18 @@
 
 #define RESTORE_ID_SIZE 40
 
+/* A command that fsm_try_apply() has put off. */
+struct fsm_large {
+        uint64_t index;      /* in the log; 0: none */
+        struct store *draft; /* NULL once it is merged */
+        uint8_t *bytes;
+        size_t len;
+        struct fsm_result result;
+};
+
 struct fsm {
         struct store *store;
+        struct fsm_large large;
         struct arena arena; /* for the command being applied */
 
         uint8_t *staged; /* the pieces of a restore so far; NULL when there is none */

@@ -7,6 +7,7 @@
 #include "control/state/records/record_tables.h"
 #include "lictor/bytes.h"
 #include <assert.h>
+#include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -264,6 +265,11 @@ static void pack_query(struct packer *p, const struct catalog_query *in, struct 
         if (out->service_key != NULL)
                 out->id_key = out->service_key + out->service_key_len - out->id_key_len;
         out->name_key = pack_key(p, by_name, ARRAY_LEN(by_name), &out->name_key_len);
+        out->session_key = NULL;
+        out->session_key_len = 0;
+        if (*in->session != '\0')
+                out->session_key = pack_key(p, (const char *const[]){in->session, in->id}, 2,
+                                            &out->session_key_len);
 }
 
 static void pack_session(struct packer *p, const struct catalog_session *in,
@@ -312,17 +318,25 @@ DEFINE_CREATE(check, RECORD_CHECK)
 DEFINE_CREATE(query, RECORD_QUERY)
 DEFINE_CREATE(session, RECORD_SESSION)
 
+static _Atomic uint32_t *count_of(const struct record *r)
+{
+        return (_Atomic uint32_t *)(uintptr_t)&r->ref_count;
+}
+
 void record_take(const struct record *r)
 {
         if (r != NULL)
-                ((struct record *)r)->ref_count++;
+                atomic_fetch_add_explicit(count_of(r), 1, memory_order_relaxed);
 }
 
 void record_release(const struct record *r)
 {
+        uint32_t before;
+
         if (r == NULL)
                 return;
-        assert(r->ref_count > 0);
-        if (--((struct record *)r)->ref_count == 0)
+        before = atomic_fetch_sub_explicit(count_of(r), 1, memory_order_acq_rel);
+        assert(before > 0);
+        if (before == 1)
                 free((void *)r);
 }

@@ -12,9 +12,9 @@
  * valid: start from the *_INIT value. Each member also has a row in a table of record_tables.c; the
  * rows of nodes, services and checks come from control/base/catalog_fields/catalog_fields.h.
  *
- * Records are immutable once created and reference-counted by one thread (plain counters). Only the
- * count changes, so another thread may read a record for as long as the owner's thread keeps a
- * reference for it.
+ * Records are immutable once created and reference-counted. Only the count changes, atomically, so
+ * another thread may read or take a record for as long as the owner's thread keeps a reference for
+ * it.
  */
 
 #include <stdbool.h>
@@ -227,6 +227,8 @@ struct query_record {
         const uint8_t *id_key;      /* lower-cased id */
         const uint8_t *name_key;    /* lower-cased name */
         const uint8_t *service_key; /* service name NUL id */
+        const uint8_t *session_key; /* session NUL id */
+        uint32_t session_key_len;   /* 0 without a session */
         uint32_t id_key_len;
         uint32_t name_key_len; /* 0 without a name */
         uint32_t service_key_len;

@@ -7,6 +7,7 @@ lictor_core(ct_store
     store_compare.c
     store_coordinate.c
     store_document.c
+    store_draft.c
     store_gather.c
     store_kv.c
     store_read.c

@@ -6,14 +6,14 @@ static void on_idle(uv_idle_t *idle)
 {
         struct background_work *s = idle->data;
         uint64_t began_ns = uv_hrtime();
-        bool settling = store_is_settling(s->store), more;
+        bool settling = store_is_busy(s->store), more;
 
         do
                 more = store_background_step(s->store);
         while (more && uv_hrtime() < began_ns + TURN_NS);
         if (!more)
                 uv_idle_stop(idle);
-        if (settling && !store_is_settling(s->store))
+        if (settling && !store_is_busy(s->store))
                 s->settled(s->arg);
 }
 

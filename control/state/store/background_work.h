@@ -19,7 +19,8 @@ struct background_work {
 
 /**
  * @store    borrowed.
- * @settled  called when all listeners know a new state; the old one may still be being freed.
+ * @settled  called when all listeners know a new state or a draft; the old one may still be being
+ * freed.
  */
 void background_work_init(struct background_work *s, uv_loop_t *loop, struct store *store,
                           void (*settled)(void *arg), void *arg);

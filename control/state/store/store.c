@@ -28,6 +28,7 @@ void store_destroy(struct store *s)
                 store_retire_tables(s, &s->former->tables);
                 free(s->former);
         }
+        store_forget_changes(s, s->journal_len);
         store_collect(s, SIZE_MAX);
         store_tables_fini(&s->tables);
         watch_hub_destroy(s->watches);
@@ -40,8 +41,17 @@ int store_listen(struct store *s, store_listener_fn fn, void *arg)
 {
         if (s->listener_count == STORE_LISTENER_MAX)
                 return -ENOSPC;
-        s->listeners[s->listener_count++] = (struct store_listener){fn, arg};
+        s->listeners[s->listener_count++] = (struct store_listener){fn, arg, false};
         return 0;
+}
+
+int store_listen_in_parts(struct store *s, store_listener_fn fn, void *arg)
+{
+        const int ret = store_listen(s, fn, arg);
+
+        if (ret == 0)
+                s->listeners[s->listener_count - 1].takes_parts = true;
+        return ret;
 }
 
 void store_unlisten(struct store *s, store_listener_fn fn, void *arg)
@@ -67,10 +77,11 @@ bool store_expects_more(const struct store *s)
 
 void store_begin(struct store *s, uint64_t index)
 {
-        while (s->former != NULL)
+        while (store_is_busy(s))
                 store_background_step(s);
         assert(s->open_index == 0 && !s->telling && index > 0);
         s->open_index = index;
+        s->newest_before = s->tables.newest_row_index;
 }
 
 void store_note(struct store *s, enum store_table table, union store_row before,
@@ -104,9 +115,10 @@ void store_put(struct store *s, enum store_table table, union store_row before,
         store_tables_put(&s->tables, table, before, after);
         record_take(after.record);
         store_note(s, table, before, after);
+        work_meter_add(s->meter, 1);
 }
 
-void store_abort(struct store *s)
+void store_undo(struct store *s)
 {
         assert(s->open_index > 0);
         while (s->journal_len > 0) {
@@ -116,8 +128,16 @@ void store_abort(struct store *s)
                 record_release(c->after.record); // the journal's reference, then the tables'
                 record_release(c->after.record);
         }
-        s->tables.applied_index = s->open_index;
+        s->tables.newest_row_index = s->newest_before;
         s->open_index = 0;
+}
+
+void store_abort(struct store *s)
+{
+        const uint64_t index = s->open_index;
+
+        store_undo(s);
+        s->tables.applied_index = index;
 }
 
 static void touch_table(struct store *s, enum store_table table)
@@ -152,6 +172,9 @@ static void mark_services_of_node(struct store *s, const char *node, uint64_t in
         const struct service_record *service;
         struct store_iter it;
 
+        if (strcmp(node, s->marked_node) == 0)
+                return;
+        s->marked_node = node;
         store_services_of_node(s, node, &it);
         while ((service = store_next_service(&it)) != NULL)
                 mark_service(s, service->name_key, name_len(service), index);
@@ -207,7 +230,6 @@ static void mark_change(struct store *s, const struct store_change *c, uint64_t 
         union store_row row = c->after.record != NULL ? c->after : c->before;
 
         s->tables.table_index[c->table] = index;
-        touch_table(s, c->table);
         switch (c->table) {
         case STORE_NODES:
                 if (c->after.node != NULL)
@@ -260,12 +282,18 @@ void store_tell(struct store *s, uint64_t index)
                              s->touched[i].key_len);
         s->touched_len = 0;
         s->telling = false;
-        for (size_t i = 0; i < s->journal_len; i++) {
-                store_retire_record(s, s->journal[i].before.record);
-                record_release(s->journal[i].after.record);
-        }
-        s->journal_len = 0;
+        store_forget_changes(s, s->journal_len);
         store_collect(s, COLLECT_STEP);
+}
+
+void store_forget_changes(struct store *s, size_t count)
+{
+        for (; count > 0; count--) {
+                const struct store_change *c = &s->journal[--s->journal_len];
+
+                store_retire_record(s, c->before.record);
+                record_release(c->after.record);
+        }
 }
 
 const struct store_change *store_open_change(const struct store *s, size_t position)
@@ -273,19 +301,55 @@ const struct store_change *store_open_change(const struct store *s, size_t posit
         return position < s->journal_len ? &s->journal[position] : NULL;
 }
 
-void store_commit(struct store *s)
+static bool is_of_whole_node(const struct store_change *c)
 {
-        uint64_t index = s->open_index;
+        return c->table == STORE_NODES ||
+               (c->table == STORE_CHECKS &&
+                ((c->before.check != NULL && c->before.check->service_key_len == 0) ||
+                 (c->after.check != NULL && c->after.check->service_key_len == 0)));
+}
+
+void store_meter_commit(struct store *s)
+{
+        const char *node = "";
+        struct store_iter it;
+
+        for (const struct store_change *c = s->journal;
+             c != NULL && c < s->journal + s->journal_len; c++) {
+                if (!is_of_whole_node(c) || strcmp(c->node, node) == 0)
+                        continue;
+                node = c->node;
+                store_services_of_node(s, node, &it);
+                while (store_next_service(&it) != NULL)
+                        continue;
+        }
+}
+
+void store_seal(struct store *s)
+{
+        const uint64_t index = s->open_index;
+        unsigned tables = 0;
 
         assert(index > 0);
+        s->marked_node = "";
         // Instances first, as they make the marks of new names that other rows move.
-        for (size_t i = 0; i < s->journal_len; i++)
+        for (size_t i = 0; i < s->journal_len; i++) {
+                tables |= 1u << s->journal[i].table;
                 if (s->journal[i].table == STORE_SERVICES)
                         mark_change(s, &s->journal[i], index);
+        }
         for (size_t i = 0; i < s->journal_len; i++)
                 if (s->journal[i].table != STORE_SERVICES)
                         mark_change(s, &s->journal[i], index);
+        for (enum store_table table = 0; table < STORE_TABLE_COUNT; table++)
+                if (tables >> table & 1)
+                        touch_table(s, table);
         s->tables.applied_index = index;
         s->open_index = 0;
-        store_tell(s, index);
+}
+
+void store_commit(struct store *s)
+{
+        store_seal(s);
+        store_tell(s, s->tables.applied_index);
 }

@@ -94,6 +94,9 @@ void store_queries(const struct store *s, struct store_iter *it); /* by id */
 void store_queries_of_service(const struct store *s, const char *service, struct store_iter *it);
 
 void store_sessions(const struct store *s, struct store_iter *it); /* by id */
+/* From a session on, which may have ended since; with NULL all. */
+void store_sessions_from(const struct store *s, const struct session_record *first,
+                         struct store_iter *it);
 void store_sessions_of_node(const struct store *s, const char *node, struct store_iter *it);
 /* Keys that begin with @prefix; their letter case counts. */
 void store_kv(const struct store *s, const char *prefix, struct store_iter *it);
@@ -255,7 +258,8 @@ struct store_change {
 
 /**
  * Called after each command that changed something, in the order of registration. Listeners may
- * read the store, but not write it.
+ * read the store, but not write it. Of a large command they first get all changes of the catalog
+ * (nodes to queries), then the others in parts, each with the command's index.
  * @changes  borrowed until return; a row may appear more than once.
  */
 typedef void (*store_listener_fn)(void *arg, uint64_t index, const struct store_change changes[],
@@ -265,6 +269,8 @@ typedef void (*store_listener_fn)(void *arg, uint64_t index, const struct store_
 
 /** returns 0, or -ENOSPC beyond STORE_LISTENER_MAX. */
 int store_listen(struct store *s, store_listener_fn fn, void *arg);
+/** Likewise for a listener that can take a large command's changes of the catalog in parts. */
+int store_listen_in_parts(struct store *s, store_listener_fn fn, void *arg);
 void store_unlisten(struct store *s, store_listener_fn fn, void *arg);
 
 /**
@@ -370,6 +376,12 @@ bool store_background_step(struct store *s);
 /** Whether listeners have yet to be told. Beginning a command completes that first.
  */
 bool store_is_settling(const struct store *s);
+
+/** Whether the changes of a large command are being told. */
+bool store_is_telling_parts(const struct store *s);
+
+/** Whether either goes on, so that store_background_step() is needed. */
+bool store_is_busy(const struct store *s);
 
 /*
  * A follower of the store that compares a new state with the old one itself, in steps, instead of

@@ -12,6 +12,11 @@ bool store_is_settling(const struct store *s)
         return s->former != NULL;
 }
 
+bool store_is_busy(const struct store *s)
+{
+        return s->former != NULL || s->parts.is_open;
+}
+
 void store_set_heir(struct store *s, const struct store_heir *heir)
 {
         s->heir = heir != NULL ? *heir : (struct store_heir){NULL, NULL, NULL};
@@ -19,7 +24,7 @@ void store_set_heir(struct store *s, const struct store_heir *heir)
 
 void store_adopt(struct store *s, struct store_state *take_state)
 {
-        while (store_is_settling(s))
+        while (store_is_busy(s))
                 store_background_step(s);
         assert(s->open_index == 0 && !s->telling);
         s->former = memory_get_zeroed(1, sizeof(*s->former));
@@ -57,6 +62,10 @@ bool store_background_step(struct store *s)
 {
         struct store_settling *t = &s->settling;
 
+        if (s->parts.is_open) {
+                store_tell_part(s);
+                return true;
+        }
         if (s->former == NULL)
                 return store_collect(s, GARBAGE_STEP) == 0;
         if (!t->taken_over) {

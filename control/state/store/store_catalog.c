@@ -117,9 +117,11 @@ int store_set_check(struct store *s, const struct catalog_check *check, struct e
                 value.service_name = service->service.name;
                 value.service_tags = service->service.tags;
         }
-        if (store_health_of(value.status) == STORE_CRITICAL)
-                store_invalidate_check(s, value.node, value.id);
         before.check = store_check_get(s, value.node, value.id);
+        // No session can have been created on a check that was missing or critical.
+        if (store_health_of(value.status) == STORE_CRITICAL && before.check != NULL &&
+            store_health_of(before.check->check.status) != STORE_CRITICAL)
+                store_invalidate_check(s, value.node, value.id);
         if (before.check != NULL && catalog_check_equal(&before.check->check, &value))
                 return 0;
         record = check_record_create(

@@ -337,3 +337,31 @@ void store_mark_drop(struct store *s, struct btree *marks, const uint8_t *key, s
 {
         retire_mark(s->newest, btree_remove(marks, key, key_len));
 }
+
+// The draft's newest snapshot is a stand-in, which collects the marks that it replaces.
+void store_fork(struct store *s, struct store *draft)
+{
+        struct btree **trees[TREE_MAX];
+
+        draft->base = store_snapshot_gather(s);
+        draft->newest = memory_get_zeroed(1, sizeof(*draft->newest));
+        draft->newest->tables = draft->base->tables;
+        draft->tables = s->tables;
+        for (size_t i = list_trees(&draft->tables, trees); i-- > 0;)
+                *trees[i] = btree_fork(*trees[i]);
+}
+
+void store_join(struct store *s, struct store *draft)
+{
+        struct btree **trees[TREE_MAX], **forks[TREE_MAX];
+
+        list_trees(&draft->tables, forks);
+        for (size_t i = list_trees(&s->tables, trees); i-- > 0;) {
+                btree_merge(*trees[i], *forks[i]);
+                *forks[i] = *trees[i];
+        }
+        s->tables = draft->tables;
+        move_retired(&draft->newest->marks, &draft->base->marks);
+        free(draft->newest);
+        store_snapshot_release(draft->base);
+}

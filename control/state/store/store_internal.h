@@ -33,6 +33,7 @@ struct store_tables {
         struct btree *queries;            /* by id */
         struct btree *queries_by_name;
         struct btree *queries_by_service;
+        struct btree *queries_by_session;
         struct btree *catch_all_queries;   /* by id */
         struct btree *sessions;            /* by id */
         struct btree *sessions_by_node;    /* by node, id */
@@ -55,6 +56,7 @@ struct store_tables {
 struct store_listener {
         store_listener_fn fn;
         void *arg;
+        bool takes_parts; /* of the catalog */
 };
 
 /* A key whose watches are to fire; points into a record that lives until the next command. */
@@ -125,13 +127,22 @@ struct store_settling {
         struct store_side old, new;
 };
 
+/* The progress of telling a draft's changes. */
+struct store_telling {
+        bool is_open;
+        size_t catalog_len; /* changes of the catalog, which come first in the journal */
+        size_t told;        /* changes */
+};
+
 struct store {
         struct store_tables tables;
         struct store_change *journal; /* holds a reference to each row in it */
         size_t journal_len;
         size_t journal_capacity;
-        uint64_t open_index; /* of the command being applied, 0 between commands */
-        uint64_t time_ms;    /* see store_set_time() */
+        uint64_t open_index;     /* of the command being applied, 0 between commands */
+        uint64_t newest_before;  /* tables.newest_row_index before it */
+        const char *marked_node; /* whose services it has marked last, while it is sealed */
+        uint64_t time_ms;        /* see store_set_time() */
         struct store_listener listeners[STORE_LISTENER_MAX];
         unsigned listener_count;
         bool telling;
@@ -146,6 +157,8 @@ struct store {
         bool has_garbage_nodes; /* an index may */
         struct store *former;   /* the old state's tables, while it is being replaced */
         struct store_settling settling;
+        struct store_telling parts;
+        struct store_snapshot *base; /* of a draft: the state that it began with; else NULL */
         struct store_heir heir;
         uint64_t restore_count;
         struct watch_hub *watches;
@@ -195,6 +208,19 @@ int store_tables_read(struct store_tables *t, const uint8_t *bytes, size_t len);
 /** Call the listeners with the journal, fire the watches of touched keys, and empty both. */
 void store_tell(struct store *s, uint64_t index);
 
+/** Move the marks and indexes for the open command, and close it. */
+void store_seal(struct store *s);
+
+/** Tell the next part of a merged draft's changes. */
+void store_tell_part(struct store *s);
+
+/** Drop the last @count changes of the journal, which have been told. */
+void store_forget_changes(struct store *s, size_t count);
+
+/** Give @draft forks of the indexes; take them back, with the marks that it has replaced. */
+void store_fork(struct store *s, struct store *draft);
+void store_join(struct store *s, struct store *draft);
+
 /** Release a record that was removed from the tables once no snapshot uses it. */
 void store_retire_record(struct store *s, const struct record *take_record);
 
@@ -207,7 +233,7 @@ void store_retire_tables(struct store *s, const struct store_tables *tables);
  */
 size_t store_collect(struct store *s, size_t limit);
 
-#define STORE_INDEX_MAX 4
+#define STORE_INDEX_MAX 5
 
 /** A table's indexes; the first orders snapshots. */
 unsigned store_table_index_count(enum store_table table);

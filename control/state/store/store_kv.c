@@ -180,12 +180,12 @@ void store_kv_delete_tree(struct store *s, const char *prefix)
 
 void store_kv_reap(struct store *s, uint64_t index)
 {
-        struct btree_cursor c;
+        struct store_iter it;
         union store_row row;
 
         for (;;) {
-                btree_seek(s->tables.tombstones_by_index, NULL, 0, &c);
-                row.tombstone = btree_cursor_next(&c, NULL, NULL);
+                store_seek_bytes(s, s->tables.tombstones_by_index, NULL, 0, &it);
+                row.tombstone = btree_cursor_next(&it.cursor, NULL, NULL);
                 if (row.tombstone == NULL || row.record->modify_index > index)
                         return;
                 store_put(s, STORE_TOMBSTONES, row, NO_ROW);

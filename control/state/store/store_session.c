@@ -19,6 +19,13 @@ void store_sessions(const struct store *s, struct store_iter *it)
         store_seek_bytes(s, s->tables.sessions, NULL, 0, it);
 }
 
+void store_sessions_from(const struct store *s, const struct session_record *first,
+                         struct store_iter *it)
+{
+        btree_seek(s->tables.sessions, first != NULL ? first->id_key : NULL,
+                   first != NULL ? first->id_key_len : 0, &it->cursor);
+}
+
 void store_sessions_of_node(const struct store *s, const char *node, struct store_iter *it)
 {
         store_seek(s, s->tables.sessions_by_node, &node, 1, it);
@@ -115,12 +122,12 @@ static void delete_queries(struct store *s, const char *id)
         const struct query_record *query;
         struct store_iter it;
 
-        store_queries(s, &it);
-        while ((query = store_next_query(&it)) != NULL) {
-                if (!text_equal_fold(query->query.session, id))
-                        continue;
+        for (;;) {
+                store_seek(s, s->tables.queries_by_session, &id, 1, &it);
+                query = store_next_query(&it);
+                if (query == NULL)
+                        return;
                 store_delete_query(s, query->query.id);
-                store_queries(s, &it);
         }
 }
 
@@ -152,18 +159,23 @@ static bool hangs_on(const struct session_record *row, const char *check_id)
                text_list_has(&session->service_checks, check_id);
 }
 
+// A write ends the walk, so the sessions are found first.
 void store_invalidate_check(struct store *s, const char *node, const char *check_id)
 {
-        const struct session_record *session;
+        const struct session_record *session, **found = NULL;
+        size_t count = 0, capacity = 0;
         struct store_iter it;
 
         store_sessions_of_node(s, node, &it);
         while ((session = store_next_session(&it)) != NULL) {
                 if (!hangs_on(session, check_id))
                         continue;
-                destroy(s, session);
-                store_sessions_of_node(s, node, &it);
+                ARRAY_RESERVE(found, count, capacity);
+                found[count++] = session;
         }
+        for (size_t i = 0; i < count && work_meter_add(s->meter, 0); i++)
+                destroy(s, found[i]);
+        free(found);
 }
 
 void store_invalidate_node(struct store *s, const char *node)

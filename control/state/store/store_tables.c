@@ -17,9 +17,9 @@ static const struct {
                         {AT(services), AT(services_by_name), AT(services_by_address),
                          AT(services_in_mesh)}},
     [STORE_CHECKS] = {3, {AT(checks), AT(checks_by_instance), AT(checks_by_service)}},
-    [STORE_QUERIES] = {4,
+    [STORE_QUERIES] = {5,
                        {AT(queries), AT(queries_by_name), AT(queries_by_service),
-                        AT(catch_all_queries)}},
+                        AT(catch_all_queries), AT(queries_by_session)}},
     [STORE_SESSIONS] = {2, {AT(sessions), AT(sessions_by_node)}},
     [STORE_KV] = {2, {AT(kv), AT(kv_by_session)}},
     [STORE_TOMBSTONES] = {2, {AT(tombstones), AT(tombstones_by_index)}},
@@ -156,6 +156,7 @@ void store_row_keys(union store_row row, struct btree_entry keys[STORE_INDEX_MAX
                 keys[2] = KEY(row.query, service_key);
                 if (row.query->name_key_len == 0 && *row.query->query.template_type != '\0')
                         keys[3] = keys[0];
+                keys[4] = KEY(row.query, session_key);
                 break;
         case RECORD_COORDINATE:
                 keys[0] = KEY(row.coordinate, key);

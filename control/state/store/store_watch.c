@@ -38,7 +38,8 @@ void store_watch_name(const struct store *s, struct watch *watch, enum store_wat
 
 void store_touch(struct store *s, enum store_watch_kind kind, const uint8_t *key, size_t key_len)
 {
-        if (watch_count(s->watches) == 0)
+        // Watches may be added while a draft is written.
+        if (s->base == NULL && watch_count(s->watches) == 0)
                 return;
         ARRAY_RESERVE(s->touched, s->touched_len, s->touched_capacity);
         s->touched[s->touched_len++] = (struct store_touch){kind, (uint32_t)key_len, key};

@@ -22,6 +22,26 @@ void store_begin(struct store *s, uint64_t index);
 void store_commit(struct store *s);
 void store_abort(struct store *s);
 
+/** Abort a command that is to be begun again: not even the applied index moves. */
+void store_undo(struct store *s);
+
+/** Count in store_meter() the rows that a commit would visit beside the changed ones. */
+void store_meter_commit(struct store *s);
+
+/**
+ * Make a draft in constant time: a store with the same rows, which any one thread may write while
+ * @s is read. It takes one command, ended by store_abort() or store_draft_commit(). Until it is
+ * merged @s must not be written.
+ */
+struct store *store_draft_begin(struct store *s);
+void store_draft_commit(struct store *draft);
+
+/**
+ * Show all of a draft's changes at once, in constant time. store_background_step() then tells
+ * listeners and watches in parts.
+ */
+void store_draft_merge(struct store *s, struct store *take_draft);
+
 /** A change of the open command, borrowed until the next write; NULL behind the last. */
 const struct store_change *store_open_change(const struct store *s, size_t position);
 

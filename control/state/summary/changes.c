@@ -60,7 +60,7 @@ struct summary_changes *summary_changes_create(struct store *store)
         struct summary_changes *changes = memory_get_zeroed(1, sizeof(*changes));
 
         changes->store = store;
-        if (store_listen(store, on_changes, changes) == 0)
+        if (store_listen_in_parts(store, on_changes, changes) == 0)
                 return changes;
         free(changes);
         return NULL;

@@ -207,7 +207,7 @@ struct acl_model *acl_model_create(struct store *store, const uint8_t key[16],
         id_table_init(&model->ids);
         id_table_init(&model->keys);
         // An index that missed changes would let deleted tokens in.
-        if (store_listen(store, on_changes, model) < 0)
+        if (store_listen_in_parts(store, on_changes, model) < 0)
                 abort();
         catch_up(model);
         return model;

@@ -8,4 +8,4 @@ lictor_test(test_txn SOURCES test_txn.c machine.c LIBS ct_fsm lictor-cores)
 
 lictor_test(test_documents SOURCES test_documents.c machine.c LIBS ct_fsm lictor-cores)
 lictor_test(test_coordinate SOURCES test_coordinate.c machine.c LIBS ct_fsm lictor-cores)
-lictor_test(test_gather SOURCES test_gather.c machine.c LIBS ct_fsm lictor-cores)
+lictor_test(test_gather SOURCES test_gather.c test_large.c machine.c LIBS ct_fsm lictor-cores)
