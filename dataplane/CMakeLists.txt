@@ -1,5 +1,5 @@
 # Cores first, then shells; each module's folder lists its own files.
-set(modules table dns guard packet capture plane virtio memif cpus port worker runtime heartbeat probe reflect)
+set(modules table dns guard packet capture plane virtio memif cpus port worker runtime heartbeat probe bfd reflect)
 foreach(module IN LISTS modules)
   add_subdirectory(${module})
 endforeach()
@@ -59,7 +59,7 @@ lictor_public_target(answer)
 
 get_property(objects GLOBAL PROPERTY lictor_modules_dataplane)
 # Programs that embed the archive then need no libxdp.
-set(apart dp_xdp dp_runtime dp_reflector)
+set(apart dp_xdp dp_runtime dp_reflector dp_bfd_speaker)
 if(LICTOR_DPDK)
   list(APPEND apart dp_responder)
 endif()

@@ -149,7 +149,7 @@ struct agent {
         int exit_status;
         bool started;  /* every part runs */
         bool joined;   /* another member of the datacenter, or itself by its address */
-        bool leaving;  /* control->leave was called */
+        bool leaving;  /* it ends once routers, and perhaps the cluster, have been told */
         bool stopping; /* agent_shutdown was called */
         bool retired;  /* only DNS still runs, until a successor takes over */
         void (*left)(void *arg);

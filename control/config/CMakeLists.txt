@@ -15,6 +15,7 @@ lictor_shell(ct_config
     blocks/acl.c
     blocks/addresses.c
     blocks/auto_config.c
+    blocks/bfd.c
     blocks/cluster.c
     blocks/connect.c
     blocks/dataplane.c

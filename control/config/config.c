@@ -198,7 +198,7 @@ static int build_all(struct build *build)
                      {build_limits, false},     {build_cluster, false},   {build_gossip, false},
                      {build_dataplane, false},  {build_features, false},  {build_reflect, false},
                      {build_probes, false},     {build_connect, false},   {build_guard, false},
-                     {build_automatic, false}};
+                     {build_automatic, false},  {build_bfd, false}};
         int ret = settings_check_durations(build->merged, &build->errors);
 
         build->listed = true;
@@ -341,6 +341,7 @@ void config_destroy(struct config *config)
         json_decref(config->acl.tokens);
         json_decref(config->services);
         json_decref(config->checks);
+        json_decref(config->bfd.sessions);
         json_decref(config->reflect.entries);
         free(config->reflect.bindings);
         json_decref(config->follow.settings);

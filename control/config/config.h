@@ -149,6 +149,13 @@ struct config_reflect {
         size_t count;
 };
 
+/* dataplane.bfd; config_bfd_session() reads one. */
+struct config_bfd {
+        json_t *sessions; /* as written; NULL without any */
+        size_t count;
+        uint64_t drain_ms;
+};
+
 struct config {
         char *node_name;
         char *node_id; /* "" when none is configured */
@@ -216,6 +223,7 @@ struct config {
         struct config_tls tls; /* strings borrowed from `merged` */
         struct config_request_limits request_limits;
         struct config_reflect reflect;
+        struct config_bfd bfd;
         double panic_share; /* dataplane.panic_share; 0: off */
         struct config_dns dns;
         struct sockaddr_storage *recursors; /* DNS servers for names outside the domain */
@@ -300,6 +308,17 @@ void config_swap_reloadable(struct config *running, struct config *fresh);
 /** Name each key that differs and that a reload does not apply, apart from dataplane.ports. */
 void config_list_unapplied(const struct config *running, const struct config *fresh,
                            void (*tell)(void *arg, const char *key), void *arg);
+
+struct bfd_settings;
+
+/**
+ * Read a BFD session, and find its place among the ports, which a reload may have left as they
+ * were.
+ * @out     complete but for auth.sha1.
+ * returns  0, or -EINVAL with the error.
+ */
+int config_bfd_session(const struct config *config, size_t index, struct bfd_settings *out,
+                       char *error, size_t error_size);
 
 #define CONFIG_ADDRESS_TEXT_MAX 128
 

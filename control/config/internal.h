@@ -144,6 +144,7 @@ int build_cluster(struct build *build);
 int build_gossip(struct build *build); /* after build_addresses */
 int build_dataplane(struct build *build);
 int build_reflect(struct build *build); /* after build_dataplane */
+int build_bfd(struct build *build);     /* likewise */
 int build_follow(struct build *build);  /* after build_dns */
 int build_probes(struct build *build);
 int build_connect(struct build *build);

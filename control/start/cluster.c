@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "control/agent/agent_loads.h"
+#include "control/agent/lb_health/bfd_sessions.h"
 #include "control/agent/rpc_client.h"
 #include "control/cluster/server/server.h"
 #include "control/gossip/member/members.h"
@@ -12,7 +13,8 @@
 #include "control/wire/server_port/dial.h"
 
 /* How long the agent goes on so that the client that asked it to leave gets its answer. */
-#define ANSWER_MS 50u
+#define ANSWER_MS       50u
+#define ROUTERS_LOOK_MS 20u
 
 void agent_on_failed(void *arg, const char *text)
 {
@@ -108,13 +110,21 @@ static void on_left(void *arg)
         uv_timer_start(&agent->end_timer, on_end, agent->left != NULL ? ANSWER_MS : 0, 0);
 }
 
-int agent_leave(struct agent *agent, void (*left)(void *arg), void *arg)
+// Routers move their traffic first, while the agent answers as ever.
+static bool awaits_routers(struct agent *agent, uv_timer_cb again)
 {
-        if (agent->leaving)
-                return -EALREADY;
-        agent->leaving = true;
-        agent->left = left;
-        agent->left_arg = arg;
+        if (bfd_sessions_withdraw(agent, BFD_WITHDRAWAL_LEAVING))
+                return false;
+        uv_timer_start(&agent->end_timer, again, ROUTERS_LOOK_MS, 0);
+        return true;
+}
+
+static void leave_cluster(uv_timer_t *timer)
+{
+        struct agent *agent = timer->data;
+
+        if (awaits_routers(agent, leave_cluster))
+                return;
         if (agent->local != NULL)
                 local_stop_repairs(agent->local);
         if (agent->server != NULL)
@@ -123,5 +133,34 @@ int agent_leave(struct agent *agent, void (*left)(void *arg), void *arg)
                 on_left(agent);
         else
                 members_leave(agent->members, on_left, agent);
+}
+
+int agent_leave(struct agent *agent, void (*left)(void *arg), void *arg)
+{
+        if (agent->leaving)
+                return -EALREADY;
+        agent->leaving = true;
+        agent->left = left;
+        agent->left_arg = arg;
+        leave_cluster(&agent->end_timer);
         return 0;
+}
+
+static void end_as_member(uv_timer_t *timer)
+{
+        struct agent *agent = timer->data;
+
+        if (!awaits_routers(agent, end_as_member))
+                agent_shutdown(agent, agent->exit_status);
+}
+
+void agent_end(struct agent *agent, int exit_status)
+{
+        if (agent->leaving) {
+                agent_shutdown(agent, exit_status);
+                return;
+        }
+        agent->leaving = true;
+        agent->exit_status = exit_status;
+        end_as_member(&agent->end_timer);
 }

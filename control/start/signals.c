@@ -64,7 +64,7 @@ static void on_signal(uv_signal_t *handle, int number)
                 (void)agent_leave(agent, NULL, NULL);
         } else {
                 // Consul's status is 1, which a service manager would show as a failure.
-                agent_shutdown(agent, number == SIGTERM && agent->notifier != NULL ? 0 : 1);
+                agent_end(agent, number == SIGTERM && agent->notifier != NULL ? 0 : 1);
         }
 }
 

@@ -9,6 +9,9 @@ struct event;
 int agent_leave(struct agent *agent, void (*left)(void *arg), void *arg);
 void agent_reload(struct agent *agent, void (*done)(void *arg, const char *error), void *arg);
 
+/** End without leaving the cluster, once routers have moved; at once if it is ending already. */
+void agent_end(struct agent *agent, int exit_status);
+
 /** Have connections to servers come from bind_addr. */
 void agent_set_source(const struct agent *agent);
 /** Begin to gossip. returns 0, or a negative errno with @error for the operator. */

@@ -54,14 +54,6 @@ static void absorb(struct handler *self, const uint8_t *data, uint16_t length)
                 absorb_batch(h);
 }
 
-// A first look, by what the burst's own classification has found out.
-static bool names_port(const struct port_packet *p, const struct frame_info *info, uint16_t port)
-{
-        const unsigned at = (unsigned)info->l2_length + info->l3_length + 2;
-
-        return info->ip_version != 0 && at + 2 <= p->length && load_be16(p->data + at) == port;
-}
-
 __attribute__((flatten)) static uint32_t take(struct handler *self, const struct frame_host *host,
                                               struct burst *b, uint32_t offered)
 {
@@ -75,7 +67,7 @@ __attribute__((flatten)) static uint32_t take(struct handler *self, const struct
                 const struct port_packet *p = &b->packets[i];
                 struct frame_info info;
 
-                if (!names_port(p, &b->infos[i], self->udp_port) ||
+                if (!frame_may_be_for_port(p->data, p->length, &b->infos[i], self->udp_port) ||
                     frame_classify(&beat_host, p->data, p->length, p->capacity, p->checksums,
                                    &info) != FRAME_DNS)
                         continue;

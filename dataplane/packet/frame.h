@@ -105,6 +105,15 @@ bool frame_classify_tagged(const struct frame_host *host, uint16_t port, const u
                            uint16_t length, uint16_t capacity, struct frame_checksums checksums,
                            struct frame_info *info);
 
+/** A first look at a frame that is no query, by what its classification has found out. */
+static inline bool frame_may_be_for_port(const uint8_t *data, uint16_t length,
+                                         const struct frame_info *info, uint16_t port)
+{
+        const unsigned at = (unsigned)info->l2_length + info->l3_length + 2;
+
+        return info->ip_version != 0 && at + 2 <= length && (data[at] << 8 | data[at + 1]) == port;
+}
+
 /** frame_classify without its short way for plain queries. */
 enum frame_verdict frame_classify_any(const struct frame_host *host, uint8_t *data, uint16_t length,
                                       uint16_t capacity, struct frame_checksums checksums,

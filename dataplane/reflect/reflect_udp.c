@@ -1,34 +1,10 @@
 // UDP pings and the S-BFD reflector. In both, an answer is never a valid probe, so that two
 // reflectors, or one and an echo service, cannot be made to answer each other for ever.
 
+#include "dataplane/bfd/bfd_packet.h"
 #include "dataplane/reflect/reflect_internal.h"
 
 enum { DATAGRAM_LENGTH = 4, DATAGRAM_CHECKSUM = 6, DATAGRAM_PAYLOAD = 8 };
-
-// The BFD control packet (RFC 5880 4.1).
-enum {
-        BFD_VERSION_DIAGNOSTIC = 0,
-        BFD_STATE_FLAGS = 1,
-        BFD_DETECT_MULTIPLIER = 2,
-        BFD_LENGTH = 3,
-        BFD_MY_DISCRIMINATOR = 4,
-        BFD_YOUR_DISCRIMINATOR = 8,
-        BFD_REQUIRED_MIN_RX = 16,
-        BFD_REQUIRED_MIN_ECHO_RX = 20,
-        BFD_SIZE = 24,
-
-        BFD_VERSION_MASK = 0xe0,
-        BFD_VERSION_1 = 0x20,
-        BFD_DIAGNOSTIC_ADMIN_DOWN = 7,
-
-        BFD_STATE_ADMIN_DOWN = 0x00,
-        BFD_STATE_UP = 0xc0,
-        BFD_POLL = 0x20,
-        BFD_FINAL = 0x10,
-        BFD_AUTHENTICATED = 0x04,
-        BFD_DEMAND = 0x02,
-        BFD_MULTIPOINT = 0x01,
-};
 
 // The shortest interval that initiators may use; an idle lcore sleeps for up to 2 ms.
 #define SBFD_MIN_INTERVAL_US 3300u
@@ -41,42 +17,28 @@ static void finish(struct reflect_packet *p, size_t payload_length)
         reflect_finish(p, length, DATAGRAM_CHECKSUM);
 }
 
-static bool is_control_packet(const uint8_t *bfd, size_t length)
-{
-        return length >= BFD_SIZE &&
-               (bfd[BFD_VERSION_DIAGNOSTIC] & BFD_VERSION_MASK) == BFD_VERSION_1 &&
-               bfd[BFD_LENGTH] >= BFD_SIZE && bfd[BFD_LENGTH] <= length &&
-               bfd[BFD_DETECT_MULTIPLIER] != 0 && (bfd[BFD_STATE_FLAGS] & BFD_MULTIPOINT) == 0 &&
-               load_be32(bfd + BFD_MY_DISCRIMINATOR) != 0;
-}
-
 // RFC 7880: the detect multiplier and the desired transmit interval go back as they came.
-static enum reflect_verdict answer_sbfd(struct reflect_packet *p, uint8_t *bfd, size_t length)
+static enum reflect_verdict answer_sbfd(struct reflect_packet *p, uint8_t *payload, size_t length)
 {
         const bool is_up = p->health.state == REFLECT_UP;
-        uint8_t flags;
+        struct bfd_packet bfd;
 
-        if (!is_control_packet(bfd, length))
+        if (!bfd_packet_read(payload, length, &bfd))
                 return REFLECT_DROP_MALFORMED;
-        flags = bfd[BFD_STATE_FLAGS];
-        if ((flags & BFD_AUTHENTICATED) != 0)
+        if ((bfd.flags & BFD_AUTHENTICATED) != 0)
                 return REFLECT_DROP_UNSUPPORTED;
         // Only reflectors clear the Demand bit or send from the well-known port.
-        if ((flags & BFD_DEMAND) == 0 || load_be16(p->l4 + L4_SOURCE_PORT) == REFLECT_SBFD_PORT)
+        if ((bfd.flags & BFD_DEMAND) == 0 || load_be16(p->l4 + L4_SOURCE_PORT) == REFLECT_SBFD_PORT)
                 return REFLECT_DROP_NOT_A_PROBE;
-        if (load_be32(bfd + BFD_YOUR_DISCRIMINATOR) != p->binding->sbfd_discriminator)
+        if (bfd.your_discriminator != p->binding->sbfd_discriminator)
                 return REFLECT_DROP_BAD_DISCRIMINATOR;
-        bfd[BFD_VERSION_DIAGNOSTIC] =
-            is_up ? BFD_VERSION_1 : BFD_VERSION_1 | BFD_DIAGNOSTIC_ADMIN_DOWN;
-        bfd[BFD_STATE_FLAGS] = is_up ? BFD_STATE_UP : BFD_STATE_ADMIN_DOWN;
-        if ((flags & BFD_POLL) != 0)
-                bfd[BFD_STATE_FLAGS] |= BFD_FINAL;
-        bfd[BFD_LENGTH] = BFD_SIZE;
-        store_be32(bfd + BFD_YOUR_DISCRIMINATOR, load_be32(bfd + BFD_MY_DISCRIMINATOR));
-        store_be32(bfd + BFD_MY_DISCRIMINATOR, p->binding->sbfd_discriminator);
-        store_be32(bfd + BFD_REQUIRED_MIN_RX, SBFD_MIN_INTERVAL_US);
-        store_be32(bfd + BFD_REQUIRED_MIN_ECHO_RX, 0);
-        finish(p, BFD_SIZE);
+        bfd.state = is_up ? BFD_UP : BFD_ADMIN_DOWN;
+        bfd.diagnostic = is_up ? BFD_NO_DIAGNOSTIC : BFD_ADMINISTRATIVELY_DOWN;
+        bfd.flags = (bfd.flags & BFD_POLL) != 0 ? BFD_FINAL : 0;
+        bfd.your_discriminator = bfd.my_discriminator;
+        bfd.my_discriminator = p->binding->sbfd_discriminator;
+        bfd.required_rx_us = SBFD_MIN_INTERVAL_US;
+        finish(p, bfd_packet_write(&bfd, NULL, payload));
         return REFLECT_ANSWER_SBFD;
 }
 

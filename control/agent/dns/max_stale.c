@@ -14,28 +14,40 @@
 
 #define LOOK_MIN_MS 50u
 #define LOOK_MAX_MS 1000u
+// An idle agent hears from its servers every second or two, and renews a younger copy on demand.
+#define CUT_OFF_MIN_MS 3000u
 
 struct dns_max_stale {
         struct agent *agent;
         uv_timer_t timer;
         uv_prepare_t prepare;
         uint64_t commits; // of the publisher, when the origin was last noted
+        uint64_t age_ms;  // at the last look
 };
 
-static bool is_stale(const struct agent *agent)
+// returns  UINT64_MAX before a client's first copy, when the zone is unready instead.
+static uint64_t age_ms_of(const struct agent *agent)
 {
-        const struct config_dns *dns = &agent->config->dns;
         struct feed_client_state copy;
         struct server_contact contact;
 
         if (agent->server != NULL) {
                 server_contact(agent->server, &contact);
-                return contact.last_contact_ms > dns->max_stale_ms ||
-                       (!dns->allow_stale && !server_reads_at_once(agent->server));
+                return contact.last_contact_ms;
         }
         rpc_client_copy_state(agent, &copy);
-        // Before the first copy the zone is unready instead.
-        return copy.age_ms != UINT64_MAX && (!dns->allow_stale || copy.age_ms > dns->max_stale_ms);
+        return copy.age_ms;
+}
+
+static bool is_stale(const struct agent *agent, uint64_t age_ms)
+{
+        const struct config_dns *dns = &agent->config->dns;
+
+        if (age_ms == UINT64_MAX)
+                return false;
+        return age_ms > dns->max_stale_ms ||
+               (!dns->allow_stale &&
+                (agent->server == NULL || !server_reads_at_once(agent->server)));
 }
 
 // Check about ten times within max_stale.
@@ -96,10 +108,18 @@ void dns_max_stale_check(struct dns_max_stale *freshness)
 {
         if (freshness == NULL)
                 return;
-        publisher_set_stale(freshness->agent->publisher, is_stale(freshness->agent));
+        freshness->age_ms = age_ms_of(freshness->agent);
+        publisher_set_stale(freshness->agent->publisher,
+                            is_stale(freshness->agent, freshness->age_ms));
         note_origin(freshness->agent);
         uv_timer_start(&freshness->timer, on_timer, next_look_ms(&freshness->agent->config->dns),
                        0);
+}
+
+bool dns_max_stale_is_exceeded(const struct dns_max_stale *freshness)
+{
+        return freshness->age_ms > freshness->agent->config->dns.max_stale_ms &&
+               freshness->age_ms > CUT_OFF_MIN_MS;
 }
 
 struct dns_max_stale *dns_max_stale_start(struct agent *agent)

@@ -22,4 +22,7 @@ void dns_max_stale_stop(struct dns_max_stale *take_freshness);
 /** Check at once, after new settings or a new copy. NULL is allowed and does nothing. */
 void dns_max_stale_check(struct dns_max_stale *freshness);
 
+/** Whether the agent has been without its servers for longer than max_stale, and at least 3 s. */
+bool dns_max_stale_is_exceeded(const struct dns_max_stale *freshness);
+
 #endif

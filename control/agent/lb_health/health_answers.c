@@ -8,13 +8,6 @@
 #include "control/base/bytes/memory.h"
 #include "dataplane/reflect/reflector.h"
 
-struct health_answers {
-        struct health_source source;
-        struct drain_keys drain_keys;
-        struct bound_addresses bound;
-        struct health_listener listener;
-};
-
 static int start(struct agent *agent, char *error, size_t error_size)
 {
         struct health_answers *answers = memory_get_zeroed(1, sizeof(*answers));
@@ -23,6 +16,7 @@ static int start(struct agent *agent, char *error, size_t error_size)
         answers->source.store = agent->store;
         answers->source.identity = agent_identity_of_dns(agent);
         bound_addresses_start(&answers->bound, agent, &answers->source);
+        bfd_sessions_start(&answers->bfd, agent, &answers->source);
         drain_keys_start(&answers->drain_keys, agent, &answers->source);
         return health_listener_start(&answers->listener, agent, &answers->source, error,
                                      error_size);
@@ -36,12 +30,16 @@ int health_answers_start(struct agent *agent, const json_t *drain_keys, char *er
         int ret;
 
         if (agent->health_answers == NULL) {
-                if (config->health_listen.count == 0 && config->reflect.count == 0)
+                if (config->health_listen.count == 0 && config->reflect.count == 0 &&
+                    config->bfd.count == 0)
                         return 0;
                 if (agent->server == NULL && *agent->own_api.url == '\0')
                         return error_set(error, error_size,
-                                         "ports.health and dataplane.reflect need ports.http on a "
-                                         "client agent, to read the drain keys");
+                                         "%s ports.http on a "
+                                         "client agent, to read the drain keys",
+                                         config->bfd.count > 0
+                                             ? "dataplane.bfd needs"
+                                             : "ports.health and dataplane.reflect need");
                 ret = start(agent, error, error_size);
                 if (ret < 0)
                         return ret;
@@ -54,7 +52,7 @@ int health_answers_start(struct agent *agent, const json_t *drain_keys, char *er
         if (ret < 0)
                 snprintf(error, error_size, "cannot bind dataplane.reflect: %s", strerror(-ret));
         health_source_touch(&answers->source);
-        return ret;
+        return ret < 0 ? ret : bfd_sessions_configure(&answers->bfd, error, error_size);
 }
 
 int health_answers_configure(struct agent *agent, char *error, size_t error_size)
@@ -78,13 +76,16 @@ void health_answers_stop(struct health_answers *answers)
                 return;
         health_listener_stop(&answers->listener);
         bound_addresses_stop(&answers->bound, &answers->source);
+        bfd_sessions_stop(&answers->bfd);
         drain_keys_stop(&answers->drain_keys);
 }
 
 void health_answers_free(struct health_answers *take_answers)
 {
-        if (take_answers != NULL)
-                reflector_destroy(take_answers->bound.reflector);
+        if (take_answers == NULL)
+                return;
+        reflector_destroy(take_answers->bound.reflector);
+        bfd_speaker_destroy(take_answers->bfd.speaker);
         free(take_answers);
 }
 

@@ -3,7 +3,8 @@
 
 /**
  * Answers load balancers' probes from the registry: on ports.health, and through the lcores on the
- * addresses of dataplane.reflect. agent->health_answers is NULL until one of them is configured.
+ * addresses of dataplane.reflect. Routers learn the same by dataplane.bfd (bfd_sessions.h).
+ * agent->health_answers is NULL until one of them is configured.
  *
  * context  the control thread.
  */

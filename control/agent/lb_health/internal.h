@@ -8,6 +8,7 @@
 #include "control/agent/agent.h"
 #include "control/agent/lb_health/health_answers.h"
 #include "control/wire/socket/listener.h"
+#include "dataplane/bfd/speaker.h"
 #include "dataplane/packet/announce_timer.h"
 
 #define HEALTH_CACHE_SETS 1024u
@@ -66,5 +67,55 @@ void bound_addresses_start(struct bound_addresses *bound, struct agent *agent,
 /** Bind what the agent's settings say. returns  0, or a negative errno with nothing changed. */
 int bound_addresses_configure(struct bound_addresses *bound, const struct health_source *source);
 void bound_addresses_stop(struct bound_addresses *bound, struct health_source *source);
+
+/* Why a BFD session is held Down. */
+enum bfd_hold {
+        BFD_HOLD_NONE,
+        BFD_HOLD_LEAVING,
+        BFD_HOLD_REOPENING,
+        BFD_HOLD_MAINTENANCE,
+        BFD_HOLD_DRAINED,
+        BFD_HOLD_UNREADY,
+        BFD_HOLD_STALE,
+        BFD_HOLD_UNHEALTHY,
+};
+
+/* A BFD session's service, and what the log has last told of the session. */
+struct bfd_binding {
+        struct health_view *service; /* NULL: none */
+        uint32_t discriminator;
+        enum bfd_hold hold;
+        bool is_up;
+        uint64_t falls;
+};
+
+/* Keeps the speaker's sessions in step with dataplane.bfd and with the agent's health. */
+struct bfd_sessions {
+        struct agent *agent;
+        const struct health_source *source;
+        struct bfd_speaker *speaker; /* NULL until a session is configured */
+        struct bfd_binding bindings[BFD_SESSION_MAX];
+        size_t count;
+        uv_timer_t timer;
+        bool is_in_maintenance, is_stale;
+        enum bfd_hold withdrawal; /* of all sessions */
+        uint64_t withdrawn_ms;
+        uint64_t routed_ms; /* when a router may last have had a session up; 0: never */
+};
+
+void bfd_sessions_start(struct bfd_sessions *sessions, struct agent *agent,
+                        const struct health_source *source);
+/** Run what the settings say. returns  0, or a negative errno with the error and nothing changed.
+ */
+int bfd_sessions_configure(struct bfd_sessions *sessions, char *error, size_t error_size);
+void bfd_sessions_stop(struct bfd_sessions *sessions);
+
+struct health_answers {
+        struct health_source source;
+        struct drain_keys drain_keys;
+        struct bound_addresses bound;
+        struct bfd_sessions bfd;
+        struct health_listener listener;
+};
 
 #endif

@@ -39,6 +39,11 @@ static int order_names(const void *a, const void *b)
         return text_compare_fold(*(const char *const *)a, *(const char *const *)b);
 }
 
+bool health_source_is_known(const struct health_source *source)
+{
+        return source->is_ready && source->identity != acl_nobody();
+}
+
 void health_source_touch(struct health_source *source)
 {
         source->version++;
@@ -220,7 +225,7 @@ struct reflect_health health_view_read(struct health_view *view, uint64_t now_ms
         const bool is_watching = watch_is_in(&view->watch);
         struct tally tally;
 
-        if (!source->is_ready || source->identity == acl_nobody())
+        if (!health_source_is_known(source))
                 return (struct reflect_health){.state = REFLECT_UNKNOWN};
         if ((is_watching && view->version == source->version) || now_ms < view->next_walk_ms)
                 return view->health;

@@ -32,6 +32,9 @@ struct health_source {
 void health_source_set_drained(struct health_source *source, const char *const names[],
                                size_t count);
 
+/** Whether the store has caught up, and may be read. */
+bool health_source_is_known(const struct health_source *source);
+
 /** Note a change of the source's members. */
 void health_source_touch(struct health_source *source);
 

@@ -42,6 +42,7 @@ static bool holds_secret(const char *path)
         const size_t length = strlen(path);
 
         return strcmp(path, "encrypt") == 0 || strstr(path, "tokens.") != NULL ||
+               strstr(path, "secret") != NULL ||
                (length >= strlen("token") && strcmp(path + length - strlen("token"), "token") == 0);
 }
 

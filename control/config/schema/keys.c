@@ -230,6 +230,25 @@ static const struct schema_field dataplane_reflect_fields[] = {
     END,
 };
 
+static const struct schema_field bfd_key_fields[] = {NUMBER("id"), TEXT("secret"),
+                                                     TEXT("hex_secret"), END};
+
+static const struct schema_field bfd_session_fields[] = {TEXT("router"),
+                                                         TEXT("local"),
+                                                         TEXT("interface"),
+                                                         NUMBER("vlan"),
+                                                         DURATION("interval"),
+                                                         NUMBER("multiplier"),
+                                                         TEXT("service"),
+                                                         TEXT("node"),
+                                                         TEXT("service_id"),
+                                                         TEXT("auth"),
+                                                         OBJECTS("keys", bfd_key_fields),
+                                                         END};
+
+static const struct schema_field bfd_fields[] = {OBJECTS("sessions", bfd_session_fields),
+                                                 DURATION("drain_time"), END};
+
 static const struct schema_field probe_fields[] = {
     TEXTS("allowed_prefixes"), NUMBER("rate"), NUMBER("target_rate"), DURATION("max_backoff"), END};
 
@@ -272,6 +291,7 @@ static const struct schema_field dataplane_fields[] = {
     FIELD("limits", OBJECT, 0, .fields = guard_fields, RELOADS(MEMBER(dataplane.guard))),
     FIELD("reflect", OBJECT, SCHEMA_LIST, .fields = dataplane_reflect_fields,
           RELOADS(MEMBER(reflect))),
+    FIELD("bfd", OBJECT, 0, .fields = bfd_fields, RELOADS(MEMBER(bfd))),
     OBJECT("probes", probe_fields),
     FIELD("lcores", INT, SCHEMA_LIST),
     RELOADABLE("datacenter_idle", DURATION, NO_MEMBER),

@@ -1,6 +1,8 @@
 #include "control/agent/agent.h"
+#include "control/agent/lb_health/bfd_sessions.h"
 #include "control/agent/lb_health/health_answers.h"
 #include "control/start/metrics/metric_list.h"
+#include "dataplane/bfd/speaker.h"
 #include "dataplane/reflect/reflector.h"
 
 static void add_answered(struct metric_list *list, const char *kind, const uint64_t counts[])
@@ -52,10 +54,63 @@ static void add_reflector(struct metric_list *list, const struct reflector *refl
         }
 }
 
+static void label_session(struct metric *metric, const struct bfd_report *r)
+{
+        const struct frame_link *link = &r->link;
+        char text[INET6_ADDRSTRLEN];
+
+        metric_label(metric, "router", bfd_address_text(link, link->remote, text));
+        metric_label(metric, "local", bfd_address_text(link, link->local, text));
+        snprintf(text, sizeof(text), "%u", link->vlan);
+        if (link->vlan != 0)
+                metric_label(metric, "vlan", text);
+        if (*r->interface != '\0')
+                metric_label(metric, "interface", r->interface);
+}
+
+static void add_bfd_session(struct metric_list *list, const struct bfd_report *r)
+{
+        label_session(metric_add(list, METRIC_GAUGE, "lictor.bfd.up",
+                                 "1 while a BFD session is up.", r->status.state == BFD_UP),
+                      r);
+        label_session(metric_add(list, METRIC_GAUGE, "lictor.bfd.diagnostic",
+                                 "Why a BFD session is not up, as RFC 5880 numbers it.",
+                                 r->status.diagnostic),
+                      r);
+        label_session(metric_add(list, METRIC_GAUGE, "lictor.bfd.detection_time_ms",
+                                 "The silence after which a router counts as gone; 0 while it is.",
+                                 r->status.is_heard ? r->detection_us / 1000 : 0),
+                      r);
+        label_session(metric_add(list, METRIC_COUNTER, "lictor.bfd.falls",
+                                 "Times a BFD session has gone down.", r->falls),
+                      r);
+        label_session(metric_add(list, METRIC_COUNTER, "lictor.bfd.sent",
+                                 "BFD packets sent to a router.", r->sent),
+                      r);
+}
+
+static void add_bfd(struct metric_list *list, const struct bfd_speaker *speaker)
+{
+        struct bfd_report report;
+
+        if (speaker == NULL)
+                return;
+        for (size_t i = 0; bfd_speaker_report(speaker, i, &report); i++)
+                add_bfd_session(list, &report);
+        metric_add(list, METRIC_COUNTER, "lictor.bfd.accepted",
+                   "BFD packets that passed all checks.", bfd_speaker_count(speaker, BFD_ACCEPTED));
+        for (unsigned verdict = BFD_ACCEPTED + 1; verdict < BFD_VERDICT_COUNT; verdict++)
+                metric_label(metric_add(list, METRIC_COUNTER, "lictor.bfd.dropped",
+                                        "BFD packets that changed no session.",
+                                        bfd_speaker_count(speaker, verdict)),
+                             "reason", bfd_verdict_name(verdict));
+}
+
 void metrics_add_answers(struct metric_list *list, const struct agent *agent)
 {
         if (agent->health_answers == NULL)
                 return;
         add_listener(list, health_answers_stats(agent->health_answers));
         add_reflector(list, health_answers_reflector(agent->health_answers));
+        add_bfd(list, bfd_sessions_speaker(agent));
 }

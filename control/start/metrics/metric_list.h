@@ -23,7 +23,7 @@ void metric_label(struct metric *metric, const char *name, const char *value);
 /** Add the figures of the process: memory, descriptors, log, loop, its own services. */
 void metrics_add_process(struct metric_list *list, const struct agent *agent);
 
-/** Add the figures of the health port and of bound addresses, if they are in use. */
+/** Add the figures of the health port, of bound addresses and of BFD, if they are in use. */
 void metrics_add_answers(struct metric_list *list, const struct agent *agent);
 
 /** Add the figures of edges, once there has been one. */

@@ -6,6 +6,7 @@
 #include <sys/param.h>
 #include <unistd.h>
 
+#include "control/agent/lb_health/bfd_sessions.h"
 #include "control/agent/lb_health/health_answers.h"
 #include "control/agent/rpc_client.h"
 #include "control/dns/dns_tcp.h"
@@ -102,6 +103,7 @@ static void recover(struct upgrade *u)
                 return;
         }
         runtime_resume(u->agent->runtime);
+        bfd_sessions_resume(u->agent);
         log_warn(u->agent->log, "agent.upgrade", "Rolling back: reason=\"%s\"", u->failure);
         u->timeout_ms = MAX(u->timeout_ms, UPGRADE_TIMEOUT_MS * (u->rollback_count + UINT64_C(1)));
         enter(u, PHASE_RECOVERING,
@@ -154,6 +156,14 @@ static void yield(struct upgrade *u, const char *device)
         let_proceed(u, NULL);
 }
 
+// A device that is claimed by name is closed and opened, so the routers have to move first.
+static void yield_when_withdrawn(struct upgrade *u)
+{
+        if (*u->claimed == '\0' || u->agent->config->dataplane.port_count == 0 ||
+            bfd_sessions_withdraw(u->agent, BFD_WITHDRAWAL_REOPENING))
+                yield(u, u->claimed);
+}
+
 static void finish(struct upgrade *u)
 {
         enter(u, PHASE_LINGERING, LINGER_MAX_MS);
@@ -193,7 +203,9 @@ static void take_message(struct upgrade *u, const struct upgrade_message *m)
                 enter(u, PHASE_FLUSHING, FLUSH_MAX_MS);
                 held_queries_connect(&u->held_queries, u->channel);
         } else if (m->type == UPGRADE_CLAIM && u->phase == PHASE_SWITCHING) {
-                yield(u, m->name);
+                enter(u, PHASE_WITHDRAWING, NO_LIMIT);
+                memcpy(u->claimed, m->name, sizeof(u->claimed));
+                yield_when_withdrawn(u);
         } else if (m->type == UPGRADE_SERVING && u->phase == PHASE_SWITCHING) {
                 enter(u, PHASE_LEAVING, NO_LIMIT);
                 notifier_hand_over(u->agent->notifier, u->successor);
@@ -311,10 +323,14 @@ static void on_tick(uv_timer_t *tick)
                         let_start(u);
                 break;
         case PHASE_FLUSHING:
-                if (!is_late && !TAILQ_EMPTY(&u->held_queries.questions))
+                if (!(bfd_sessions_stretch(agent) && TAILQ_EMPTY(&u->held_queries.questions)) &&
+                    !is_late)
                         break;
                 enter(u, PHASE_SWITCHING, u->timeout_ms);
                 let_proceed(u, NULL);
+                break;
+        case PHASE_WITHDRAWING:
+                yield_when_withdrawn(u);
                 break;
         case PHASE_LEAVING:
                 if (runtime_leave_sockets(agent->runtime))

@@ -10,18 +10,19 @@
 
 // What the old process waits for.
 enum upgrade_phase {
-        PHASE_IDLE,       // a request
-        PHASE_CHECKING,   // a read that shows that a successor could catch up
-        PHASE_LAUNCHING,  // the program's start
-        PHASE_PREPARING,  // UPGRADE_PREPARED
-        PHASE_RETIRING,   // the end of its own control plane
-        PHASE_STARTING,   // UPGRADE_CAUGHT_UP
-        PHASE_FLUSHING,   // answers to the questions it has held
-        PHASE_SWITCHING,  // UPGRADE_CLAIM or UPGRADE_SERVING
-        PHASE_LEAVING,    // its socket workers; from here on the successor is the agent
-        PHASE_LINGERING,  // the last answers of its slow path
-        PHASE_KILLING,    // the death of a successor that has failed
-        PHASE_RECOVERING, // the time to start its own program in that one's place
+        PHASE_IDLE,        // a request
+        PHASE_CHECKING,    // a read that shows that a successor could catch up
+        PHASE_LAUNCHING,   // the program's start
+        PHASE_PREPARING,   // UPGRADE_PREPARED
+        PHASE_RETIRING,    // the end of its own control plane
+        PHASE_STARTING,    // UPGRADE_CAUGHT_UP
+        PHASE_FLUSHING,    // answers to the questions it has held, and to its BFD Polls
+        PHASE_SWITCHING,   // UPGRADE_CLAIM or UPGRADE_SERVING
+        PHASE_WITHDRAWING, // the routers, which move their traffic before a port is closed
+        PHASE_LEAVING,     // its socket workers; from here on the successor is the agent
+        PHASE_LINGERING,   // the last answers of its slow path
+        PHASE_KILLING,     // the death of a successor that has failed
+        PHASE_RECOVERING,  // the time to start its own program in that one's place
 };
 
 // The end of the control plane. It cannot be undone.
@@ -75,8 +76,9 @@ struct upgrade {
         json_t *reloaded; // the settings of the last reload, or NULL
         unsigned rollback_count;
         bool must_reload, is_stopped;
-        char version[64];   // the successor's
-        char failure[1024]; // of the requested upgrade
+        char version[64];                   // the successor's
+        char failure[1024];                 // of the requested upgrade
+        char claimed[UPGRADE_NAME_MAX + 1]; // a device, or "" for all
         struct retirement retirement;
         struct held_queries held_queries;
         struct upgrade_requests requests;
