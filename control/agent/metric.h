@@ -18,6 +18,12 @@ struct metric_label {
         char value[48];
 };
 
+/* A row of a table of metrics. The help is also the metric's entry in docs/reference/metrics.md. */
+struct metric_name {
+        enum metric_kind kind;
+        const char *name, *help;
+};
+
 /* One figure. The name is dotted, e.g. "lictor.dataplane.received". */
 struct metric {
         const char *name; /* static; once gathered, in the allocation of its array */

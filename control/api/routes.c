@@ -15,6 +15,7 @@
 // The endpoints: methods, path, handler (of handlers.h), permission (request/acl/permission.h),
 // rules, and rarely more. The longest path wins; lines of one path stand together, in the order of
 // the Allow header. A GET whose path is in the table of reads/ is served by that entry.
+// routes.txt describes each endpoint for the manual.
 //
 // Who answers? A server of the datacenter in ?dc, to which agents pass the request on. Otherwise:
 //   HERE        the agent that was asked

@@ -37,8 +37,14 @@ lictor_shell(ct_config
     blocks/tls.c
     blocks/tls_suites.c
     schema/check.c
+    schema/cluster.c
+    schema/dataplane.c
+    schema/dns.c
     schema/durations.c
     schema/features.c
     schema/keys.c
+    schema/listeners.c
+    schema/security.c
+    schema/telemetry.c
     schema/mistyped.c
   DEPENDS PkgConfig::JANSSON PkgConfig::URCU PkgConfig::GNUTLS)

@@ -1,4 +1,4 @@
-// What a reload changes, and what it does not: the column RELOADS of schema/keys.c says it.
+// What a reload changes, and what it does not: the column RELOADS of the tables in schema/ says it.
 
 #include <string.h>
 

@@ -44,10 +44,10 @@ void metrics_add_limits(struct metric_list *list, const struct agent *agent)
         const bool enforces = agent->config->request_limits.mode == CONFIG_LIMITS_ENFORCING;
 
         for (size_t i = 0; agent->limiter != NULL && i < ARRAY_LEN(agent->limiter->limits); i++) {
-                struct metric *metric =
-                    metric_add(list, METRIC_COUNTER, "consul.rpc.rate_limit.exceeded",
-                               "Requests over a rate of limits.request_limits.",
-                               agent->limiter->limits[i].exceeded);
+                struct metric *metric = metric_add(
+                    list, METRIC_COUNTER, "consul.rpc.rate_limit.exceeded",
+                    "Requests over a rate of limits.request_limits, by limit_type and mode.",
+                    agent->limiter->limits[i].exceeded);
 
                 metric_label(metric, "limit_type", agent->limiter->limits[i].name);
                 metric_label(metric, "mode", enforces ? "enforcing" : "permissive");

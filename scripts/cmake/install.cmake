@@ -66,13 +66,15 @@ install(CODE "set(bindir \"${CMAKE_INSTALL_BINDIR}\")" CODE [[
 find_package(Python3 COMPONENTS Interpreter)
 if(Python3_FOUND AND NOT CMAKE_CROSSCOMPILING AND NOT LICTOR_SANITIZE)
   set(manual ${PROJECT_BINARY_DIR}/manual)
+  set(tools ${PROJECT_SOURCE_DIR}/scripts/docs)
   add_custom_command(OUTPUT ${manual}/man1/lictor.1
     COMMAND ${CMAKE_COMMAND} -E rm -rf ${manual}
-    COMMAND Python3::Interpreter ${packaging}/manual $<TARGET_FILE:lictor> ${manual}
-    DEPENDS lictor ${packaging}/manual ${packaging}/lictor.1.in VERBATIM)
+    COMMAND Python3::Interpreter -B ${tools}/man_pages $<TARGET_FILE:lictor> ${manual}
+    DEPENDS lictor ${tools}/man_pages ${tools}/commands.py ${tools}/lictor.1.in
+      docs/reference/configuration.md VERBATIM)
   add_custom_target(lictor-manual ALL DEPENDS ${manual}/man1/lictor.1)
   add_dependencies(lictor-installable lictor-manual)
-  install(DIRECTORY ${manual}/man1 TYPE MAN OPTIONAL)
+  install(DIRECTORY ${manual}/man1 ${manual}/man5 TYPE MAN OPTIONAL)
   install(FILES ${manual}/lictor.bash RENAME lictor OPTIONAL
     DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions)
   install(FILES ${manual}/lictor.fish OPTIONAL

@@ -1,4 +1,4 @@
-# Lictor's agent reads every *.hcl and *.json file in /etc/lictor.d; the keys are Consul's.
+# Lictor's agent reads every *.hcl and *.json file in /etc/lictor.d; `man lictor.hcl` has the keys.
 # After a change:
 #
 #   lictor validate /etc/lictor.d

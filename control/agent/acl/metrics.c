@@ -4,33 +4,44 @@
 #include "control/agent/acl/resolver_internal.h"
 #include "lictor/bytes.h"
 
+// clang-format off
+#define TIMED(method, name) method, {METRIC_SAMPLE, name, "Milliseconds to serve " method "."}
+// clang-format on
+
 static const struct {
-        const char *method, *metric;
+        const char *method;
+        struct metric_name metric;
 } timed[] = {
-    {"ACL.TokenClone", "consul.acl.token.clone"},
-    {"ACL.TokenSet", "consul.acl.token.upsert"},
-    {"ACL.TokenDelete", "consul.acl.token.delete"},
-    {"ACL.PolicySet", "consul.acl.policy.upsert"},
-    {"ACL.PolicyDelete", "consul.acl.policy.delete"},
-    {"ACL.RoleSet", "consul.acl.role.upsert"},
-    {"ACL.RoleDelete", "consul.acl.role.delete"},
-    {"ACL.BindingRuleSet", "consul.acl.bindingrule.upsert"},
-    {"ACL.BindingRuleDelete", "consul.acl.bindingrule.delete"},
-    {"ACL.AuthMethodSet", "consul.acl.authmethod.upsert"},
-    {"ACL.AuthMethodDelete", "consul.acl.authmethod.delete"},
-    {"ACL.Login", "consul.acl.login"},
-    {"ACL.Logout", "consul.acl.logout"},
+    {TIMED("ACL.TokenClone", "consul.acl.token.clone")},
+    {TIMED("ACL.TokenSet", "consul.acl.token.upsert")},
+    {TIMED("ACL.TokenDelete", "consul.acl.token.delete")},
+    {TIMED("ACL.PolicySet", "consul.acl.policy.upsert")},
+    {TIMED("ACL.PolicyDelete", "consul.acl.policy.delete")},
+    {TIMED("ACL.RoleSet", "consul.acl.role.upsert")},
+    {TIMED("ACL.RoleDelete", "consul.acl.role.delete")},
+    {TIMED("ACL.BindingRuleSet", "consul.acl.bindingrule.upsert")},
+    {TIMED("ACL.BindingRuleDelete", "consul.acl.bindingrule.delete")},
+    {TIMED("ACL.AuthMethodSet", "consul.acl.authmethod.upsert")},
+    {TIMED("ACL.AuthMethodDelete", "consul.acl.authmethod.delete")},
+    {TIMED("ACL.Login", "consul.acl.login")},
+    {TIMED("ACL.Logout", "consul.acl.logout")},
 };
 static_assert(ARRAY_LEN(timed) == TIMED_METHOD_COUNT, "a sample for each method");
 
-#define REPLICATION "consul.leader.replication.acl-"
+// clang-format off
+#define REPLICATED(what)                                                                           \
+        {METRIC_GAUGE, "consul.leader.replication.acl-" what ".status",                            \
+         "1 if a secondary's leader copied the " what " in its last round."},                      \
+        {METRIC_GAUGE, "consul.leader.replication.acl-" what ".index",                             \
+         "The primary's index up to which the " what " are copied."}
+// clang-format on
 
 static const struct {
-        const char *status, *index;
+        struct metric_name status, index;
 } replicated[] = {
-    [ACL_TOKENS] = {REPLICATION "tokens.status", REPLICATION "tokens.index"},
-    [ACL_POLICIES] = {REPLICATION "policies.status", REPLICATION "policies.index"},
-    [ACL_ROLES] = {REPLICATION "roles.status", REPLICATION "roles.index"},
+    [ACL_TOKENS] = {REPLICATED("tokens")},
+    [ACL_POLICIES] = {REPLICATED("policies")},
+    [ACL_ROLES] = {REPLICATED("roles")},
 };
 
 void token_times_add(struct summary *times, uint64_t start_ns)
@@ -49,6 +60,7 @@ void acl_call_record(const struct acl_call *call)
 #define SAMPLE(name, help, times) ((struct metric[]){metric_of_summary(name, help, &(times))})
 #define NUMBER(kind, name, help, number)                                                           \
         (&(struct metric){name, help, kind, .value = (double)(number)})
+#define NAMED(row, number) NUMBER((row).kind, (row).name, (row).help, number)
 
 void acl_resolver_report(const struct acl_resolver *resolver,
                          void (*add)(void *arg, const struct metric *metric), void *arg)
@@ -62,18 +74,15 @@ void acl_resolver_report(const struct acl_resolver *resolver,
         add(arg, NUMBER(METRIC_COUNTER, "consul.acl.token.cache_miss",
                         "Tokens asked for at servers.", resolver->cache.misses));
         for (size_t i = 0; resolver->model != NULL && i < ARRAY_LEN(timed); i++)
-                add(arg, SAMPLE(timed[i].metric, "Milliseconds to serve this ACL call.",
-                                resolver->method_times[i]));
+                add(arg,
+                    SAMPLE(timed[i].metric.name, timed[i].metric.help, resolver->method_times[i]));
         for (size_t i = 0; resolver->leads && !resolver->in_primary && i < ARRAY_LEN(replicated);
              i++) {
                 const struct replica_stream *stream = &resolver->streams[i];
 
                 if (i == ACL_TOKENS && !resolver->config->replicates_tokens)
                         continue;
-                add(arg,
-                    NUMBER(METRIC_GAUGE, replicated[i].status, "1 if the last round succeeded.",
-                           stream->index != 0 && !stream->has_failed));
-                add(arg, NUMBER(METRIC_GAUGE, replicated[i].index,
-                                "The primary's index last copied.", stream->index));
+                add(arg, NAMED(replicated[i].status, stream->index != 0 && !stream->has_failed));
+                add(arg, NAMED(replicated[i].index, stream->index));
         }
 }

@@ -34,15 +34,17 @@
 
 enum outcome { HIT, MISS_NEW, MISS_BLOCK, OUTCOME_COUNT };
 
+// clang-format off
 #define COUNTERS(type)                                                                             \
-        {                                                                                          \
-                "consul.cache." type ".hit", "consul.cache." type ".miss_new",                     \
-                    "consul.cache." type ".miss_block"                                             \
-        }
+        {{METRIC_COUNTER, "consul.cache." type ".hit", "Responses with X-Cache: HIT."},            \
+         {METRIC_COUNTER, "consul.cache." type ".miss_new", "Responses with X-Cache: MISS."},      \
+         {METRIC_COUNTER, "consul.cache." type ".miss_block", "Misses of blocking queries."}}
+// clang-format on
 
 // The types of Consul's cache, by the beginnings of their routes.
 static const struct {
-        const char *counters[OUTCOME_COUNT], *routes[2];
+        struct metric_name counters[OUTCOME_COUNT];
+        const char *routes[2];
 } types[] = {
     {COUNTERS("catalog-datacenters"), {"/v1/catalog/datacenters"}},
     {COUNTERS("catalog-list-services"), {"/v1/catalog/services"}},
@@ -276,11 +278,12 @@ void api_reply_cache_outcome(const struct api *api, struct http_request *request
 void api_cache_report(const struct api *api, void (*add)(void *arg, const struct metric *metric),
                       void *arg)
 {
-        struct metric metric = {.kind = METRIC_COUNTER, .help = "Answers with this X-Cache."};
+        struct metric metric = {.kind = METRIC_COUNTER};
 
         for (size_t i = 0; api->cache != NULL && i < ARRAY_LEN(types); i++) {
                 for (size_t k = 0; k < OUTCOME_COUNT; k++) {
-                        metric.name = types[i].counters[k];
+                        metric.name = types[i].counters[k].name;
+                        metric.help = types[i].counters[k].help;
                         metric.value = (double)api->cache->outcomes[i][k];
                         if (metric.value > 0)
                                 add(arg, &metric);

@@ -20,22 +20,18 @@ enum service_endpoint {
         ENDPOINT_HEALTH_CONNECT
 };
 
+// clang-format off
 #define NAMES(prefix)                                                                              \
-        {                                                                                          \
-                prefix ".query", prefix ".query-tags", prefix ".not-found"                         \
-        }
+        {{METRIC_COUNTER, prefix ".query", "Reads of a service's instances, by service."},         \
+         {METRIC_COUNTER, prefix ".query-tags", "Such reads with a tag, by service and tag."},     \
+         {METRIC_COUNTER, prefix ".not-found", "Such reads that gave no instance, by service."}}
+// clang-format on
 
-static const char *const names[][SERVICE_COUNTERS] = {
+static const struct metric_name names[][SERVICE_COUNTERS] = {
     [ENDPOINT_CATALOG_SERVICE] = NAMES("consul.catalog.service"),
     [ENDPOINT_CATALOG_CONNECT] = NAMES("consul.catalog.connect"),
     [ENDPOINT_HEALTH_SERVICE] = NAMES("consul.health.service"),
     [ENDPOINT_HEALTH_CONNECT] = NAMES("consul.health.connect"),
-};
-
-static const char *const helps[SERVICE_COUNTERS] = {
-    [SERVICE_QUERY] = "Reads of a service's instances.",
-    [SERVICE_QUERY_TAGS] = "Reads of a service's instances by tag.",
-    [SERVICE_NOT_FOUND] = "Reads of a service that gave no instance.",
 };
 
 // Separate, so that invented names and tags leave room for real services. The answer picks the
@@ -178,8 +174,8 @@ void service_counts_report(const struct service_counts *counts,
         for (const struct series *series = counts->first; series != NULL; series = series->next) {
                 const struct series_key *key = &series->key;
 
-                metric.name = names[key->endpoint][key->counter];
-                metric.help = helps[key->counter];
+                metric.name = names[key->endpoint][key->counter].name;
+                metric.help = names[key->endpoint][key->counter].help;
                 metric.value = (double)series->count;
                 metric.label_count = key->counter == SERVICE_QUERY_TAGS ? 2 : 1;
                 memcpy(metric.labels[0].value, key->service, LABEL_SIZE);

@@ -1,310 +1,11 @@
+// The top-level keys. macros.h says how a key is described.
+
 #include "control/base/catalog_fields/catalog_schema.h"
 #include "control/config/schema/macros.h"
 
-static const struct schema_field acl_token_fields[] = {
-    TEXT("master"),
-    TEXT("initial_management"),
-    TEXT("agent_master"),
-    TEXT("agent_recovery"),
-    TEXT("replication"),
-    TEXT("agent"),
-    TEXT("default"),
-    TEXT("config_file_service_registration"),
-    TEXT("dns"),
-    OBJECTS("managed_service_provider", schema_provider_token),
-    END,
-};
-
-static const struct schema_field initial_token_fields[] = {TEXT("dns"), TEXT_MAP("nodes"), END};
-
-static const struct schema_field acl_fields[] = {
-    FLAG("enabled"),
-    LATER("disabled_ttl", TEXT),
-    TEXT("down_policy"),
-    TEXT("default_policy"),
-    FLAG("enable_key_list_policy"),
-    FLAG("enable_token_persistence"),
-    FLAG("enable_token_replication"),
-    OBJECT("initial_tokens", initial_token_fields),
-    DURATION("policy_ttl"),
-    DURATION("role_ttl"),
-    DURATION("token_ttl"),
-    FLAG("msp_disable_bootstrap"),
-    FIELD("tokens", OBJECT, 0, .fields = acl_token_fields, RELOADS(MEMBER(acl.tokens))),
-    END,
-};
-
-static const struct schema_field address_fields[] = {TEXT("beat"),   TEXT("dns"),  TEXT("http"),
-                                                     TEXT("https"),  TEXT("grpc"), TEXT("grpc_tls"),
-                                                     TEXT("health"), END};
-
-static const struct schema_field autopilot_fields[] = {
-    FLAG("cleanup_dead_servers"),
-    FLAG("disable_upgrade_migration"),
-    DURATION("last_contact_threshold"),
-    NUMBER("max_trailing_logs"),
-    UINT("min_quorum", ),
-    TEXT("redundancy_zone_tag"),
-    DURATION("server_stabilization_time"),
-    TEXT("upgrade_version_tag"),
-    END,
-};
-
-static const struct schema_field soa_fields[] = {UINT("refresh", 32), UINT("retry", 32),
-                                                 UINT("expire", 32), UINT("min_ttl", 32), END};
-
-static const struct schema_field view_fields[] = {TEXT("name"),   TEXTS("subnets"), TEXTS("tags"),
-                                                  FLAG("strict"), NUMBER("subset"), END};
-
-static const struct schema_field zone_fields[] = {
-    TEXT("name"),      TEXT("file"),  TEXTS("records"),
-    TEXTS("services"), TEXT("view"),  TEXT("wildcards"),
-    DURATION("ttl"),   TEXTS("tags"), END};
-
-static const struct schema_field dns_fields[] = {
-    FLAG("allow_stale"),
-    NUMBER("a_record_limit"),
-    FLAG("disable_compression"),
-    FLAG("enable_truncate"),
-    DURATION("max_stale"),
-    DURATION("node_ttl"),
-    FLAG("only_passing"),
-    TEXT("recursor_strategy"),
-    DURATION("recursor_timeout"),
-    FIELD("service_ttl", DURATION, SCHEMA_MAP),
-    NUMBER("udp_answer_limit"),
-    FLAG("enable_additional_node_meta_txt"),
-    OBJECT("soa", soa_fields),
-    FLAG("use_cache"),
-    DURATION("cache_max_age"),
-    FLAG("prefer_namespace"),
-    OBJECTS("views", view_fields),
-    NUMBER("subset"),
-    TEXTS("client_subnet_from"),
-    TEXT("nsid"),
-    FLAG("extended_errors"),
-    OBJECTS("zones", zone_fields),
-    END,
-};
-
-static const struct schema_field gossip_fields[] = {
-    NUMBER("gossip_nodes"),
-    DURATION("gossip_interval"),
-    NUMBER("retransmit_mult"),
-    NUMBER("suspicion_mult"),
-    DURATION("probe_interval"),
-    DURATION("probe_timeout"),
-    END,
-};
-
-static const struct schema_field http_fields[] = {
-    TEXTS("block_endpoints"),
-    TEXTS("allow_write_http_from"),
-    TEXT_MAP("response_headers"),
-    FLAG("use_cache"),
-    NUMBER("max_header_bytes"),
-    TEXTS("allowed_hosts"),
-    END,
-};
-
-static const struct schema_field request_limit_fields[] = {TEXT("mode"),
-                                                           FLOAT("read_rate"),
-                                                           FLOAT("write_rate"),
-                                                           FLOAT("read_rate_per_client"),
-                                                           FLOAT("write_rate_per_client"),
-                                                           END};
-
-static const struct schema_field limit_fields[] = {
-    RELOADABLE("http_max_conns_per_client", INT, MEMBER(http_max_connections_per_client)),
-    RELOADABLE("https_handshake_timeout", DURATION, FILLED(https_handshake_timeout_ms, 5000)),
-    FIELD("request_limits", OBJECT, 0, .fields = request_limit_fields,
-          RELOADS(MEMBER(request_limits))),
-    RELOADABLE("rpc_client_timeout", DURATION, FILLED(cluster.rpc_client_timeout_ms, 60000)),
-    RELOADABLE("rpc_handshake_timeout", DURATION, FILLED(cluster.rpc_handshake_timeout_ms, 5000)),
-    RELOADABLE("rpc_max_burst", INT, MEMBER(cluster.rpc_max_burst)),
-    RELOADABLE("rpc_max_conns_per_client", INT, FILLED(cluster.rpc_max_conns_per_client, 100),
-               FILLED(cluster.relay_max_conns_per_client, 0)),
-    RELOADABLE("rpc_rate", FLOAT, FILLED(cluster.rpc_rate, 0)),
-    UINT("kv_max_value_size", 64),
-    UINT("txn_max_req_len", 64),
-    END,
-};
-
-static const struct schema_field performance_fields[] = {
-    DURATION("grpc_keepalive_interval"), DURATION("grpc_keepalive_timeout"),
-    DURATION("leave_drain_time"),        NUMBER("raft_multiplier"),
-    DURATION("rpc_hold_timeout"),        END,
-};
-
-static const struct schema_field port_fields[] = {
-    NUMBER("beat"),
-    NUMBER("dns"),
-    NUMBER("http"),
-    NUMBER("https"),
-    NUMBER("serf_lan"),
-    NUMBER("serf_wan"),
-    NUMBER("server"),
-    NUMBER("grpc"),
-    NUMBER("grpc_tls"),
-    NUMBER("health"),
-    LATER("proxy_min_port", INT),
-    LATER("proxy_max_port", INT),
-    NUMBER("sidecar_min_port"),
-    NUMBER("sidecar_max_port"),
-    NUMBER("expose_min_port"),
-    NUMBER("expose_max_port"),
-    END,
-};
-
-static const struct schema_field telemetry_fields[] = {
-    LATER("circonus_api_app", TEXT),
-    LATER("circonus_api_token", TEXT),
-    LATER("circonus_api_url", TEXT),
-    LATER("circonus_broker_id", TEXT),
-    LATER("circonus_broker_select_tag", TEXT),
-    LATER("circonus_check_display_name", TEXT),
-    LATER("circonus_check_force_metric_activation", TEXT),
-    LATER("circonus_check_id", TEXT),
-    LATER("circonus_check_instance_id", TEXT),
-    LATER("circonus_check_search_tag", TEXT),
-    LATER("circonus_check_tags", TEXT),
-    LATER("circonus_submission_interval", TEXT),
-    LATER("circonus_submission_url", TEXT),
-    FLAG("disable_hostname"),
-    FLAG("disable_compat_1.9"),
-    TEXT("dogstatsd_addr"),
-    TEXTS("dogstatsd_tags"),
-    FLAG("enable_host_metrics"),
-    FLAG("filter_default"),
-    TEXTS("prefix_filter"),
-    TEXT("metrics_prefix"),
-    DURATION("prometheus_retention_time"),
-    FLAG("retry_failed_connection"),
-    TEXT("statsd_address"),
-    TEXT("statsite_address"),
-    END,
-};
-
-static const struct schema_field unix_socket_fields[] = {TEXT("group"), TEXT("mode"), TEXT("user"),
-                                                         END};
-static const struct schema_field cache_fields[] = {LATER("entry_fetch_max_burst", INT),
-                                                   LATER("entry_fetch_rate", FLOAT), END};
-static const struct schema_field rpc_fields[] = {FLAG("enable_streaming"), END};
-static const struct schema_field ui_fields[] = {
-    FLAG("enabled"),
-    TEXT("dir"),
-    TEXT("content_path"),
-    LATER("metrics_provider", TEXT),
-    FIELD("metrics_provider_files", TEXT, SCHEMA_LIST | SCHEMA_LATER),
-    LATER("metrics_provider_options_json", TEXT),
-    LATER_OBJECT("metrics_proxy", schema_ui_proxy),
-    FIELD("dashboard_url_templates", TEXT, SCHEMA_MAP | SCHEMA_LATER),
-    END,
-};
-
-static const struct schema_field follow_fields[] = {
-    TEXT("url"),
-    TEXT("token"),
-    TEXT("token_file"),
-    TEXT("ca_file"),
-    TEXT("cert_file"),
-    TEXT("key_file"),
-    TEXT("tls_server_name"),
-    TEXTS("datacenters"),
-    DURATION("max_stale"),
-    NUMBER("watches"),
-    END,
-};
-
-static const struct schema_field dataplane_reflect_fields[] = {
-    TEXT("address"),
-    TEXT("service"),
-    TEXT("node"),
-    TEXT("service_id"),
-    NUMBER("tcp_port"),
-    NUMBER("http_port"),
-    NUMBER("agent_port"),
-    NUMBER("udp_port"),
-    NUMBER("sbfd_discriminator"),
-    NUMBER("vlan"),
-    END,
-};
-
-static const struct schema_field bfd_key_fields[] = {NUMBER("id"), TEXT("secret"),
-                                                     TEXT("hex_secret"), END};
-
-static const struct schema_field bfd_session_fields[] = {TEXT("router"),
-                                                         TEXT("local"),
-                                                         TEXT("interface"),
-                                                         NUMBER("vlan"),
-                                                         DURATION("interval"),
-                                                         NUMBER("multiplier"),
-                                                         TEXT("service"),
-                                                         TEXT("node"),
-                                                         TEXT("service_id"),
-                                                         TEXT("auth"),
-                                                         OBJECTS("keys", bfd_key_fields),
-                                                         END};
-
-static const struct schema_field bfd_fields[] = {OBJECTS("sessions", bfd_session_fields),
-                                                 DURATION("drain_time"), END};
-
-static const struct schema_field probe_fields[] = {
-    TEXTS("allowed_prefixes"), NUMBER("rate"), NUMBER("target_rate"), DURATION("max_backoff"), END};
-
-static const struct schema_field vlan_fields[] = {NUMBER("id"),
-                                                  TEXTS("addresses"),
-                                                  TEXT("gateway"),
-                                                  TEXT("gateway6"),
-                                                  TEXT("exception"),
-                                                  NUMBER("mtu"),
-                                                  END};
-
-static const struct schema_field bond_fields[] = {TEXT("mode"), TEXTS("members"), END};
-
-static const struct schema_field dataplane_port_fields[] = {
-    TEXT("device"),
-    TEXT("mac"),
-    TEXTS("addresses"),
-    TEXT("gateway"),
-    NUMBER("queues"),
-    TEXT("gateway6"),
-    NUMBER("mtu"),
-    NUMBER("vlan"),
-    OBJECTS("vlans", vlan_fields),
-    OBJECT("bond", bond_fields),
-    TEXT("exception"),
-    END,
-};
-
-static const struct schema_field guard_fields[] = {
-    NUMBER("client_rate"),   NUMBER("response_rate"), NUMBER("slip"),
-    NUMBER("amplification"), NUMBER("ipv4_prefix"),   NUMBER("ipv6_prefix"),
-    FLAG("cookies"),         TEXTS("cookie_secrets"), END,
-};
-
-static const struct schema_field dataplane_fields[] = {
-    TEXT("driver"),
-    TEXTS("eal"),
-    FIELD("allow", TEXT, SCHEMA_LIST, RELOADS(NO_MEMBER)),
-    FIELD("deny", TEXT, SCHEMA_LIST, RELOADS(NO_MEMBER)),
-    FIELD("limits", OBJECT, 0, .fields = guard_fields, RELOADS(MEMBER(dataplane.guard))),
-    FIELD("reflect", OBJECT, SCHEMA_LIST, .fields = dataplane_reflect_fields,
-          RELOADS(MEMBER(reflect))),
-    FIELD("bfd", OBJECT, 0, .fields = bfd_fields, RELOADS(MEMBER(bfd))),
-    OBJECT("probes", probe_fields),
-    FIELD("lcores", INT, SCHEMA_LIST),
-    RELOADABLE("datacenter_idle", DURATION, NO_MEMBER),
-    RELOADABLE("panic_share", FLOAT, FILLED(panic_share, 0)),
-    TEXT("idle"),
-    NUMBER("max_idle_wake_us"),
-    NUMBER("socket_workers"),
-    OBJECTS("ports", dataplane_port_fields),
-    END,
-};
-
 const struct schema_field config_schema[] = {
-    OBJECT("acl", acl_fields),
+    // Access control; see [ACLs](../acl.md).
+    OBJECT("acl", schema_acl),
     RELOADABLE("acl_agent_master_token", TEXT, NO_MEMBER),
     RELOADABLE("acl_agent_token", TEXT, NO_MEMBER),
     TEXT("acl_datacenter"),
@@ -316,155 +17,284 @@ const struct schema_field config_schema[] = {
     RELOADABLE("acl_replication_token", TEXT, NO_MEMBER),
     RELOADABLE("acl_token", TEXT, NO_MEMBER),
     DURATION("acl_ttl"),
-    OBJECT("addresses", address_fields),
+    // Where single listeners differ from `client_addr`. Each is a list of addresses separated by
+    // blanks.
+    OBJECT("addresses", schema_addresses),
+    // The address that other agents and DNS are told for this node. Default: `bind_addr`, or else
+    // the host's only private IPv4 address.
     TEXT("advertise_addr"),
+    // The node's tagged address `lan_ipv4`, for hosts with both families. Default:
+    // `advertise_addr`, if it is IPv4.
     TEXT("advertise_addr_ipv4"),
+    // The node's tagged address `lan_ipv6`. Default: `advertise_addr`, if it is IPv6.
     TEXT("advertise_addr_ipv6"),
+    // The address that other datacenters are told for this node. Default: as `advertise_addr`.
     TEXT("advertise_addr_wan"),
+    // The node's tagged address `wan_ipv4`. Default: `advertise_addr_wan`, if it is IPv4.
     TEXT("advertise_addr_wan_ipv4"),
+    // The node's tagged address `wan_ipv6`. Default: `advertise_addr_wan`, if it is IPv6.
     TEXT("advertise_addr_wan_ipv6"),
+    // How long others keep this client as a failed member before they forget it. Default: their
+    // `reconnect_timeout`.
     DURATION("advertise_reconnect_timeout"),
     LATER("ae_interval", TEXT),
+    // A second domain under which DNS answers the same names.
     TEXT("alt_domain"),
     OBJECT("audit", schema_audit),
+    // A client gets its certificate, gossip key and token from the servers; see
+    // [TLS](../tls.md#certificates-for-clients).
     OBJECT("auto_config", schema_auto_config),
+    // A client gets its certificate from the servers; see
+    // [TLS](../tls.md#certificates-for-clients).
     OBJECT("auto_encrypt", schema_auto_encrypt),
+    // Polls configuration files and certificates every 500 ms, and reloads when a change has stood
+    // for one poll.
     FLAG("auto_reload_config"),
-    OBJECT("autopilot", autopilot_fields),
+    // The management of servers in a new cluster. Later, use `lictor operator autopilot
+    // set-config`.
+    OBJECT("autopilot", schema_autopilot),
+    // The address of gossip and the server port; with `-dev` or `-follow` it is 127.0.0.1. Default:
+    // `"0.0.0.0"`.
     TEXT("bind_addr"),
+    // This server founds a cluster alone. At most one server may have it.
     FLAG("bootstrap"),
+    // The servers elect their first leader once so many have met; 1 is the same as `bootstrap`.
+    // Default: `0`.
     NUMBER("bootstrap_expect"),
     RELOADABLE("ca_file", TEXT, NO_MEMBER),
     RELOADABLE("ca_path", TEXT, NO_MEMBER),
-    OBJECT("cache", cache_fields),
+    // No effect: the agent's copy of the catalog takes the place of the cache.
+    OBJECT("cache", schema_cache),
     RELOADABLE("cert_file", TEXT, NO_MEMBER),
+    // One [check](#check) of the node, or with `service_id` of a service. Reload: yes.
     FIELD("check", OBJECT, SCHEMA_LOOSE, .fields = check_definition_schema),
     LATER("check_deregister_interval_min", TEXT),
+    // The bytes of a check's output that are kept. Default: `4096`.
     RELOADABLE("check_output_max_size", INT, NO_MEMBER),
     LATER("check_reap_interval", TEXT),
+    // How long a check's new output may wait for the catalog while its status stays the same.
+    // Default: `"5m"`.
     RELOADABLE("check_update_interval", DURATION, MEMBER(check_update_interval_ms)),
+    // Several [checks](#check).
     FIELD("checks", OBJECT, SCHEMA_LIST | SCHEMA_LOOSE, .fields = check_definition_schema,
           RELOADS(MEMBER(checks))),
+    // The addresses of DNS, HTTP, HTTPS, gRPC and the health port, separated by blanks. Default:
+    // `"127.0.0.1"`.
     TEXT("client_addr"),
     LATER_OBJECT("cloud", schema_cloud),
+    // [Config entries](../mesh.md#intentions-and-config-entries) that the servers create.
     OBJECT("config_entries", schema_config_entry),
+    // [The service mesh](../mesh.md).
     OBJECT("connect", schema_connect),
     LATER_OBJECT("consul", schema_consul),
+    // Calls Lictor's servers and datacenters by Consul's RPC, as if they were Consul's. It is meant
+    // for tests.
     FLAG("consul_rpc"),
+    // The folder for the agent's state. It is required except with `-dev` or `-follow`, and the
+    // unit's flag wins.
     TEXT("data_dir"),
+    // The name of this agent's datacenter. Default: `"dc1"`.
     TEXT("datacenter"),
-    OBJECT("dataplane", dataplane_fields),
+    // How DNS packets are received and answered; see [Ports](../ports.md).
+    OBJECT("dataplane", schema_dataplane),
+    // How long a blocking query without `wait` waits. Default: `"5m"`.
     DURATION("default_query_time"),
+    // No effect: Lictor never looks for updates.
     FLAG("disable_anonymous_signature"),
+    // A client of Consul's servers does not send them its network coordinate.
     FLAG("disable_coordinates"),
+    // No effect: a node ID is never derived from the host.
     FLAG("disable_host_node_id"),
+    // Accepts unprintable characters in the paths of requests, so that such keys can be deleted.
     FLAG("disable_http_unprintable_char_filter"),
+    // Does not save gossip keys in `data_dir`, so that each start uses `encrypt`.
     FLAG("disable_keyring_file"),
+    // Ignores the jobs of `lictor exec`. Default: `true`.
     FLAG("disable_remote_exec"),
+    // No effect: Lictor never looks for updates.
     FLAG("disable_update_check"),
+    // Keeps the output of checks out of the catalog, which saves writes.
     RELOADABLE("discard_check_output", BOOL, NO_MEMBER),
     LATER("discovery_max_stale", DURATION),
-    FIELD("dns_config", OBJECT, 0, .fields = dns_fields, RELOADS(SWAPPED_BY(config_swap_dns))),
+    // What DNS answers; see [DNS](../dns.md).
+    FIELD("dns_config", OBJECT, 0, .fields = schema_dns, RELOADS(SWAPPED_BY(config_swap_dns))),
+    // The domain under which DNS answers. Default: `"consul"`.
     TEXT("domain"),
     FLAG("enable_acl_replication"),
+    // Checks use the certificate and authorities of `tls.internal_rpc`, and expect `server_name`.
     FLAG("enable_agent_tls_for_checks"),
+    // Merges `proxy-defaults` and `service-defaults` into this agent's proxies. Default: `true`.
     FLAG("enable_central_service_config"),
+    // Opens `/debug/pprof/`, and allows core dumps if it has been set since the start; `-dev` sets
+    // it.
     RELOADABLE("enable_debug", BOOL, NO_MEMBER),
+    // Allows checks that run programs, in configuration files only. Default: as
+    // `enable_script_checks`.
     FLAG("enable_local_script_checks"),
+    // Allows such checks also by HTTP, so that whoever may register a check can run commands.
     FLAG("enable_script_checks"),
+    // Writes the log to syslog as well.
     FLAG("enable_syslog"),
+    // The gossip key, from `lictor keygen`. A keyring that is saved in `data_dir` wins.
     TEXT("encrypt"),
+    // With a gossip key, refuses gossip that is not encrypted. Default: `true`.
     FLAG("encrypt_verify_incoming"),
+    // With a gossip key, encrypts all gossip that is sent. Default: `true`.
     FLAG("encrypt_verify_outgoing"),
     FIELD("experiments", TEXT, SCHEMA_LIST | SCHEMA_LATER),
-    FIELD("follow", OBJECT, 0, .fields = follow_fields, RELOADS(MEMBER(follow))),
-    OBJECT("gossip_lan", gossip_fields),
-    OBJECT("gossip_wan", gossip_fields),
-    OBJECT("http_config", http_fields),
+    // Answers DNS for a Consul without joining it; see [Following](../consul.md#following).
+    FIELD("follow", OBJECT, 0, .fields = schema_follow, RELOADS(MEMBER(follow))),
+    // The timing of gossip in a datacenter. `-dev` shortens it.
+    OBJECT("gossip_lan", schema_gossip),
+    // The timing of gossip between datacenters.
+    OBJECT("gossip_wan", schema_gossip),
+    // The HTTP API.
+    OBJECT("http_config", schema_http),
     RELOADABLE("key_file", TEXT, NO_MEMBER),
+    // Leaves the cluster on SIGTERM. Default: true on clients, false on servers.
     FLAG("leave_on_terminate"),
     TEXT("license_path"),
     LATER("license_poll_base_time", TEXT),
     LATER("license_poll_max_time", TEXT),
     LATER("license_update_base_time", TEXT),
     LATER("license_update_max_time", TEXT),
-    OBJECT("limits", limit_fields),
+    // Limits on requests and connections; see [Limits](../limits.md#requests-and-connections).
+    OBJECT("limits", schema_limits),
+    // Where the node stands. It is shown in the catalog.
     OBJECT("locality", schema_locality),
+    // Also writes the log to this file, or to `consul.log` in a path that ends with `/`. Full files
+    // become `NAME-NANOSECONDS.log`.
     TEXT("log_file"),
+    // Writes each line of the log as JSON.
     FLAG("log_json"),
+    // `trace`, `debug`, `info`, `warn` or `error`; with `-dev` it is `debug`. Default: `"INFO"`.
     RELOADABLE("log_level", TEXT, MEMBER(log_level), MEMBER(log_level_text)),
+    // Begins a new log file at this size; 0 is no limit. Default: `0`.
     NUMBER("log_rotate_bytes"),
+    // Begins a new log file at this age. Default: `"24h"`.
     DURATION("log_rotate_duration"),
+    // How many full log files are kept; 0 keeps all, and -1 none. Default: `0`.
     NUMBER("log_rotate_max_files"),
+    // The longest `wait` of a blocking query. Default: `"10m"`.
     DURATION("max_query_time"),
+    // The UUID by which the cluster knows this agent. Default: a random one, saved in `data_dir`.
     TEXT("node_id"),
+    // Up to 64 pairs of metadata of this node.
     FIELD("node_meta", TEXT, SCHEMA_MAP, RELOADS(MEMBER(node_meta), MEMBER(node_meta_count))),
+    // The node's name, which must be unique in its datacenter. Default: the host's name.
     TEXT("node_name"),
     FLAG("non_voting_server"),
     TEXT("partition"),
+    // Lictor makes no peerings, but answers their endpoints.
     OBJECT("peering", schema_peering),
-    OBJECT("performance", performance_fields),
+    // Timeouts of Raft and of calls to servers.
+    OBJECT("performance", schema_performance),
+    // A file for the process ID.
     TEXT("pid_file"),
-    OBJECT("ports", port_fields),
+    // The ports to listen on; -1 closes any but `serf_lan`.
+    OBJECT("ports", schema_ports),
+    // The datacenter that holds ACLs, config entries and the mesh's root. Default: as `datacenter`.
     TEXT("primary_datacenter"),
     FIELD("primary_gateways", TEXT, SCHEMA_LIST | SCHEMA_LATER),
     LATER("primary_gateways_interval", DURATION),
+    // No effect: there is one version of the gossip protocol.
     NUMBER("protocol"),
     ANY_MAP("raft_boltdb", SCHEMA_LATER),
     LATER_OBJECT("raft_logstore", schema_raft_logstore),
+    // No effect: only 3 is accepted.
     NUMBER("raft_protocol"),
+    // How often a server considers taking a snapshot. Default: `"30s"`.
     DURATION("raft_snapshot_interval"),
+    // The new log entries at which it takes one. Default: `16384`.
     NUMBER("raft_snapshot_threshold"),
+    // The log entries that are kept after a snapshot, for slow followers. Default: `10240`.
     NUMBER("raft_trailing_logs"),
     FLAG("read_replica"),
+    // How long a failed member is kept before it is forgotten; at least 8 hours. Default: `"72h"`.
     DURATION("reconnect_timeout"),
+    // The same for servers of other datacenters. Default: `"72h"`.
     DURATION("reconnect_timeout_wan"),
+    // DNS servers for all other names, as addresses or host names, each with an optional port.
     FIELD("recursors", TEXT, SCHEMA_LIST, RELOADS(NO_MEMBER)),
+    // At its start, an agent that had left joins the members that it knew.
     FLAG("rejoin_after_leave"),
+    // No effect: it belongs to Consul Enterprise.
     OBJECT("reporting", schema_reporting),
+    // The pause between attempts to join. Default: `"30s"`.
     DURATION("retry_interval"),
+    // The same for `retry_join_wan`. Default: `"30s"`.
     DURATION("retry_interval_wan"),
+    // Addresses or host names of agents to join, each with an optional port. They are tried until
+    // one answers.
     TEXTS("retry_join"),
+    // The same for servers of other datacenters.
     TEXTS("retry_join_wan"),
+    // The attempts to join after which the agent ends; 0 is no limit. Default: `0`.
     NUMBER("retry_max"),
+    // The same for `retry_join_wan`. Default: `0`.
     NUMBER("retry_max_wan"),
     LATER("revision", TEXT),
-    OBJECT("rpc", rpc_fields),
+    // No effect: servers always offer streams.
+    OBJECT("rpc", schema_rpc),
+    // No effect: segments belong to Consul Enterprise, and naming one is refused.
     TEXT("segment"),
     LATER("segment_limit", INT),
     LATER("segment_name_limit", INT),
+    // No effect: segments belong to Consul Enterprise, and naming one is refused.
     OBJECTS("segments", schema_segment),
+    // The address on which gossip in the datacenter listens. Default: as `bind_addr`.
     TEXT("serf_lan"),
+    // The networks from which that gossip is accepted. Default: all.
     TEXTS("serf_lan_allowed_cidrs"),
+    // The address on which gossip between datacenters listens. Default: as `bind_addr`.
     TEXT("serf_wan"),
+    // The networks from which that gossip is accepted. Default: all.
     TEXTS("serf_wan_allowed_cidrs"),
+    // Makes the agent a server; `-dev` sets it.
     FLAG("server"),
+    // The name that checks expect in certificates with `enable_agent_tls_for_checks`. Default: as
+    // `node_name`.
     TEXT("server_name"),
+    // A server that was offline for longer does not start; at least 6 hours. Default: a warning
+    // after 168 hours.
     DURATION("server_rejoin_age_max"),
+    // One [service](#service) of this agent. Reload: yes.
     FIELD("service", OBJECT, SCHEMA_LOOSE, .fields = service_definition_schema),
+    // Several [services](#service).
     FIELD("services", OBJECT, SCHEMA_LIST | SCHEMA_LOOSE, .fields = service_definition_schema,
           RELOADS(MEMBER(services))),
+    // The shortest TTL of a session. Default: `"10s"`.
     DURATION("session_ttl_min"),
+    // Ends on SIGINT without leaving the cluster. Default: true on servers, false on clients.
     FLAG("skip_leave_on_interrupt"),
     ANY_MAP("snapshot_agent", SCHEMA_LATER),
     TEXTS("start_join"),
     TEXTS("start_join_wan"),
     LATER("sync_coordinate_interval_min", TEXT),
     LATER("sync_coordinate_rate_target", FLOAT),
+    // The facility for `enable_syslog`. Default: `"LOCAL0"`.
     TEXT("syslog_facility"),
+    // Further addresses of the node, by tag.
     TEXT_MAP("tagged_addresses"),
-    FIELD("telemetry", OBJECT, 0, .fields = telemetry_fields,
+    // Where metrics go, and their names; see [Monitoring](../monitoring.md).
+    FIELD("telemetry", OBJECT, 0, .fields = schema_telemetry,
           RELOADS(MEMBER(prometheus_retention_ms))),
+    // See [TLS](../tls.md).
     FIELD("tls", OBJECT, 0, .fields = schema_tls, RELOADS(SWAPPED_BY(config_swap_tls))),
     RELOADABLE("tls_cipher_suites", TEXT, NO_MEMBER),
     RELOADABLE("tls_min_version", TEXT, NO_MEMBER),
     FLAG("tls_prefer_server_cipher_suites"),
+    // Answers about another datacenter give its nodes' and services' WAN addresses.
     FLAG("translate_wan_addrs"),
     FLAG("ui"),
-    OBJECT("ui_config", ui_fields),
+    // [The web page](../web-page.md).
+    OBJECT("ui_config", schema_ui),
     TEXT("ui_content_path"),
     TEXT("ui_dir"),
-    OBJECT("unix_sockets", unix_socket_fields),
+    // The owner and mode of the Unix sockets in `addresses`.
+    OBJECT("unix_sockets", schema_unix_sockets),
+    // Reads of a service's health with `?cached` leave out unreadable instances silently, as
+    // Consul's streams do. Default: `true`.
     FLAG("use_streaming_backend"),
     RELOADABLE("verify_incoming", BOOL, NO_MEMBER),
     RELOADABLE("verify_incoming_https", BOOL, NO_MEMBER),
@@ -474,6 +304,8 @@ const struct schema_field config_schema[] = {
     LATER("version", TEXT),
     LATER("version_metadata", TEXT),
     LATER("version_prerelease", TEXT),
+    // [Watches](../watches.md) that the agent runs, each with `type`, its parameters, and `args` or
+    // `handler_type` and `http_handler_config`.
     FIELD("watches", OBJECT, SCHEMA_LIST, RELOADS(NO_MEMBER)),
     LATER_OBJECT("xds", schema_xds),
     END,

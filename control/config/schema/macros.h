@@ -1,7 +1,20 @@
 #ifndef LICTOR_CONFIG_SCHEMA_MACROS_H
 #define LICTOR_CONFIG_SCHEMA_MACROS_H
 
-/* Shorthands for the tables of keys. */
+/*
+ * Shorthands for the tables of keys.
+ *
+ * The comment above a key is its entry in docs/reference/configuration.md: a sentence, and then
+ * what applies of the following. Older names and LATER keys need none.
+ *
+ *   Default: `"5s"`.          in backticks a value as in HCL, which a test holds to the real one;
+ *                             or words. Without it, a flag is false and any other key is unset
+ *   Default in BLOCK: `4`.    in a table that several blocks share
+ *   Only in `BLOCK`.          likewise
+ *   Reload: yes.              or no, where RELOADS below does not tell
+ *
+ * "No effect: REASON." in place of the sentence lists the key among those without effect.
+ */
 
 #include "control/base/json/schema_fields.h"
 #include "control/config/internal.h"
@@ -29,22 +42,50 @@
 /* A reloadable key with a single value. */
 #define RELOADABLE(key, kind, ...) FIELD(key, kind, 0, RELOADS(__VA_ARGS__))
 
-/* The keys of blocks with little or no effect. */
-extern const struct schema_field schema_segment[];
+/* listeners.c */
+extern const struct schema_field schema_addresses[];
+extern const struct schema_field schema_ports[];
+extern const struct schema_field schema_unix_sockets[];
+extern const struct schema_field schema_http[];
+extern const struct schema_field schema_ui[];
+extern const struct schema_field schema_limits[];
+
+/* cluster.c */
+extern const struct schema_field schema_autopilot[];
+extern const struct schema_field schema_performance[];
+extern const struct schema_field schema_gossip[];
+extern const struct schema_field schema_locality[];
+extern const struct schema_field schema_peering[];
+extern const struct schema_field schema_follow[];
+
+/* dns.c */
+extern const struct schema_field schema_dns[];
+
+/* dataplane.c */
+extern const struct schema_field schema_dataplane[];
+
+/* security.c */
+extern const struct schema_field schema_acl[];
+extern const struct schema_field schema_tls[];
 extern const struct schema_field schema_auto_encrypt[];
-extern const struct schema_field schema_connect[];
-extern const struct schema_field schema_consul[];
-extern const struct schema_field schema_config_entry[];
-extern const struct schema_field schema_audit[];
 extern const struct schema_field schema_auto_config[];
+extern const struct schema_field schema_connect[];
+extern const struct schema_field schema_config_entry[];
+
+/* telemetry.c */
+extern const struct schema_field schema_telemetry[];
+
+/* features.c */
+extern const struct schema_field schema_cache[];
+extern const struct schema_field schema_rpc[];
+extern const struct schema_field schema_segment[];
+extern const struct schema_field schema_audit[];
 extern const struct schema_field schema_provider_token[];
 extern const struct schema_field schema_ui_proxy[];
-extern const struct schema_field schema_tls[];
+extern const struct schema_field schema_consul[];
 extern const struct schema_field schema_raft_logstore[];
 extern const struct schema_field schema_reporting[];
 extern const struct schema_field schema_cloud[];
-extern const struct schema_field schema_locality[];
-extern const struct schema_field schema_peering[];
 extern const struct schema_field schema_xds[];
 
 #endif

@@ -8,9 +8,10 @@
 static void add_answered(struct metric_list *list, const char *kind, const uint64_t counts[])
 {
         for (unsigned state = 0; state < REFLECT_STATE_COUNT; state++) {
-                struct metric *metric =
-                    metric_add(list, METRIC_COUNTER, "lictor.health.port.answered",
-                               "Probes answered on the health port.", counts[state]);
+                struct metric *metric = metric_add(
+                    list, METRIC_COUNTER, "lictor.health.port.answered",
+                    "Probes answered on the health port, by kind (http or agent) and state.",
+                    counts[state]);
 
                 metric_label(metric, "kind", kind);
                 metric_label(metric, "state", reflect_state_name(state));
@@ -20,7 +21,8 @@ static void add_answered(struct metric_list *list, const char *kind, const uint6
 static void add_refused(struct metric_list *list, const char *reason, uint64_t count)
 {
         metric_label(metric_add(list, METRIC_COUNTER, "lictor.health.port.refused",
-                                "Connections to the health port without a valid probe.", count),
+                                "Connections to the health port without a valid probe, by reason.",
+                                count),
                      "reason", reason);
 }
 
@@ -42,15 +44,18 @@ static void add_reflector(struct metric_list *list, const struct reflector *refl
                 const uint64_t count = reflector_count(reflector, verdict);
 
                 if (reflect_is_answer(verdict))
-                        metric_label(metric_add(list, METRIC_COUNTER,
-                                                "lictor.dataplane.reflect.answered",
-                                                "Frames answered on bound addresses.", count),
-                                     "kind", reflect_verdict_name(verdict));
-                else
                         metric_label(
-                            metric_add(list, METRIC_COUNTER, "lictor.dataplane.reflect.dropped",
-                                       "Frames to bound addresses left unanswered.", count),
-                            "reason", reflect_verdict_name(verdict));
+                            metric_add(list, METRIC_COUNTER, "lictor.dataplane.reflect.answered",
+                                       "Frames answered on bound addresses, by kind of probe.",
+                                       count),
+                            "kind", reflect_verdict_name(verdict));
+                else
+                        metric_label(metric_add(list, METRIC_COUNTER,
+                                                "lictor.dataplane.reflect.dropped",
+                                                "Frames to bound addresses left unanswered, by "
+                                                "reason; no_reply_due counts ACKs and resets.",
+                                                count),
+                                     "reason", reflect_verdict_name(verdict));
         }
 }
 

@@ -22,14 +22,14 @@ static void add_follower(struct metric_list *list, const struct agent *agent)
         // Without a copy yet there is no age to tell.
         if (state.age_ms != UINT64_MAX)
                 metric_add(list, METRIC_GAUGE, "lictor.follower.age_milliseconds",
-                           "How old the copy of the catalog may be.", state.age_ms);
+                           "How old a client's copy of the catalog may be.", state.age_ms);
         metric_add(list, METRIC_COUNTER, "lictor.follower.snapshots",
                    "Snapshots of the catalog taken over.", state.snapshots);
         metric_add(list, METRIC_COUNTER, "lictor.follower.changes",
                    "Changes of the catalog followed.", state.deltas);
         metric_add(list, METRIC_COUNTER, "consul.client.rpc", "Calls to servers.", calls.calls);
         metric_add(list, METRIC_COUNTER, "consul.client.rpc.exceeded",
-                   "Calls refused over the rate.", calls.limited);
+                   "Calls to servers refused by limits.rpc_rate.", calls.limited);
         metric_add(list, METRIC_COUNTER, "consul.client.rpc.failed",
                    "Servers that could not be asked.", calls.failed);
 }
@@ -89,15 +89,17 @@ static void add_pool(struct metric_list *list, const struct members *members, en
             {METRIC_GAUGE, "lictor.gossip.failed", "Members that failed.", serf_now.failed},
             {METRIC_GAUGE, "lictor.gossip.left", "Members that left.", serf_now.left},
             {METRIC_GAUGE, "lictor.gossip.health_score",
-             "How much this node doubts its own network; 0 is well.", serf_now.health_score},
+             "How much this node doubts its own network; 0 is healthy.", serf_now.health_score},
             {METRIC_GAUGE, "lictor.gossip.queued", "Messages waiting to be gossiped.",
              serf_now.intent_queue + serf_now.event_queue + serf_now.query_queue},
             {METRIC_COUNTER, "lictor.gossip.packets_in", "Packets received.", sockets.packets_in},
             {METRIC_COUNTER, "lictor.gossip.packets_out", "Packets sent.", sockets.packets_out},
             {METRIC_COUNTER, "lictor.gossip.bytes_in", "Bytes received.", sockets.bytes_in},
             {METRIC_COUNTER, "lictor.gossip.bytes_out", "Bytes sent.", sockets.bytes_out},
-            {METRIC_COUNTER, "lictor.gossip.streams_in", "Streams accepted.", sockets.streams_in},
-            {METRIC_COUNTER, "lictor.gossip.streams_out", "Streams begun.", sockets.streams_out},
+            {METRIC_COUNTER, "lictor.gossip.streams_in", "TCP connections accepted for gossip.",
+             sockets.streams_in},
+            {METRIC_COUNTER, "lictor.gossip.streams_out", "TCP connections opened for gossip.",
+             sockets.streams_out},
             {METRIC_COUNTER, "lictor.gossip.refused_encryption",
              "Messages refused for their encryption.", sockets.refused_encryption},
             {METRIC_COUNTER, "lictor.gossip.refused_damaged", "Messages refused as damaged.",
@@ -112,9 +114,9 @@ static void add_pool(struct metric_list *list, const struct members *members, en
              sockets.state_bytes_out},
             {METRIC_GAUGE, "consul.memberlist.size.remote",
              "Bytes of the last member list received.", sockets.state_bytes_in},
-            {METRIC_COUNTER, "consul.memberlist.tcp.accept", "Streams accepted.",
+            {METRIC_COUNTER, "consul.memberlist.tcp.accept", "TCP connections accepted for gossip.",
              sockets.streams_in},
-            {METRIC_COUNTER, "consul.memberlist.tcp.connect", "Streams begun.",
+            {METRIC_COUNTER, "consul.memberlist.tcp.connect", "TCP connections opened for gossip.",
              sockets.streams_out},
             {METRIC_GAUGE, "consul.serf.queue.Intent", "Joins and leaves to be gossiped.",
              serf_now.intent_queue},
@@ -133,16 +135,19 @@ static void add_consul_calls(struct metric_list *list, const struct agent *agent
 
         consul_rpc_counters(server_rpc(agent->server), &calls);
         const struct figure figures[] = {
-            {METRIC_COUNTER, "consul.rpc.accept_conn", "Connections with calls of Consul's.",
+            {METRIC_COUNTER, "consul.rpc.accept_conn", "Connections accepted for Consul's RPC.",
              calls.connections},
-            {METRIC_COUNTER, "consul.rpc.request", "Calls of Consul's.", calls.calls},
+            {METRIC_COUNTER, "consul.rpc.request", "Calls received by Consul's RPC.", calls.calls},
             {METRIC_COUNTER, "consul.rpc.request_error",
              "Connections and streams ended for what they sent.", calls.broken},
-            {METRIC_COUNTER, "lictor.rpc.refused", "Connections refused for their number.",
-             calls.refused},
-            {METRIC_COUNTER, "lictor.rpc.failed", "Calls answered with an error.", calls.failed},
-            {METRIC_GAUGE, "lictor.rpc.connections", "Connections open.", calls.connections_open},
-            {METRIC_GAUGE, "lictor.rpc.waiting", "Calls not answered yet.", calls.calls_open},
+            {METRIC_COUNTER, "lictor.rpc.refused",
+             "Connections for Consul's RPC refused over a limit.", calls.refused},
+            {METRIC_COUNTER, "lictor.rpc.failed", "Calls of Consul's RPC answered with an error.",
+             calls.failed},
+            {METRIC_GAUGE, "lictor.rpc.connections", "Open connections of Consul's RPC.",
+             calls.connections_open},
+            {METRIC_GAUGE, "lictor.rpc.waiting", "Calls of Consul's RPC not answered yet.",
+             calls.calls_open},
         };
 
         add_metrics(list, figures, ARRAY_LEN(figures), NULL);
@@ -156,7 +161,7 @@ static void add_subscriptions(struct metric_list *list, const struct agent *agen
         const struct figure figures[] = {
             {METRIC_GAUGE, "lictor.grpc.connections", "Connections with gRPC open.",
              stats.grpc.connections_open},
-            {METRIC_COUNTER, "lictor.grpc.refused", "Connections refused for their number.",
+            {METRIC_COUNTER, "lictor.grpc.refused", "gRPC connections refused over a limit.",
              stats.grpc.refused},
             {METRIC_COUNTER, "lictor.grpc.broken",
              "Connections ended for what they sent, or for not reading.", stats.grpc.broken},
@@ -165,7 +170,7 @@ static void add_subscriptions(struct metric_list *list, const struct agent *agen
             {METRIC_COUNTER, "lictor.subscriptions.snapshots", "Snapshots sent to subscribers.",
              stats.subscriptions.snapshots},
             {METRIC_COUNTER, "lictor.subscriptions.resumed",
-             "Subscriptions that went on without one.", stats.subscriptions.resumed},
+             "Subscriptions resumed without a snapshot.", stats.subscriptions.resumed},
             {METRIC_COUNTER, "lictor.subscriptions.events", "Changes sent to subscribers.",
              stats.subscriptions.events},
             {METRIC_COUNTER, "lictor.subscriptions.aborted", "Subscribers told to begin anew.",
@@ -195,16 +200,16 @@ static void add_server_port(struct metric_list *list, const struct agent *agent)
              served.calls.connections},
             {METRIC_COUNTER, "lictor.server_port.calls", "Calls of other agents.",
              served.calls.calls},
-            {METRIC_COUNTER, "lictor.server_port.calls_refused", "Callers cut off.",
-             served.calls.refused},
+            {METRIC_COUNTER, "lictor.server_port.calls_refused",
+             "Agents' connections closed for a limit or a protocol error.", served.calls.refused},
             {METRIC_GAUGE, "lictor.feed.followers", "Agents that follow the catalog here.",
              served.feed.followers},
-            {METRIC_COUNTER, "lictor.feed.snapshots", "Snapshots sent to followers.",
+            {METRIC_COUNTER, "lictor.feed.snapshots", "Copies of the catalog sent to agents.",
              served.feed.snapshots},
-            {METRIC_COUNTER, "lictor.feed.changes", "Changes sent to followers.",
+            {METRIC_COUNTER, "lictor.feed.changes", "Changes of the catalog sent to agents.",
              served.feed.deltas},
-            {METRIC_COUNTER, "lictor.feed.dropped", "Followers that did not keep up.",
-             served.feed.dropped},
+            {METRIC_COUNTER, "lictor.feed.dropped",
+             "Agents cut off for not keeping up with the catalog.", served.feed.dropped},
         };
 
         add_metrics(list, figures, ARRAY_LEN(figures), NULL);

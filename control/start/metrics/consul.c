@@ -53,8 +53,8 @@ static void add_entries(struct metric_list *list, const struct agent *agent)
                 store_documents(agent->store, entry_kinds[i]->name, &it);
                 while (store_next_document(&it) != NULL)
                         count++;
-                add_twice(list, agent, TWICE("state.config_entries"), "Config entries.", count,
-                          entry_kinds[i]->name);
+                add_twice(list, agent, TWICE("state.config_entries"), "Config entries, by kind.",
+                          count, entry_kinds[i]->name);
         }
 }
 
@@ -73,7 +73,8 @@ static void add_state(struct metric_list *list, const struct agent *agent)
              store_count(store, STORE_SERVICES)},
             {TWICE("state.billable_service_instances"), "Instances of ordinary services.",
              (uint64_t)json_integer_value(json_object_get(usage, "BillableServiceInstances"))},
-            {TWICE("state.kv_entries"), "Keys.", store_count(store, STORE_KV)},
+            {TWICE("state.kv_entries"), "Keys in the key/value store.",
+             store_count(store, STORE_KV)},
             {TWICE("state.peerings"), "Peerings, of which there are none.", 0},
         };
         const char *kind;
@@ -83,8 +84,8 @@ static void add_state(struct metric_list *list, const struct agent *agent)
         json_object_foreach(json_object_get(usage, "ConnectServiceInstances"), kind, count)
         {
                 add_twice(list, agent, TWICE("state.connect_instances"),
-                          "Instances of the service mesh.", (uint64_t)json_integer_value(count),
-                          kind);
+                          "Instances of the service mesh, by kind.",
+                          (uint64_t)json_integer_value(count), kind);
         }
         json_decref(usage);
         add_entries(list, agent);
@@ -124,28 +125,34 @@ static void add_autopilot(struct metric_list *list, const struct server *server)
                    "Servers that may fail before the cluster stops.", failure_tolerance);
 }
 
+#define CHANGE(type, what, proposed, applying)                                                     \
+        type, proposed, "Milliseconds from proposing " what " to having applied it.", applying,    \
+            "Milliseconds that the state machine takes for " what "."
+
 static void add_changes(struct metric_list *list, const struct server *server)
 {
         static const struct {
                 enum command_type type;
-                const char *proposed, *applying;
+                const char *proposed, *proposed_help, *applying, *applying_help;
         } names[] = {
-            {COMMAND_REGISTER, "consul.catalog.register", "consul.fsm.register"},
-            {COMMAND_DEREGISTER, "consul.catalog.deregister", "consul.fsm.deregister"},
-            {COMMAND_KV, "consul.kvs.apply", "consul.fsm.kvs"},
-            {COMMAND_TXN, "consul.txn.apply", "consul.fsm.txn"},
-            {COMMAND_SESSION_CREATE, "consul.session.apply", "consul.fsm.session"},
-            {COMMAND_QUERY_SET, "consul.prepared-query.apply", "consul.fsm.prepared-query"},
+            {CHANGE(COMMAND_REGISTER, "a registration", "consul.catalog.register",
+                    "consul.fsm.register")},
+            {CHANGE(COMMAND_DEREGISTER, "a deregistration", "consul.catalog.deregister",
+                    "consul.fsm.deregister")},
+            {CHANGE(COMMAND_KV, "a change of keys", "consul.kvs.apply", "consul.fsm.kvs")},
+            {CHANGE(COMMAND_TXN, "a transaction", "consul.txn.apply", "consul.fsm.txn")},
+            {CHANGE(COMMAND_SESSION_CREATE, "a new session", "consul.session.apply",
+                    "consul.fsm.session")},
+            {CHANGE(COMMAND_QUERY_SET, "a prepared query", "consul.prepared-query.apply",
+                    "consul.fsm.prepared-query")},
         };
 
         for (size_t i = 0; i < ARRAY_LEN(names); i++) {
                 const struct command_times *times = server_command_times(server, names[i].type);
 
-                metric_add_summary(list, names[i].proposed,
-                                   "Milliseconds from proposing this change to having applied it.",
+                metric_add_summary(list, names[i].proposed, names[i].proposed_help,
                                    &times->proposed);
-                metric_add_summary(list, names[i].applying,
-                                   "Milliseconds of this change in the state machine.",
+                metric_add_summary(list, names[i].applying, names[i].applying_help,
                                    &times->applying);
         }
 }
@@ -261,8 +268,12 @@ static void add_dns(struct metric_list *list, const struct agent *agent)
 static void add_request(struct metric_list *list, const struct api_request_time *time, bool in_name)
 {
         struct metric *metric =
-            metric_add_summary(list, in_name ? "consul.http" : "consul.api.http",
-                               "Milliseconds to answer by HTTP.", time->summary);
+            in_name ? metric_add_summary(list, "consul.http",
+                                         "As consul.api.http, with method and path in the name.",
+                                         time->summary)
+                    : metric_add_summary(list, "consul.api.http",
+                                         "Milliseconds to answer by HTTP, by method and path.",
+                                         time->summary);
         char path[sizeof(metric->labels[0].value)];
 
         snprintf(path, sizeof(path), "%s%s", time->path + (*time->path == '/'),
@@ -276,19 +287,21 @@ static void add_request(struct metric_list *list, const struct api_request_time 
         metric_label(metric, "path", path);
 }
 
+#define COUNTED(path, name) path, "consul.client.api." name, "Requests for " path ", by node."
+
 static void add_catalog_request(struct metric_list *list, const struct api_request_time *time,
                                 const char *node)
 {
         static const struct {
-                const char *path, *name;
+                const char *path, *name, *help;
         } counted[] = {
-            {"/v1/catalog/register", "consul.client.api.catalog_register"},
-            {"/v1/catalog/deregister", "consul.client.api.catalog_deregister"},
-            {"/v1/catalog/datacenters", "consul.client.api.catalog_datacenters"},
-            {"/v1/catalog/nodes", "consul.client.api.catalog_nodes"},
-            {"/v1/catalog/services", "consul.client.api.catalog_services"},
-            {"/v1/catalog/service/", "consul.client.api.catalog_service_nodes"},
-            {"/v1/catalog/node/", "consul.client.api.catalog_node_services"},
+            {COUNTED("/v1/catalog/register", "catalog_register")},
+            {COUNTED("/v1/catalog/deregister", "catalog_deregister")},
+            {COUNTED("/v1/catalog/datacenters", "catalog_datacenters")},
+            {COUNTED("/v1/catalog/nodes", "catalog_nodes")},
+            {COUNTED("/v1/catalog/services", "catalog_services")},
+            {COUNTED("/v1/catalog/service/", "catalog_service_nodes")},
+            {COUNTED("/v1/catalog/node/", "catalog_node_services")},
         };
 
         for (size_t i = 0; i < ARRAY_LEN(counted); i++)
@@ -296,8 +309,7 @@ static void add_catalog_request(struct metric_list *list, const struct api_reque
                     strcmp(time->method, strstr(time->path, "register") != NULL ? "PUT" : "GET") ==
                         0)
                         metric_label(metric_add(list, METRIC_COUNTER, counted[i].name,
-                                                "HTTP requests of this kind.",
-                                                time->summary->count),
+                                                counted[i].help, time->summary->count),
                                      "node", node);
 }
 
@@ -348,7 +360,8 @@ static void add_calls(struct metric_list *list, const struct consul_service *ser
         while (consul_service_next_time(service, &cursor, &time)) {
                 struct metric *metric = metric_add_summary(
                     list, "consul.rpc.server.call",
-                    "Milliseconds to answer a call of Consul's RPC.", &time.summary);
+                    "Milliseconds to answer a call of Consul's RPC, by method and outcome.",
+                    &time.summary);
 
                 label_call(metric, &time.labels);
         }

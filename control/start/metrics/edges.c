@@ -26,7 +26,9 @@ void metrics_add_edges(struct metric_list *list, const struct agent *agent)
         metric_add(list, METRIC_GAUGE, "lictor.health.panic_held",
                    "Failed checks that keep their last state.", edges.held);
         metric = metric_add(list, METRIC_SAMPLE, "lictor.health.edge_to_answer",
-                            "Milliseconds from an edge until this agent's DNS answers with it.", 0);
+                            "Milliseconds from a change of status in the data plane until this "
+                            "agent's DNS table has it; a histogram.",
+                            0);
         metric->histogram = local_edge_to_answer(agent->local);
         metric->value = (double)metric->histogram->sum_us / 1000;
         metric->max = (double)metric->histogram->max_us / 1000;

@@ -95,14 +95,15 @@ const struct periodic_job_kind periodic_job_host_metrics = {.interval_ms = 10000
                                                             .work = take_sample,
                                                             .done = keep_sample};
 
-static void add_bytes(struct metric_list *list, const char *name, uint64_t bytes)
+static void add_bytes(struct metric_list *list, const char *name, const char *help, uint64_t bytes)
 {
-        metric_add(list, METRIC_GAUGE, name, "Bytes.", bytes);
+        metric_add(list, METRIC_GAUGE, name, help, bytes);
 }
 
-static void add_share(struct metric_list *list, const char *name, uint64_t part, uint64_t whole)
+static void add_share(struct metric_list *list, const char *name, const char *help, uint64_t part,
+                      uint64_t whole)
 {
-        metric_add(list, METRIC_GAUGE, name, "Per cent.", 0)->value =
+        metric_add(list, METRIC_GAUGE, name, help, 0)->value =
             whole > 0 ? 100 * (double)part / (double)whole : 0;
 }
 
@@ -123,11 +124,16 @@ static void add_cpu(struct metric_list *list, const struct host *host, unsigned 
                 ticks[i] = now[i] > before[i] ? now[i] - before[i] : 0;
                 all += ticks[i];
         }
-        add_share(list, "consul.host.cpu.user", ticks[USER], all);
-        add_share(list, "consul.host.cpu.system", ticks[SYSTEM], all);
-        add_share(list, "consul.host.cpu.idle", ticks[IDLE], all);
-        add_share(list, "consul.host.cpu.iowait", ticks[IOWAIT], all);
-        add_share(list, "consul.host.cpu.total", all - ticks[IDLE], all);
+        add_share(list, "consul.host.cpu.user", "Per cent of a cpu's time in programs.",
+                  ticks[USER], all);
+        add_share(list, "consul.host.cpu.system", "Per cent of a cpu's time in the kernel.",
+                  ticks[SYSTEM], all);
+        add_share(list, "consul.host.cpu.idle", "Per cent of a cpu's time spent idle.", ticks[IDLE],
+                  all);
+        add_share(list, "consul.host.cpu.iowait", "Per cent of a cpu's time waiting for I/O.",
+                  ticks[IOWAIT], all);
+        add_share(list, "consul.host.cpu.total", "Per cent of a cpu's time not idle.",
+                  all - ticks[IDLE], all);
         snprintf(name, sizeof(name), "cpu%u", cpu);
         label_from(list, first, "cpu", name);
 }
@@ -136,11 +142,16 @@ static void add_memory(struct metric_list *list, const struct sample *sample)
 {
         uint64_t unit = sample->system.mem_unit, total = sample->system.totalram * unit;
 
-        add_bytes(list, "consul.host.memory.total", total);
-        add_bytes(list, "consul.host.memory.free", sample->system.freeram * unit);
-        add_bytes(list, "consul.host.memory.available", sample->available_bytes);
-        add_bytes(list, "consul.host.memory.used", total - sample->available_bytes);
-        add_share(list, "consul.host.memory.used_percent", total - sample->available_bytes, total);
+        add_bytes(list, "consul.host.memory.total", "Bytes of the host's memory.", total);
+        add_bytes(list, "consul.host.memory.free", "Bytes of memory that hold nothing.",
+                  sample->system.freeram * unit);
+        add_bytes(list, "consul.host.memory.available", "Bytes of memory that programs can get.",
+                  sample->available_bytes);
+        add_bytes(list, "consul.host.memory.used", "Bytes of memory that are not available.",
+                  total - sample->available_bytes);
+        add_share(list, "consul.host.memory.used_percent",
+                  "Per cent of memory that is not available.", total - sample->available_bytes,
+                  total);
 }
 
 static void add_disk(struct metric_list *list, const struct host *host)
@@ -149,11 +160,16 @@ static void add_disk(struct metric_list *list, const struct host *host)
         uint64_t used = disk->f_blocks - disk->f_bfree;
         size_t first = list->count;
 
-        add_bytes(list, "consul.host.disk.size", disk->f_blocks * disk->f_frsize);
-        add_bytes(list, "consul.host.disk.used", used * disk->f_frsize);
-        add_bytes(list, "consul.host.disk.available", disk->f_bavail * disk->f_frsize);
-        add_share(list, "consul.host.disk.used_percent", used, used + disk->f_bavail);
-        add_share(list, "consul.host.disk.inodes_percent", disk->f_files - disk->f_ffree,
+        add_bytes(list, "consul.host.disk.size", "Bytes of data_dir's file system.",
+                  disk->f_blocks * disk->f_frsize);
+        add_bytes(list, "consul.host.disk.used", "Bytes used in data_dir's file system.",
+                  used * disk->f_frsize);
+        add_bytes(list, "consul.host.disk.available", "Bytes left in data_dir's file system.",
+                  disk->f_bavail * disk->f_frsize);
+        add_share(list, "consul.host.disk.used_percent", "Per cent used of data_dir's file system.",
+                  used, used + disk->f_bavail);
+        add_share(list, "consul.host.disk.inodes_percent",
+                  "Per cent used of that file system's inodes.", disk->f_files - disk->f_ffree,
                   disk->f_files);
         label_from(list, first, "path", host->path);
 }

@@ -126,13 +126,14 @@ static void add_worker_reasons(struct metric_list *list, const struct runtime_wo
         for (unsigned i = 0; i < 16; i++) {
                 if (i <= 5 || c->answered_by_rcode[i] > 0)
                         add_reason(list, "lictor.dataplane.answered_by_rcode",
-                                   "DNS queries answered, by response code.", worker, "rcode",
+                                   "DNS queries answered, by rcode.", worker, "rcode",
                                    dns_rcode_label((uint16_t)i, rcode), c->answered_by_rcode[i]);
         }
         for (unsigned i = DNS_DROP_SHORT; i < DNS_VERDICT_COUNT; i++)
                 add_reason(list, "lictor.dataplane.dns_dropped",
-                           "Messages dropped by the responder, by reason.", worker, "reason",
-                           dissect_drop_name(i), c->dns_dropped[i]);
+                           "Messages dropped by the responder, by reason; the limits give denied, "
+                           "client_rate and response_rate.",
+                           worker, "reason", dissect_drop_name(i), c->dns_dropped[i]);
         for (unsigned i = FRAME_DROP_SHORT; i < FRAME_VERDICT_COUNT; i++)
                 add_reason(list, "lictor.dataplane.frame_dropped", "Frames dropped, by reason.",
                            worker, "reason", frame_verdict_name((enum frame_verdict)i),
@@ -159,9 +160,10 @@ static void add_workers(struct metric_list *list, const struct runtime *runtime)
 static void add_members(struct metric_list *list, const struct runtime_port_status *port)
 {
         for (unsigned i = 0; i < port->member_count; i++) {
-                struct metric *metric = metric_add(
-                    list, METRIC_GAUGE, "lictor.dataplane.bond_member_active",
-                    "1 while a member of a bond carries traffic.", port->active_members >> i & 1);
+                struct metric *metric =
+                    metric_add(list, METRIC_GAUGE, "lictor.dataplane.bond_member_active",
+                               "1 while a member of a bond carries traffic, by member.",
+                               port->active_members >> i & 1);
                 char member[12];
 
                 snprintf(member, sizeof(member), "%u", i);
@@ -198,7 +200,7 @@ static void add_table(struct metric_list *list, const struct agent *agent)
         publisher_stats(agent->publisher, &publisher);
         metric_add(list, METRIC_GAUGE, "lictor.table.entries", "Names in the service table.",
                    table.entry_count);
-        metric_add(list, METRIC_GAUGE, "lictor.table.slots", "Places in the service table.",
+        metric_add(list, METRIC_GAUGE, "lictor.table.slots", "Slots in the service table.",
                    table.slot_count);
         metric_add(list, METRIC_GAUGE, "lictor.table.entry_bytes", "Memory in use by entries.",
                    table.entry_bytes);
@@ -208,10 +210,10 @@ static void add_table(struct metric_list *list, const struct agent *agent)
                    "1 when the table has huge pages.", table.on_huge_pages);
         metric_add(list, METRIC_COUNTER, "lictor.publisher.commits",
                    "Batches of changes published.", publisher.commits);
-        metric_add(list, METRIC_COUNTER, "lictor.publisher.published", "Entries published.",
-                   publisher.entries_set);
-        metric_add(list, METRIC_COUNTER, "lictor.publisher.withdrawn", "Entries removed.",
-                   publisher.entries_removed);
+        metric_add(list, METRIC_COUNTER, "lictor.publisher.published",
+                   "Entries written to the service table.", publisher.entries_set);
+        metric_add(list, METRIC_COUNTER, "lictor.publisher.withdrawn",
+                   "Entries removed from the service table.", publisher.entries_removed);
         metric_add(list, METRIC_COUNTER, "lictor.publisher.refused",
                    "Names that cannot be written in DNS.", publisher.entries_refused);
 }
@@ -240,9 +242,9 @@ static void add_dns_tcp(struct metric_list *list, const struct agent *agent)
         metric_add(list, METRIC_COUNTER, "lictor.dns_tcp.accepted", "DNS connections accepted.",
                    tcp.accepted);
         metric_add(list, METRIC_COUNTER, "lictor.dns_tcp.evicted",
-                   "DNS connections closed for others.", tcp.evicted);
-        metric_add(list, METRIC_COUNTER, "lictor.dns_tcp.timed_out", "DNS connections that idled.",
-                   tcp.timed_out);
+                   "DNS connections closed to make room for new ones.", tcp.evicted);
+        metric_add(list, METRIC_COUNTER, "lictor.dns_tcp.timed_out",
+                   "DNS connections closed for being idle.", tcp.timed_out);
         metric_add(list, METRIC_COUNTER, "lictor.dns_tcp.overrun",
                    "DNS connections closed for not taking their answers.", tcp.overrun);
         metric_add(list, METRIC_COUNTER, "lictor.dns_tcp.received", "DNS queries over TCP.",
@@ -257,13 +259,13 @@ static void add_recursors(struct metric_list *list, const struct agent *agent)
 
         dns_resolver_stats(agent->dns_resolver, &stats);
         metric_add(list, METRIC_COUNTER, "lictor.recursors.asked",
-                   "Questions for other DNS servers.", stats.asked);
+                   "Queries passed on to recursors.", stats.asked);
         metric_add(list, METRIC_COUNTER, "lictor.recursors.answered",
-                   "Answers of other DNS servers.", stats.answered);
+                   "Queries that a recursor answered.", stats.answered);
         metric_add(list, METRIC_COUNTER, "lictor.recursors.failed",
-                   "Questions none of them answered.", stats.failed);
+                   "Queries that no recursor answered.", stats.failed);
         metric_add(list, METRIC_COUNTER, "lictor.recursors.refused",
-                   "Questions not asked because too many were.", stats.refused);
+                   "Queries not passed on because too many were under way.", stats.refused);
 }
 
 static void add_http(struct metric_list *list, const struct agent *agent)

@@ -29,12 +29,13 @@ void metrics_add_probes(struct metric_list *list, const struct agent *agent)
                    counters.inconclusive);
         for (unsigned i = PROBE_PASSED; i < PROBE_OUTCOME_COUNT; i++)
                 metric_label(metric_add(list, METRIC_COUNTER, "lictor.probes.results",
-                                        "Results of probes, before thresholds.",
+                                        "Rounds of probes before thresholds, by outcome.",
                                         counters.results[i]),
                              "outcome", outcomes[i]);
         for (unsigned i = 0; i < PROBE_MATCH_COUNT; i++)
-                metric_label(metric_add(list, METRIC_COUNTER, "lictor.probes.replies",
-                                        "Frames in the form of a reply to a probe.",
-                                        counters.replies[i]),
-                             "verdict", matches[i]);
+                metric_label(
+                    metric_add(list, METRIC_COUNTER, "lictor.probes.replies",
+                               "Replies to probes, by verdict; bad_cookie means late or forged.",
+                               counters.replies[i]),
+                    "verdict", matches[i]);
 }

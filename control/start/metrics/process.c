@@ -42,7 +42,7 @@ static void add_standard(struct metric_list *list, const struct agent *agent,
         metric_add(list, METRIC_GAUGE, "process.resident_memory_bytes",
                    "Memory the process occupies.", resident_bytes);
         metric_add(list, METRIC_GAUGE, "process.open_fds", "Open descriptors.", descriptors);
-        metric_add(list, METRIC_GAUGE, "process.max_fds", "Descriptors it may have.",
+        metric_add(list, METRIC_GAUGE, "process.max_fds", "The limit on open descriptors.",
                    descriptors_max());
         metric_add(list, METRIC_GAUGE, "process.start_time_seconds", "Unix time of the start.",
                    (uint64_t)agent->start_unix_s);
@@ -64,11 +64,12 @@ void metrics_add_process(struct metric_list *list, const struct agent *agent)
         metric_add(list, METRIC_GAUGE, "consul.runtime.sys_bytes", "Memory the process occupies.",
                    pages * page);
         metric_add(list, METRIC_GAUGE, "consul.runtime.alloc_bytes",
-                   "The same without what files back.", (pages - shared) * page);
+                   "Memory the process occupies, without what files back.",
+                   (pages - shared) * page);
         metric_add(list, METRIC_GAUGE, "lictor.runtime.descriptors",
                    "Open files and connections of the process.", descriptors);
         metric_add(list, METRIC_GAUGE, "lictor.runtime.descriptors_max",
-                   "Open files and connections it may have.", descriptors_max());
+                   "The limit on open files and connections.", descriptors_max());
         metric_add(list, METRIC_COUNTER, "lictor.log.dropped",
                    "Log lines dropped where nobody read them.", log_dropped(agent->log));
         metric_add(list, METRIC_COUNTER, "lictor.telemetry.failures",

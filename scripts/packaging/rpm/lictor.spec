@@ -63,7 +63,7 @@ if [ %{_prefix}/%{lictor_libdir} != %{_libdir} ]; then
         mkdir -p .%{_libdir}
         mv .%{_prefix}/%{lictor_libdir}/liblictor-* .%{_prefix}/%{lictor_libdir}/pkgconfig .%{_libdir}
 fi
-gzip -9n .%{_datadir}/man/man1/*.1
+gzip -9n .%{_datadir}/man/man?/*
 chmod 755 .%{_libdir}/*.so.*
 sed -i 's|^prefix=.*|prefix=%{_prefix}|; s|^libdir=.*|libdir=%{_libdir}|' .%{_libdir}/pkgconfig/*.pc
 install -D -m 644 -t .%{_sysconfdir}/lictor.d .%{_datadir}/lictor/lictor.hcl
@@ -118,6 +118,7 @@ fi
 %{_datadir}/fish
 %{_datadir}/zsh
 %{_mandir}/man1/lictor*.1*
+%{_mandir}/man5/lictor.hcl.5*
 # The configuration may hold keys and tokens.
 %dir %attr(750, root, lictor) %{_sysconfdir}/lictor.d
 %config(noreplace) %{_sysconfdir}/lictor.d/lictor.hcl
