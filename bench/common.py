@@ -3,7 +3,6 @@ process, and results. Standard library only."""
 import http.client
 import json
 import os
-import random
 import re
 import shutil
 import signal
@@ -61,13 +60,6 @@ def catalog_entry(i):
             "Service": {"Service": service_name(i), "Port": service_port(i)}}
 
 
-def expected_answer(i, kind):
-    """The one record in the answer section, as text."""
-    if kind == TYPE_A:
-        return node_address(i)
-    return f"1 1 {service_port(i)} {node_name(i)}.node.dc1.consul."
-
-
 def encode_name(name):
     return b"".join(bytes([len(label)]) + label.encode() for label in name.split(".")) + b"\0"
 
@@ -91,7 +83,7 @@ def decode_name(message, at):
         elif length == 0:
             return ".".join(labels) + ".", at + 1 if end is None else end
         else:
-            labels.append(message[at + 1:at + 1 + length].decode())
+            labels.append(message[at + 1:at + 1 + length].decode("latin-1"))
             at += 1 + length
 
 
@@ -115,12 +107,6 @@ def decode_answer(message):
             records.append(f"{priority} {weight} {port} {decode_name(message, at + 6)[0]}")
         at += length
     return ident, flags & 15, name, kind, records
-
-
-def random_questions(count, service_count, seed):
-    """count pairs (service number, type), half of them A and half SRV."""
-    rng = random.Random(seed)
-    return [(rng.randrange(service_count), rng.choice((TYPE_A, TYPE_SRV))) for _ in range(count)]
 
 
 def free_port():

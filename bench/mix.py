@@ -21,11 +21,14 @@ KINDS = {"A": 40, "AAAA": 35, "SRV": 10, "miss": 15}
 EDNS_SIZE = 1232  # in half of the questions of each kind
 COOKIE_ONE_IN, MIXED_CASE_ONE_IN, IPV6_ONE_IN = 5, 10, 5  # of those with EDNS; of all; of all
 NODE_META = {"consul-network-segment": "", "consul-version": "1.16.4"}  # what an agent gives its node
-SERVICE_PORT = 8080
+SERVICE_PORT, CHANGED_PORT = 8080, 8081  # benchmarks that change the catalog alternate between them
 SUFFIX = ".service.consul"
 WORDS = ("db", "web", "auth", "cache", "orders", "billing", "payments-api", "search-frontend")
 TYPE_A, TYPE_AAAA, TYPE_SRV, TYPE_OPT, OPTION_COOKIE = 1, 28, 33, 41, 10
 HEADER, NAME_END, OPT = struct.Struct("!6H"), struct.Struct("!B2H"), struct.Struct("!B2HIH")
+
+# Otherwise half of the time goes into searching a million tuples for cycles.
+gc.set_threshold(1_000_000)
 
 Item = TypeVar("Item")
 
@@ -52,6 +55,11 @@ def node_name(node: int) -> str:
 
 def node_address(node: int) -> str:
     return f"10.{1 + node // 62500}.{node // 250 % 250}.{node % 250 + 1}"
+
+
+def set_instance(service: Service, node: int, port: int) -> dict[str, object]:
+    return {"Service": {"Verb": "set", "Node": node_name(node),
+                        "Service": {"ID": service.name, "Service": service.name, "Port": port}}}
 
 
 def apportion(count: int, weights: Mapping[Item, int]) -> dict[Item, int]:
@@ -91,15 +99,25 @@ class Catalog:
             if count > 0:
                 self.by_size[size] = self.services[-count:]
 
+    def add(self, name: str, size: int) -> None:
+        """A service that the mix does not ask for."""
+        number = len(self.services)
+        self.services.append(Service(number, name, tuple((number + i) % self.node_count for i in range(size))))
+
+    def by_name(self) -> dict[str, Service]:
+        return {service.name: service for service in self.services}
+
+    def instance_count(self) -> int:
+        return sum(len(service.nodes) for service in self.services)
+
     def operations(self) -> Iterator[dict[str, object]]:
         """What registers the catalog through /v1/txn. Services come in the order of their names."""
         for node in range(self.node_count):
             yield {"Node": {"Verb": "set", "Node": {"Node": node_name(node), "Address": node_address(node),
                                                     "Meta": NODE_META}}}
         for service in sorted(self.services, key=lambda one: one.name):
-            entry = {"ID": service.name, "Service": service.name, "Port": SERVICE_PORT}
             for node in service.nodes:
-                yield {"Service": {"Verb": "set", "Node": node_name(node), "Service": entry}}
+                yield set_instance(service, node, SERVICE_PORT)
 
     def popular(self, size: int, count: int, rng: random.Random) -> list[Service]:
         """count services of a size in random order, each as often as Zipf's law says."""
@@ -170,7 +188,6 @@ def main() -> None:
     arguments = parser.parse_args()
     if arguments.services < 1 or arguments.questions < 0:
         parser.error("needs at least one service")
-    gc.disable()  # half of the time would go into searching a million tuples for cycles
     catalog = Catalog(arguments.services)
     sys.stdout.write("".join(lines(catalog, catalog.questions(arguments.questions))))
 

@@ -1,6 +1,7 @@
-"""What a client agent costs: the way through it, many blocking queries over it, and its memory.
+"""What a client agent costs: the way through it, many blocking queries over it, and its memory,
+without a catalog and with that of the everyday mix.
 
-Usage: LICTOR_BINARY=$PWD/build/lictor bench/client/client.py [queries]
+Usage: LICTOR_BINARY=$PWD/build/lictor bench/client/client.py [queries [services]]
 """
 import http.client
 import os
@@ -10,7 +11,11 @@ import sys
 import time
 
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "..", "tests", "e2e", "lib"))
+sys.path.insert(0, os.path.join(os.path.dirname(__file__), ".."))
+import common  # noqa: E402
 import lictor_e2e as e2e  # noqa: E402
+import mix  # noqa: E402
+from catalog_client import CatalogClient  # noqa: E402
 from lictor_e2e import eventually  # noqa: E402
 
 REQUESTS = 1500
@@ -71,6 +76,22 @@ def measure_blocking(server, client, count):
         connection.close()
 
 
+def measure_catalog(server, client, service_count):
+    catalog, before = mix.Catalog(service_count), status_kib(client.process, "VmRSS")
+    CatalogClient(f"127.0.0.1:{server.http_port}", is_own=True).fill(catalog)
+    # The last one in the order of registration.
+    query = common.encode_query(max(catalog.by_name()) + mix.SUFFIX, common.TYPE_A)
+    with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as udp:
+        udp.settimeout(10)
+        udp.connect(("127.0.0.1", client.dns_port))
+        assert eventually(lambda: udp.send(query) and udp.recv(512)[3] & 15 == 0)
+    time.sleep(1)
+    after = status_kib(client.process, "VmRSS")
+    print(f"client with {service_count} services, {catalog.instance_count()} instances: {after / 1024:.1f} MiB resident, "
+          f"{1024 * (after - before) / catalog.instance_count():.0f} bytes an instance; "
+          f"the server has {status_kib(server.process, 'VmRSS') / 1024:.1f} MiB")
+
+
 def main():
     count = int(sys.argv[1]) if len(sys.argv) > 1 else 10000
     hard = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
@@ -85,6 +106,7 @@ def main():
         time.sleep(2)
         print(f"idle client: {status_kib(client.process, 'VmRSS') / 1024:.1f} MiB resident, "
               f"{status_kib(client.process, 'RssAnon') / 1024:.1f} MiB of it its own")
+        measure_catalog(server, client, int(sys.argv[2]) if len(sys.argv) > 2 else mix.SERVICE_COUNT)
         server.put("/v1/kv/a", "x")
         measure_overhead(server, client)
         measure_blocking(server, client, count)

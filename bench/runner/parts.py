@@ -14,6 +14,7 @@ BENCH = Path(__file__).resolve().parent.parent
 # The parts in the report's order, with the arguments that shorten each to a turn.
 TURN_ARGUMENTS: dict[str, list[str]] = {
     "micro": [], "wire": ["--turn"], "cores": ["--turn"], "socket": ["--turn"], "xdp": ["--turn"],
+    "lossless": ["--turn"], "exception": ["--turn"],
     "reflect": ["--turn"], "guard": ["--turn"], "wake": ["--turn"],
     "visibility": ["--changes", "1000"], "http": ["--turn"], "registration": ["--turn"], "churn": [],
     "beats": ["--turn"], "edges": ["--turn"], "probes": ["--turn"], "https": ["--turn"],

@@ -45,11 +45,12 @@ def plot_visibility(results: Results) -> Iterator[Plot]:
 
 
 def plot_socket(results: Results) -> Iterator[Plot]:
-    order = [("echo", "echo (limit)"), ("lictor", "Lictor"), ("nsd", "NSD"), ("knot", "Knot DNS")]
+    order = [("echo", "echo (limit)"), ("lictor", "Lictor"), ("nsd", "NSD"), ("knot", "Knot DNS"),
+             ("gdnsd", "gdnsd")]
     rows = [(label, results["servers"][key]["rate"] / 1000, results["servers"][key]["cpu_us"])
             for key, label in order if key in results["servers"]]
     yield ("socket", block("bars", [(f'"{label}"', rate, cpu) for label, rate, cpu in rows])
-           + "set title 'Kernel sockets, one worker, dnsperf over loopback'\nset style data histogram\n"
+           + "set title 'Kernel sockets, one worker, the mix from 200 ports over loopback'\nset style data histogram\n"
            "set style fill solid 0.7\nset boxwidth 0.9\nset yrange [0:*]\nset y2range [0:*]\n"
            "set ylabel 'thousand answers a second'\nset y2label 'microseconds of CPU an answer'\n"
            "set y2tics\nset ytics nomirror\n"
@@ -60,10 +61,31 @@ def plot_socket(results: Results) -> Iterator[Plot]:
 def plot_wire(results: Results) -> Iterator[Plot]:
     rows = [(f'"{name}"', wire["limit_rate"] / 1e6, wire["lictor_rate"] / 1e6)
             for name, wire in results["wires"].items()]
-    yield ("wire", block("bars", rows) + "set title 'The same wire, one lcore, 83-byte questions'\n"
+    yield ("wire", block("bars", rows) + "set title 'The same wire, one lcore, the everyday mix'\n"
            "set style data histogram\nset style fill solid 0.7\nset yrange [0:*]\n"
            "set ylabel 'million packets a second'\n"
            "plot $bars using 2:xtic(1) title 'testpmd 5tswap', $bars using 3 title 'Lictor'\n")
+
+
+def plot_lossless(results: Results) -> Iterator[Plot]:
+    cases = [case for case in results["cases"] if case["loads"]]
+    script = (block("rates", [(f'"{case["name"]}"', case["rate"] / 1e6, f'"limit: {case["limit"]}"') for case in cases]) +
+              f"set multiplot layout 1,2 title '{results['title']}' noenhanced\n"
+              "set title 'Highest rate without loss'\nset ylabel 'million questions a second'\nset yrange [0:*]\n"
+              f"set xrange [-0.6:{len(cases) - 0.4}]\nset offsets 0, 0, graph 0.12, 0\nset style fill solid 0.7\n"
+              "set boxwidth 0.6\nplot $rates using 0:2:($0+1):xtic(1) with boxes lc variable notitle, "
+              "$rates using 0:2:3 with labels offset 0,0.7 notitle\n"
+              "set title 'Latency from when a question was due'\nset ylabel 'microseconds'\nset xlabel 'percentile'\n"
+              "unset offsets\nset logscale xy\nset autoscale y\nset xrange [1:1e4]\nset key maxrows 3\n"
+              "set xtics ('50' 2, '90' 10, '99' 100, '99.9' 1000, '99.99' 10000)\n")
+    curves = []
+    for color, case in enumerate(cases, 1):
+        for dashes, (percent, trial) in zip((3, 2, 1), case["loads"].items()):
+            script += block(f"c{color}{dashes}", [(100 / (100 - float(rank)), max(us, 0.1))
+                                                  for rank, us in trial["latency_us"].items() if float(rank) < 100])
+            curves.append(f"$c{color}{dashes} with lines lw 2 lc {color} dt {dashes} title '{case['name']}, {percent} %'")
+    if curves:
+        yield "lossless", script + "plot " + ", ".join(curves) + "\nunset multiplot\n"
 
 
 def plot_gossip(gossip: Results) -> Iterator[Plot]:
@@ -96,7 +118,7 @@ def plot_gossip(gossip: Results) -> Iterator[Plot]:
 
 PLOTS: dict[str, Callable[[Results], Iterator[Plot]]] = {
     "gossip": plot_gossip, "micro": plot_rate, "visibility": plot_visibility, "socket": plot_socket,
-    "wire": plot_wire}
+    "wire": plot_wire, "lossless": plot_lossless}
 
 
 def draw(part: str, results: Results, folder: Path) -> None:
@@ -104,5 +126,6 @@ def draw(part: str, results: Results, folder: Path) -> None:
     if part not in PLOTS or "against" in results:
         return
     for name, script in PLOTS[part](results):
-        head = f"set terminal pngcairo size 800,480\nset output '{name}.png'\nset grid y\nset key below\n"
+        width = 1300 if "multiplot" in script else 800
+        head = f"set terminal pngcairo size {width},480\nset output '{name}.png'\nset grid y\nset key below\n"
         subprocess.run(["gnuplot"], input=head + script, text=True, check=True, cwd=folder)

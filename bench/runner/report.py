@@ -5,10 +5,12 @@ from runner.comparison import Comparison, compare
 from runner.figures import Results, decode, quantity
 
 
-def table(title: str, head: Sequence[str], rows: Sequence[Sequence[str]]) -> str:
+def table(title: str, head: Sequence[str], rows: Sequence[Sequence[str]], is_aligned: bool = False) -> str:
     if not rows:
         return ""
-    lines = (" | ".join(cell.replace("|", r"\|") for cell in row) for row in (head, ["---"] * len(head), *rows))
+    widths = [max(3, *map(len, column)) * is_aligned for column in zip(head, *rows)]
+    lines = (" | ".join(cell.replace("|", r"\|").ljust(width) for cell, width in zip(row, widths))
+             for row in (head, ["---".ljust(width, "-") for width in widths], *rows))
     return f"## {title}\n\n" + "".join(f"| {line} |\n" for line in lines)
 
 

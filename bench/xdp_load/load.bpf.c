@@ -7,27 +7,48 @@
 #include <linux/bpf.h>
 #include <linux/in.h>
 
-// Offsets in a frame of IPv4 without options.
-enum { ETHER_TYPE = 12, IPV4_PROTOCOL = 23, DNS_RCODE = 45, DNS_ANSWER_COUNT = 49 };
+// Offsets in frames without IP options.
+enum { ETHER_TYPE = 12, IPV4_PROTOCOL = 23, IPV4_RCODE = 45, IPV6_PROTOCOL = 20, IPV6_RCODE = 65 };
+enum { NOERROR = 0, NXDOMAIN = 3 };
 
 struct load load;
 
+static inline int is_whole(__u64 *length)
+{
+        if (*length > LOAD_FRAME_MAX)
+                return 0;
+        barrier_var(*length);
+        return *length > IPV4_RCODE;
+}
+
 SEC("xdp") int ask_again(struct xdp_md *context)
 {
-        __u8 *frame = (__u8 *)(long)context->data;
-        const long length = (__u8 *)(long)context->data_end - frame;
+        const __u8 *frame = (__u8 *)(long)context->data, *end = (__u8 *)(long)context->data_end;
+        const struct load_frame *next = &load.frames[0];
+        __u64 number = load.asked % LOAD_FRAME_COUNT, length;
+        __u8 rcode;
 
-        if (frame + DNS_ANSWER_COUNT >= (__u8 *)(long)context->data_end || frame[ETHER_TYPE] != 8 ||
-            frame[ETHER_TYPE + 1] != 0 || frame[IPV4_PROTOCOL] != IPPROTO_UDP)
+        if (frame + IPV6_RCODE >= end)
+                return XDP_PASS;
+        if (frame[ETHER_TYPE] == 8 && frame[ETHER_TYPE + 1] == 0 &&
+            frame[IPV4_PROTOCOL] == IPPROTO_UDP)
+                rcode = frame[IPV4_RCODE] & 15;
+        else if (frame[ETHER_TYPE] == 0x86 && frame[IPV6_PROTOCOL] == IPPROTO_UDP)
+                rcode = frame[IPV6_RCODE] & 15;
+        else
                 return XDP_PASS;
         load.answered++;
-        load.wrong += (frame[DNS_RCODE] & 15) != 0 || frame[DNS_ANSWER_COUNT] != 1;
-        if (load.is_ending || bpf_xdp_adjust_tail(context, LOAD_FRAME_BYTES - length) != 0)
+        load.wrong += rcode != NOERROR && rcode != NXDOMAIN;
+        // The verifier does not know the bounds of a remainder, and the compiler would drop the
+        // test.
+        barrier_var(number);
+        if (number < LOAD_FRAME_COUNT)
+                next += number;
+        length = next->length;
+        if (load.is_ending || !is_whole(&length) ||
+            bpf_xdp_adjust_tail(context, (int)length - (int)(end - frame)) != 0 ||
+            bpf_xdp_store_bytes(context, 0, (void *)next->bytes, length) != 0)
                 return XDP_DROP;
-        frame = (__u8 *)(long)context->data;
-        if (frame + LOAD_FRAME_BYTES > (__u8 *)(long)context->data_end)
-                return XDP_DROP;
-        __builtin_memcpy(__builtin_assume_aligned(frame, 8),
-                         load.frames[load.asked++ % LOAD_FRAME_COUNT], LOAD_FRAME_BYTES);
+        load.asked++;
         return XDP_TX;
 }

@@ -5,15 +5,20 @@
 
 #include <linux/types.h>
 
-#define LOAD_FRAME_BYTES 83u /* a question for a service name of eight letters */
-#define LOAD_FRAME_COUNT 131072u
+#define LOAD_FRAME_MAX   159u
+#define LOAD_FRAME_COUNT 64000u
+
+struct load_frame {
+        __u8 bytes[LOAD_FRAME_MAX];
+        __u8 length;
+};
 
 struct load {
         __u64 is_ending; /* answers are no longer followed by questions */
         __u64 asked;
         __u64 answered;
-        __u64 wrong; /* of those: with an error, or without exactly one record */
-        _Alignas(64) __u8 frames[LOAD_FRAME_COUNT][88];
+        __u64 wrong; /* of those: neither NOERROR nor NXDOMAIN */
+        _Alignas(64) struct load_frame frames[LOAD_FRAME_COUNT];
 };
 
 #endif

@@ -35,7 +35,7 @@ static struct load *map_load(const struct bpf_object *object, const char *frames
         if (load == MAP_FAILED || file == NULL)
                 err(1, "cannot load %s", frames_path);
         for (unsigned i = 0; i < LOAD_FRAME_COUNT; i++)
-                if (fread(load->frames[i], LOAD_FRAME_BYTES, 1, file) != 1)
+                if (fread(&load->frames[i], sizeof(load->frames[i]), 1, file) != 1)
                         errx(1, "%s has fewer than %u frames", frames_path, LOAD_FRAME_COUNT);
         fclose(file);
         return load;
@@ -49,7 +49,7 @@ static void send_window(const struct load *load, unsigned interface)
         if (fd < 0 || bind(fd, (const struct sockaddr *)&wire, sizeof(wire)) < 0)
                 err(1, "cannot open a packet socket");
         for (unsigned i = 0; i < WINDOW; i++)
-                if (send(fd, load->frames[i], LOAD_FRAME_BYTES, 0) < 0)
+                if (send(fd, load->frames[i].bytes, load->frames[i].length, 0) < 0)
                         err(1, "cannot send a question");
         close(fd);
 }
@@ -73,7 +73,7 @@ int main(int argc, char **argv)
                 err(1, "cannot attach to %s", argv[3]);
         start_s = now_s();
         send_window(load, interface);
-        sleep((unsigned)strtoul(argv[4], NULL, 10));
+        usleep((useconds_t)(strtod(argv[4], NULL) * 1e6));
         load->is_ending = 1;
         seconds = now_s() - start_s;
         usleep(50000); // for the last answers

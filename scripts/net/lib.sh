@@ -353,15 +353,12 @@ net_counters() {
 # net_generate PCAP SECONDS DEVARGS: make_queries' capture against the services it asks about. Nine in
 # ten questions must be answered: the generator sends as fast as it can and may be late to take answers.
 net_generate() {
-        local sent answered i
+        local sent answered
 
         [ -r "$1" ] || fail "--generate needs a PCAP: scripts/pktgen/make_queries --services 1000 ..."
-        say "1000 services, named as make_queries --services 1000 names them"
-        for ((i = 0; i < 1000; i++)); do
-                [ "$i" = 0 ] || echo next
-                printf 'url = "http://127.0.0.1:8500/v1/agent/service/register"\nrequest = PUT\n'
-                printf 'data = "{\\"Name\\":\\"s%07d\\",\\"Port\\":80}"\n' "$i"
-        done | in_agent curl -sSf --config - >/dev/null || fail "could not register the services"
+        say "the catalog that make_queries --services 1000 asks about"
+        in_agent "$net_root/scripts/pktgen/make_queries" --services 1000 --count 1 \
+                --register http://127.0.0.1:8500 /dev/null >/dev/null || fail "could not register the services"
         shown "$net_root/scripts/pktgen/testpmd-dns" -t "$2" -c "$(($(nproc) - 1))" "$1" "$3" |
                 tee "$net_folder/load" || fail "the generator ended with an error"
         sent=$(sed -n 's/^\([0-9]*\) questions, .* answers.*/\1/p' "$net_folder/load")

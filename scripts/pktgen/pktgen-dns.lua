@@ -2,11 +2,11 @@
 --
 -- What to expect: a line a second with both rates in millions, after it totals and the share that
 -- was answered; a share under 100 % at full rate means that Lictor or the wire is saturated.
--- Lower RATE (percent of the link's, 100 unless given) until nothing is lost to find the rate without
--- loss; DURATION is 30 seconds unless given. ARP is not needed: the capture's destination MAC must be
--- the port's "mac" in Lictor's configuration.
+-- RATE is in percent of the link's, 100 unless given; DURATION is 30 seconds unless given. ARP is not
+-- needed: the capture's destination MAC must be the port's "mac" in Lictor's configuration.
+-- scripts/pktgen/run finds the rate without loss, and gives latency.
 --
---   scripts/pktgen/make_queries --count 30000 --services 1000 /tmp/questions.pcap
+--   scripts/pktgen/make_queries --count 30000 --services 1000 --register http://HOST:8500 /tmp/questions.pcap
 --   cd PKTGEN && RATE=10 build/app/pktgen -l 0-2 -a 0000:01:00.0 -- -P -m "[1:2].0" \
 --           -s 0:/tmp/questions.pcap -f LICTOR/scripts/pktgen/pktgen-dns.lua
 
@@ -18,7 +18,9 @@ local seconds = tonumber(os.getenv("DURATION") or 30)
 local settle_ms = 2500 -- Pktgen reads a port's counters once a second
 
 local function counters()
-        local stats = pktgen.portStats(tostring(port), "port")[port]
+        -- Until 25.08 portStats takes a second argument. Since 26.01 it refuses one, and the counters are in "curr".
+        local is_old, ports = pcall(pktgen.portStats, tostring(port), "port")
+        local stats = is_old and ports[port] or pktgen.portStats(tostring(port))[port].curr
         return stats.opackets, stats.ipackets
 end
 

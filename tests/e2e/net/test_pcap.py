@@ -15,8 +15,8 @@ TYPE_A, TYPE_SRV, TYPE_OPT = 1, 33, 41
 CAPTURES = [  # make_queries' arguments
     ["--missing", "0.2"],
     ["--edns", "1232", "--seed", "2"],
-    ["--vlan", "7", "--seed", "3"],
-    ["--source", "fd00::1", "--destination", AGENT_IP6, "--pad", "120", "--seed", "4"],
+    ["--types", "A,SRV", "--vlan", "7", "--seed", "3"],
+    ["--types", "A,SRV", "--source", "fd00::1", "--destination", AGENT_IP6, "--pad", "120", "--seed", "4"],
 ]
 
 
