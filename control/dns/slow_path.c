@@ -12,6 +12,7 @@ struct dns_slow {
         uv_poll_t poll;
         struct runtime *runtime;
         struct dns_resolver *resolver;
+        uint64_t counts[DNS_SLOW_REASON_COUNT];
 };
 
 struct slow_job {
@@ -30,9 +31,33 @@ static void on_resolved(struct dns_job *done)
         free(job);
 }
 
+// After the control thread's own attempt: what the table still cannot answer waits for a renewal.
+static enum dns_slow_reason reason_of(const struct dns_job *job)
+{
+        switch (job->query.action) {
+        case DNS_SAY_FOREIGN:
+        case DNS_SAY_NO_REVERSE:
+        case DNS_SAY_REVERSE_PARENT:
+                return DNS_SLOW_RECURSOR;
+        case DNS_SAY_ELSEWHERE:
+                return DNS_SLOW_DATACENTER;
+        case DNS_SAY_CONNECT:
+        case DNS_SAY_VIRTUAL:
+                return DNS_SLOW_MESH;
+        default:
+                break;
+        }
+        if (job->query.kind == DNS_KIND_QUERY)
+                return DNS_SLOW_PREPARED_QUERY;
+        if (job->query.kind == DNS_KIND_REVERSE)
+                return DNS_SLOW_RECURSOR;
+        return job->message.verdict == DNS_PUNT ? DNS_SLOW_STALE : DNS_SLOW_ALIAS;
+}
+
 static void answer(struct dns_slow *slow, struct runtime_slow_query *query)
 {
         struct slow_job *job = calloc(1, sizeof(*job));
+        bool is_answered;
 
         if (job == NULL) {
                 query->message.verdict = DNS_DROP_NO_ROOM;
@@ -47,7 +72,9 @@ static void answer(struct dns_slow *slow, struct runtime_slow_query *query)
         job->query = query;
         job->slow = slow;
         dns_resolver_parse(slow->resolver, &job->job);
-        if (dns_resolver_answer(&job->job))
+        is_answered = dns_resolver_answer(&job->job);
+        slow->counts[reason_of(&job->job)]++;
+        if (is_answered)
                 on_resolved(&job->job);
         else
                 dns_resolver_take(&job->job);
@@ -99,6 +126,12 @@ int dns_slow_start(uv_loop_t *loop, struct runtime *runtime, struct dns_resolver
         }
         *out = slow;
         return 0;
+}
+
+void dns_slow_counts(const struct dns_slow *slow, uint64_t out[DNS_SLOW_REASON_COUNT])
+{
+        for (unsigned i = 0; i < DNS_SLOW_REASON_COUNT; i++)
+                out[i] = slow != NULL ? slow->counts[i] : 0;
 }
 
 static void on_closed(uv_handle_t *handle)

@@ -5,6 +5,7 @@
 #include "dataplane/packet/trunk.h"
 
 #include "dataplane/capture/dissect.h"
+#include "dataplane/dns/dns_wire.h"
 
 // NOLINTNEXTLINE(misc-redundant-expression): two limits that happen to be equal
 static_assert(PORT_BURST_MAX <= SVC_BURST_MAX, "a received burst is answered at once");
@@ -295,6 +296,44 @@ static enum burst_fate fate_of(const struct dns_message *message)
         return message->verdict == DNS_PUNT ? BURST_PUNT : BURST_DROP;
 }
 
+// An answer repeats its question, so either will do.
+static enum counted_type type_of(const struct dns_message *message)
+{
+        unsigned at = DNS_HEADER_LENGTH;
+
+        while (at < message->length && message->data[at] != 0)
+                at += message->data[at] + 1u;
+        if (at + 3 > message->length)
+                return COUNTED_OTHER;
+        switch (load_be16(message->data + at + 1)) {
+        case DNS_TYPE_A:
+                return COUNTED_A;
+        case DNS_TYPE_AAAA:
+                return COUNTED_AAAA;
+        case DNS_TYPE_SRV:
+                return COUNTED_SRV;
+        case DNS_TYPE_PTR:
+                return COUNTED_PTR;
+        case DNS_TYPE_TXT:
+                return COUNTED_TXT;
+        case DNS_TYPE_NAPTR:
+                return COUNTED_NAPTR;
+        default:
+                return COUNTED_OTHER;
+        }
+}
+
+// One question stands for its burst. It is drawn by a hash, since resolvers ask A and AAAA in turn.
+static void sample_type(const struct dns_message messages[], unsigned n,
+                        struct runtime_counters *counters)
+{
+        const uint64_t draw = (counters->answered * UINT64_C(0x9e3779b97f4a7c15)) >> 32;
+        const struct dns_message *message = &messages[draw * n >> 32];
+
+        if (n > 0 && (message->verdict == DNS_ANSWERED || message->verdict == DNS_PUNT))
+                counter_add(&counters->asked_by_type[type_of(message)], n);
+}
+
 // Nearly all are answers without error, so these are counted once a burst.
 static void count_messages(const struct dns_message messages[], unsigned n,
                            struct runtime_counters *counters)
@@ -309,6 +348,7 @@ static void count_messages(const struct dns_message messages[], unsigned n,
         }
         counter_add(&counters->answered, plain);
         counter_add(&counters->answered_by_rcode[0], plain);
+        sample_type(messages, n, counters);
 }
 
 STAGE void finish(struct burst *b, const struct frame_host *host,

@@ -9,10 +9,23 @@
 #include "dataplane/packet/frame.h"
 
 /* Written by one worker, read by the control thread; monotonic since start. */
+/* The types of question that are counted apart. */
+enum counted_type {
+        COUNTED_A,
+        COUNTED_AAAA,
+        COUNTED_SRV,
+        COUNTED_PTR,
+        COUNTED_TXT,
+        COUNTED_NAPTR,
+        COUNTED_OTHER,
+        COUNTED_TYPE_COUNT
+};
+
 struct runtime_counters {
         uint64_t received;
         uint64_t answered;
         uint64_t answered_by_rcode[16];
+        uint64_t asked_by_type[COUNTED_TYPE_COUNT]; /* estimated from one question of each burst */
         uint64_t dns_dropped[DNS_VERDICT_COUNT];
         uint64_t frames[FRAME_VERDICT_COUNT];
         uint64_t guard_truncated;

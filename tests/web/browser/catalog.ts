@@ -59,7 +59,7 @@ describe("services and nodes", () => {
     for (const i of range(0, 5).reverse()) await setHealth(agent, i, 0, "critical", OUTPUTS[i]);
     await setHealth(agent, 0, 3, "critical", OUTPUTS[2]);
     await setHealth(agent, 0, 4, "warning", "4 of 512 requests took longer than 250 ms");
-    await tab.heading("5 of 301 services are failing");
+    await tab.heading("5 of 301 services are degraded");
     await tab.shows(
       /^checkout-api4\/7503 Service Unavailable.*west-10 and 2 more\d+ (s|min)$/,
       "[aria-rowindex='2']",
@@ -70,10 +70,10 @@ describe("services and nodes", () => {
 
   it("gives one row to the services that suffer from the same node", async () => {
     await fillDisk(agent, "north-50");
-    await tab.shows(/^\d\d services on north-50.*disk \/var/, "[aria-rowindex='8']");
+    await tab.shows(/^\d\d services on north-50.*disk \/var/, "[aria-rowindex='7']");
     assert.equal((await tab.texts(".long-list .mark.warning")).length, 2);
     await tab.inspect("services");
-    await tab.page.click("[aria-rowindex='8']");
+    await tab.page.click("[aria-rowindex='7']");
     await tab.shows("The only node check has a warning");
     await tab.inspect("node");
     await tab.go("dc1/nodes", "1 of 61 nodes has a warning");
@@ -84,8 +84,8 @@ describe("services and nodes", () => {
     await tab.go("dc1/services", "services");
     await tab.page.keyboard.type("/PRICE");
     await tab.shows("15 found", "[role=status]");
-    await tab.page.getByRole("button", { name: "Failing" }).click();
-    await becomes(() => tab.page.url(), `${tab.home}dc1/services?filter=PRICE&status=critical`);
+    await tab.page.getByRole("button", { name: "Degraded" }).click();
+    await becomes(() => tab.page.url(), `${tab.home}dc1/services?filter=PRICE&status=degraded`);
     await tab.page.reload();
     await becomes(names, ["price-web"]);
     await tab.page.fill("[type=search]", "zebra");
@@ -137,6 +137,26 @@ describe("services and nodes", () => {
     assert.deepEqual(await layout(), before);
   });
 
+  it("tells down from degraded, and gives instances that fail alike one card", async () => {
+    const setAll = (status: string) =>
+      Promise.all(
+        range(0, 7).map((i) =>
+          setHealth(agent, 6, i, status, `dial tcp 10.20.2.${i}:9000: connect: connection refused`),
+        ),
+      );
+    await setAll("critical");
+    await tab.go("dc1/services", "1 of 301 services is down, 5 degraded");
+    assert.equal((await tab.texts(".long-list .mark.down")).length, 1);
+    await tab.fits("down");
+    await tab.go(`dc1/services/${serviceName(6)}`, serviceName(6));
+    await tab.shows(/^Down. All 7 instances are failing/, ".heading p");
+    await becomes(() => tab.texts("[open] > summary .title"), ["7 instances fail alike"]);
+    await tab.expand(`${serviceName(6)}.3`);
+    await tab.shows("10.20.2.2:9000", "pre");
+    await tab.inspect("alike");
+    await setAll("passing");
+  });
+
   it("plots the workers' answers and drops", async () => {
     await tab.go("dc1/dns", "a second");
     await eventually(async () => {
@@ -144,7 +164,21 @@ describe("services and nodes", () => {
       await agent.sendDns(
         Buffer.from("\0\0\0\0\0\x01\0\0\0\0\0\0\x06consul\x07service\x06consul\0\0\x01\0\x01"),
       );
-      assert.match(String(await tab.texts("main")), /\d+ dropped: .*NOERROR/);
+      assert.match(String(await tab.texts("main")), /\d+ dropped: too short/);
+      assert.match(String(await tab.texts(".legend")), /^A \d+\/s \d+ %.*NOERROR.*too short/);
+      assert.match(String(await tab.texts(".shares")), /consul\.service\.consul.*127\.0\.0\.1/);
+    });
+  });
+
+  it("says why questions leave the fast path", async () => {
+    await eventually(async () => {
+      await agent.sendDns(
+        Buffer.from("\0\0\0\0\0\x01\0\0\0\0\0\0\x03web\x07service\x03dc9\x06consul\0\0\x21\0\x01"),
+      );
+      assert.match(
+        String(await tab.texts(".card")),
+        /SRV.*\d % of questions leave the fast path.*other datacenters/,
+      );
     });
   });
 
@@ -163,7 +197,7 @@ describe("services and nodes", () => {
 
   it("falls back on Consul's endpoints where servers lack Lictor's", async () => {
     await tab.page.route(/lictor\/(service|node)/, (route) => route.fulfill({ status: 404 }));
-    await tab.load("", "5 of 301 services are failing");
+    await tab.load("", "5 of 301 services are degraded");
     await tab.shows("services on north-50");
     await tab.go("dc1/nodes", "1 of 61 nodes has a warning");
     await tab.go("dc1/nodes/north-50", "north-50");
@@ -176,10 +210,10 @@ describe("services and nodes", () => {
   it("with 10,000, draws only the rows near the screen", async () => {
     await registerShop(agent, 300, 10_000);
     await visitEveryPage();
-    await tab.heading("5 of 10 001 services are failing");
+    await tab.heading("5 of 10 001 services are degraded");
     await tab.page.evaluate(() => scrollTo(0, document.body.scrollHeight));
     await tab.shows(
-      "ticket-worker-9",
+      "ticket-worker-37",
       `[aria-rowindex='${await tab.page.getAttribute("[role=table]", "aria-rowcount")}']`,
     );
     assert.ok((await names()).length < 60);
@@ -192,7 +226,7 @@ describe("services and nodes", () => {
     const [name = ""] = await tab.texts("a:focus");
     const top = await focusedTop();
     await setHealth(agent, 1008, 0, "critical"); // from the end of the alphabet to the top
-    await tab.heading("6 of 10 001");
+    await tab.heading("1 of 10 001 services is down, 5");
     await tab.focusIsOn(name);
     assert.equal(await focusedTop(), top);
 
@@ -203,7 +237,7 @@ describe("services and nodes", () => {
     await becomes(focusedTop, top);
 
     await setHealth(agent, range(0, 10_000).map(serviceName).indexOf(name), 0, "critical");
-    await tab.heading("7 of 10 001");
+    await tab.heading("2 of 10 001");
     await tab.focusIsOn(name);
     assert.ok((await tab.page.evaluate(() => scrollY)) > 4990 * 44);
   });
@@ -217,8 +251,8 @@ describe("services and nodes", () => {
     await setHidden(true);
     await setHealth(agent, 1008, 0, "passing");
     await tab.page.waitForTimeout(800);
-    await tab.heading("7 of 10 001");
+    await tab.heading("2 of 10 001");
     await setHidden(false);
-    await tab.heading("6 of 10 001");
+    await tab.heading("1 of 10 001 services is down, 5");
   });
 });

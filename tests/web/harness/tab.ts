@@ -18,6 +18,14 @@ const overflows = () =>
     (box) => box.scrollWidth > box.clientWidth + 1,
   );
 
+const cutTexts = () =>
+  [...document.querySelectorAll("main [role=cell], main [data-row], main summary span")]
+    .filter(
+      (box) => box.scrollWidth > box.clientWidth + 1 || box.scrollHeight > box.clientHeight + 4,
+    )
+    .filter((box) => getComputedStyle(box).overflow === "hidden")
+    .map((box) => box.textContent);
+
 export class Tab {
   page!: Page;
   requests: string[] = [];
@@ -149,13 +157,14 @@ export class Tab {
     assert.deepEqual(problems, [], `${name}: ${problems.join("\n")}`);
   }
 
-  /** Nothing sticks out of its column, from a phone to a wide screen. */
+  /** Nothing sticks out of its column, from a phone to a wide screen, or is cut on a laptop. */
   async fits(name: string) {
     const overflowing: number[] = [];
-    for (const width of [320, 740, 2200]) {
+    for (const width of [320, 740, 1440, 2200]) {
       await this.page.setViewportSize({ ...DESKTOP, width });
       await this.photograph(`${name}-${width}`);
       if (await this.page.evaluate(overflows)) overflowing.push(width);
+      if (width === 1440) assert.deepEqual(await this.page.evaluate(cutTexts), [], name);
     }
     await this.page.setViewportSize(DESKTOP);
     assert.deepEqual(overflowing, [], `${name} overflows at ${overflowing} px`);

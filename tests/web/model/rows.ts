@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { applyChanges, type Status } from "../../../control/api/ui/src/model/catalog";
+import { servicesVerdict } from "../../../control/api/ui/src/model/health";
 import { commonShift, keepOrder } from "../../../control/api/ui/src/model/lists";
 import {
   foldByNode,
@@ -24,7 +25,7 @@ const troubled = (Name: string, Status: Status, Since: number, Own = 1) =>
 const labels = (rows: Row[]) => rows.map((row) => row.label).join();
 
 describe("rows", () => {
-  it("come worst first, own trouble before a node's, the latest first", () => {
+  it("come worst first, down before degraded, the latest first", () => {
     const rows = [
       healthy("b"),
       healthy("a"),
@@ -34,7 +35,49 @@ describe("rows", () => {
       troubled("old", "critical", 1),
       troubled("new", "critical", 2),
     ];
-    assert.equal(labels(rows.sort(worstFirst)), "new,old,partly,node,warns,a,b");
+    assert.equal(labels(worstFirst(rows)), "new,old,node,partly,warns,a,b");
+  });
+
+  it("begin with the cause that hits most services", () => {
+    const refused = (Name: string, address: string) =>
+      serviceRow({
+        Name,
+        Nodes: ["n2"],
+        Own: 1,
+        Critical: 1,
+        Passing: 11,
+        Worst: {
+          Status: "critical",
+          Name: "tcp",
+          Node: "n2",
+          Output: `dial tcp ${address}: connect: connection refused`,
+        },
+      });
+    const rows = [
+      troubled("alone", "critical", 9),
+      refused("x", "10.0.0.1:80"),
+      refused("y", "[fd00::a]:81"),
+      ...[..."abc"].map((name) => troubled(name, "critical", 1, 0)),
+      ...[..."defg"].map((name) => troubled(name, "warning", 1, 0)),
+    ];
+    assert.equal(labels(worstFirst(rows)), "a,b,c,x,y,alone,d,e,f,g");
+    assert.equal(servicesVerdict(rows), "4 of 10 services are down, 2 degraded");
+  });
+
+  it("sort numbers as numbers", () => {
+    const names = [
+      "db",
+      "web-",
+      "web-1",
+      "web-1a",
+      "web-2",
+      "web-9",
+      "web-10",
+      "web-19",
+      "web-100",
+      "web-a",
+    ];
+    assert.equal(labels(worstFirst([...names].reverse().map(healthy))), names.join());
   });
 
   it("fold from four services of one node on", () => {
@@ -43,7 +86,7 @@ describe("rows", () => {
       ...[..."abcd"].map((name) => troubled(name, "critical", 1, 0)),
     ];
     assert.equal(labels(foldByNode(rows.slice(0, 4))), "own,a,b,c");
-    assert.equal(labels(foldByNode(rows)), "own,4 services on n1");
+    assert.equal(labels(foldByNode(rows)), "own,4 services on n1, 4 down");
   });
 
   it("count no instance of a failing node as healthy", () => {

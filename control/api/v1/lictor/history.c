@@ -17,10 +17,11 @@ struct history_worker {
         struct runtime_counters samples[HISTORY_SAMPLES];
 };
 
-// The samples first to last of one worker, being written.
+// The samples first to last of one worker or of the slow path, being written.
 struct window {
         const struct history *history;
-        const struct history_worker *worker;
+        const void *samples;
+        size_t sample_size;
         uint64_t first, last;
         bool is_total; // write the last value, not rates
         struct json_writer *w;
@@ -67,11 +68,19 @@ void history_add(struct history *history, const struct runtime_worker_info worke
         history->at_ms[slot] = now_ms;
 }
 
+void history_add_slow(struct history *history, const uint64_t counts[DNS_SLOW_REASON_COUNT])
+{
+        memcpy(history->slow[(history->sample_count - 1) % HISTORY_SAMPLES], counts,
+               sizeof(history->slow[0]));
+}
+
 static uint64_t value_at(const struct window *window, uint64_t sample, size_t offset)
 {
         uint64_t value;
 
-        memcpy(&value, (const char *)&window->worker->samples[sample % HISTORY_SAMPLES] + offset,
+        memcpy(&value,
+               (const char *)window->samples + sample % HISTORY_SAMPLES * window->sample_size +
+                   offset,
                sizeof(value));
         return value;
 }
@@ -133,6 +142,18 @@ static void put_drops(const struct window *window)
         json_writer_end_object(window->w);
 }
 
+static void put_types(const struct window *window)
+{
+        static const char *const names[COUNTED_TYPE_COUNT] = {"A",   "AAAA",  "SRV",  "PTR",
+                                                              "TXT", "NAPTR", "other"};
+
+        json_writer_key(window->w, "Types");
+        json_writer_begin_object(window->w);
+        for (unsigned i = 0; i < COUNTED_TYPE_COUNT; i++)
+                put_if_counted(window, names[i], ITEM(asked_by_type, i));
+        json_writer_end_object(window->w);
+}
+
 static void put_counters(const struct window *window)
 {
         char rcode[DNS_MNEMONIC_SIZE];
@@ -142,10 +163,12 @@ static void put_counters(const struct window *window)
         put_counter(window, "Slow", AT(punted));
         json_writer_key(window->w, "Rcodes");
         json_writer_begin_object(window->w);
-        for (unsigned i = 0; i < ARRAY_LEN(window->worker->samples[0].answered_by_rcode); i++)
+        for (unsigned i = 0; i < ARRAY_LEN(((struct runtime_counters *)NULL)->answered_by_rcode);
+             i++)
                 put_if_counted(window, dns_rcode_label((uint16_t)i, rcode),
                                ITEM(answered_by_rcode, i));
         json_writer_end_object(window->w);
+        put_types(window);
         put_drops(window);
 }
 
@@ -163,19 +186,42 @@ static void put_busy(const struct window *window)
         json_writer_end_array(window->w);
 }
 
+static struct window last_seconds(const struct history *history, unsigned seconds,
+                                  const void *samples, size_t sample_size, struct json_writer *w)
+{
+        const uint64_t last = history->sample_count > 0 ? history->sample_count - 1 : 0;
+
+        return (struct window){.history = history,
+                               .samples = samples,
+                               .sample_size = sample_size,
+                               .first = last > seconds ? last - seconds : 0,
+                               .last = last,
+                               .w = w};
+}
+
+void history_write_slow(const struct history *history, unsigned seconds, struct json_writer *w)
+{
+        static const char *const names[DNS_SLOW_REASON_COUNT] = {
+            "recursor", "other_datacenter", "prepared_query", "mesh", "stale", "alias"};
+        const struct window window =
+            last_seconds(history, seconds, history->slow, sizeof(history->slow[0]), w);
+
+        json_writer_begin_object(w);
+        for (unsigned i = 0; i < DNS_SLOW_REASON_COUNT; i++)
+                put_if_counted(&window, names[i], i * sizeof(uint64_t));
+        json_writer_end_object(w);
+}
+
 void history_write(const struct history *history, unsigned seconds, struct json_writer *w)
 {
         json_writer_begin_array(w);
         for (unsigned i = 0; i < history->worker_count; i++) {
-                const uint64_t last = history->sample_count - 1;
-                struct window window = {.history = history,
-                                        .worker = history->workers[i],
-                                        .first = last > seconds ? last - seconds : 0,
-                                        .last = last,
-                                        .w = w};
+                const struct history_worker *worker = history->workers[i];
+                struct window window =
+                    last_seconds(history, seconds, worker->samples, sizeof(worker->samples[0]), w);
 
                 json_writer_begin_object(w);
-                json_writer_put_string(w, "Name", window.worker->name);
+                json_writer_put_string(w, "Name", worker->name);
                 put_counters(&window);
                 put_busy(&window);
                 window.is_total = true;

@@ -33,8 +33,11 @@ static void on_second(uv_timer_t *timer)
         if (runtime != NULL) {
                 unsigned count =
                     runtime_counters_read(runtime, lictor->workers, RUNTIME_WORKER_MAX);
+                uint64_t slow[DNS_SLOW_REASON_COUNT];
 
                 history_add(&lictor->history, lictor->workers, count, uv_hrtime() / 1000000);
+                dns_slow_counts(lictor->agent->dns_slow, slow);
+                history_add_slow(&lictor->history, slow);
         }
         if (uv_now(timer->loop) - lictor->changes_used_ms > CHANGES_IDLE_MS) {
                 summary_changes_destroy(lictor->changes);

@@ -116,6 +116,8 @@ void api_lictor_workers(struct http_request *request, void *app)
         json_writer_put_uint(&w, "Second", api->lictor->history.sample_count);
         json_writer_key(&w, "Workers");
         history_write(&api->lictor->history, (unsigned)seconds, &w);
+        json_writer_key(&w, "SlowPath");
+        history_write_slow(&api->lictor->history, (unsigned)seconds, &w);
         put_ports(agent, &w);
         put_interfaces(agent->runtime, &w);
         put_tcp(agent->dns_tcp, &w);

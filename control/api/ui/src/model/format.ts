@@ -1,6 +1,18 @@
 // Numbers and times as text. Nothing here uses Intl, whose first call costs a browser up to 90 ms.
 
-export const compareText = (a: string, b: string) => (a < b ? -1 : Number(a > b));
+const isDigit = (text: string, at: number) => text.charAt(at) >= "0" && text.charAt(at) <= "9";
+
+/** Numbers within sort as numbers: "web-9" comes before "web-10". */
+export function compareText(a: string, b: string): number {
+  let at = 0;
+  while (at < a.length && a[at] === b[at]) at++;
+  if (isDigit(a, at - 1) || (isDigit(a, at) && isDigit(b, at))) {
+    let end = at;
+    while (isDigit(a, end) && isDigit(b, end)) end++;
+    if (isDigit(a, end) !== isDigit(b, end)) return isDigit(a, end) ? 1 : -1;
+  }
+  return a < b ? -1 : Number(a > b);
+}
 
 export const figure = (n: number) => String(Math.round(n)).replace(/\B(?=(\d{3})+$)/g, "\u202f");
 

@@ -1,7 +1,7 @@
 // The lists of services and of nodes: what each row says, and in which order.
 import type { Counts, NodeSummary, ServiceSummary, Status, Worst } from "./catalog";
 import { compareText, figure, plural } from "./format";
-import { byStatus, gist, worstOf } from "./health";
+import { byStatus, conditionOf, gist, symptomOf, worstOf, type Condition } from "./health";
 
 export interface Row {
   key: string;
@@ -10,12 +10,15 @@ export interface Row {
   page: "service" | "node";
   name: string;
   Status: Status;
+  condition: Condition;
   counts: Counts;
   why: string;
   where: string;
   since?: number;
   /** The node whose check is a service's only trouble. */
   blamedNode?: string;
+  /** Rows with the same trouble have the same. */
+  cause?: string;
   /** What a search looks through. */
   terms: () => string;
   /** The service is on more nodes than `terms` names. */
@@ -39,6 +42,7 @@ export function serviceRow(service: ServiceSummary): Row {
     page: "service",
     name: Name,
     Status: worstOf(service),
+    condition: conditionOf(service),
     counts: service,
     why: (Kind ? [Kind] : []).concat([...Tags].sort()).join(", "),
     where: nodeCount > 1 ? plural(nodeCount, "node") : (Nodes[0] ?? ""),
@@ -52,6 +56,7 @@ export function serviceRow(service: ServiceSummary): Row {
     where: andMore(Worst.Node, service.BadNodes),
     since: Worst.Since,
     blamedNode: service.Own ? undefined : Worst.Node,
+    cause: service.Own ? symptomOf(Worst.Output) : `node/${Worst.Node}`,
   };
 }
 
@@ -71,6 +76,7 @@ export function nodeRow(node: NodeSummary): Row {
     page: "node",
     name: Name,
     Status,
+    condition: Status,
     counts: countsOn(node),
     why: trouble ?? (Version ? `Version ${Version}` : ""),
     where: Address,
@@ -81,21 +87,32 @@ export function nodeRow(node: NodeSummary): Row {
 
 const isDown = ({ counts }: Row) => !!counts.Critical && !counts.Passing && !counts.Warning;
 
-/** By status; own trouble before a node's; no instance left; what broke last; by name. */
-export const worstFirst = (a: Row, b: Row) =>
+/** By status; no instance left; own trouble before a node's; what broke last; by name. */
+const byUrgency = (a: Row, b: Row) =>
   byStatus(a, b) ||
-  Number(!!a.blamedNode) - Number(!!b.blamedNode) ||
   Number(isDown(b)) - Number(isDown(a)) ||
+  Number(!!a.blamedNode) - Number(!!b.blamedNode) ||
   Number(!a.counts.Critical) - Number(!b.counts.Critical) ||
   (b.since ?? 0) - (a.since ?? 0) ||
   compareText(a.label, b.label);
 
+/** Within a status, the cause that hits most rows stands first, and its rows stand together. */
+export function worstFirst(rows: Row[]): Row[] {
+  const groups = new Map<string, [Row, ...Row[]]>();
+  for (const row of [...rows].sort(byUrgency)) {
+    const key = row.cause ? `${row.Status} ${row.cause}` : row.key;
+    if (!groups.get(key)?.push(row)) groups.set(key, [row]);
+  }
+  return [...groups.values()].sort((a, b) => byStatus(a[0], b[0]) || b.length - a.length).flat();
+}
+
 function foldedRow(node: string, first: Row, group: Row[]): Row {
   const sum = (member: keyof Counts) => group.reduce((n, row) => n + (row.counts[member] ?? 0), 0);
+  const down = group.filter(isDown).length;
   return {
     ...first,
     key: `node/${node}`,
-    label: `${plural(group.length, "service")} on ${node}`,
+    label: `${plural(group.length, "service")} on ${node}${down ? `, ${figure(down)} down` : ""}`,
     page: "node",
     name: node,
     where: node,

@@ -33,19 +33,17 @@ export function usePortion<T>(items: T[]): [T[], ComponentChildren] {
   return [items.slice(0, limit), more];
 }
 
-function Disclosure({ item, isLinked }: { item: Item; isLinked: boolean }) {
+export function Disclosure({ item, isLinked }: { item: Item; isLinked?: boolean }) {
   const [isOpen, setOpen] = useState(isLinked || item.startsOpen);
   return (
     <details open={isOpen} onToggle={(event) => setOpen(event.currentTarget.open)}>
       <summary data-row>
         <span class="title">
           {item.mark}
-          <span title={item.title}>{item.title}</span>
+          <span>{item.title}</span>
         </span>
         {item.notes.map((note, i) => (
-          <span class={`note note-${i}`} title={note}>
-            {note}
-          </span>
+          <span class={`note note-${i}`}>{note}</span>
         ))}
         <span class="end">{item.end}</span>
         <Icon name="chevron" />

@@ -1,5 +1,4 @@
-import type { Status } from "../model/catalog";
-import { STATUS_WORDS } from "../model/health";
+import { CONDITION_WORDS, type Condition } from "../model/health";
 
 const OUTLINES = {
   services: "M2.5 4h11M2.5 8h11M2.5 12h11",
@@ -24,6 +23,8 @@ export const Icon = ({ name }: { name: IconName }) => (
 
 const SIGNS = {
   critical: "M5.5 5.5l5 5m0-5l-5 5",
+  down: "M5.5 5.5l5 5m0-5l-5 5",
+  degraded: "M8 2.5a5.5 5.5 0 0 0 0 11z",
   warning: "M8 6v3.2M8 11.8v.01",
   passing: "M3.5 8.5l3 3 6-7",
 };
@@ -31,9 +32,9 @@ const SIGNS = {
 /** Health as shape, colour and word. */
 export const Mark = ({
   status,
-  label = STATUS_WORDS[status],
+  label = CONDITION_WORDS[status],
 }: {
-  status: Status;
+  status: Condition;
   label?: string;
 }) => (
   <svg
@@ -43,7 +44,10 @@ export const Mark = ({
     aria-label={label}
     aria-hidden={!label}
   >
-    {status === "critical" && <rect class="shape" x="2" y="2" width="12" height="12" rx="3" />}
+    {status === "degraded" && <circle cx="8" cy="8" r="5.7" />}
+    {(status === "critical" || status === "down") && (
+      <rect class="shape" x="2" y="2" width="12" height="12" rx="3" />
+    )}
     {status === "warning" && <path class="shape" d="M8 2l6.5 11.5h-13z" />}
     <path d={SIGNS[status]} />
   </svg>

@@ -1,6 +1,6 @@
 import type { ComponentChildren } from "preact";
 import { useLayoutEffect } from "preact/hooks";
-import type { Status } from "../model/catalog";
+import type { Condition } from "../model/health";
 import { Mark } from "./icons";
 
 const LONG_TITLE = 60;
@@ -9,7 +9,7 @@ export type Trail = [label: string, link: string][];
 
 interface HeadingProps {
   title: string;
-  status?: Status;
+  status?: Condition;
   trail?: Trail;
   children?: ComponentChildren;
 }

@@ -2,9 +2,9 @@
 import { useMemo } from "preact/hooks";
 import { servicesOnNodes } from "../../api/catalog";
 import { useValue } from "../../api/live";
-import { keyOf, type Counts } from "../../model/catalog";
+import { keyOf } from "../../model/catalog";
 import { figure } from "../../model/format";
-import { STATUS_WORDS, STATUSES, tally, total } from "../../model/health";
+import { CONDITION_WORDS, type Condition } from "../../model/health";
 import { search } from "../../model/lists";
 import { foldByNode, type Row } from "../../model/rows";
 import { Age, HealthBar } from "../../parts/figures";
@@ -16,7 +16,7 @@ import { href, useParameter } from "../../state/router";
 const cells = (row: Row) => (
   <>
     <div role="cell" class="name">
-      <Mark status={row.Status} />
+      <Mark status={row.condition} />
       <a data-row href={href(row.page, row.name)} title={`${row.label}\n${row.why}`}>
         {row.label}
       </a>
@@ -37,29 +37,33 @@ const cells = (row: Row) => (
 );
 
 interface FilterProps {
-  counts: Required<Counts>;
+  rows: Row[];
+  conditions: Condition[];
   chosen: string;
   onChange: (status: string) => void;
 }
 
-function StatusFilter({ counts, chosen, onChange }: FilterProps) {
-  const countOf = { critical: counts.Critical, warning: counts.Warning, passing: counts.Passing };
+function StatusFilter({ rows, conditions, chosen, onChange }: FilterProps) {
   return (
     <div class="tabs" role="group" aria-label="Status">
       <button aria-pressed={!chosen} onClick={() => onChange("")}>
-        All <span class="dim">{figure(total(counts))}</span>
+        All <span class="dim">{figure(rows.length)}</span>
       </button>
-      {STATUSES.map((status) => (
-        <button
-          class={countOf[status] ? undefined : "none"}
-          aria-pressed={chosen.includes(status)}
-          onClick={() => onChange(chosen === status ? "" : status)}
-        >
-          <Mark status={status} label="" />
-          <span class="word">{STATUS_WORDS[status]}</span>{" "}
-          <span class="dim">{figure(countOf[status])}</span>
-        </button>
-      ))}
+      {conditions.map((condition) => {
+        const count = rows.filter((row) => row.condition === condition).length;
+        const isFailing = condition === "down" || condition === "degraded";
+        return (
+          <button
+            class={count ? undefined : "none"}
+            aria-pressed={chosen.includes(condition) || (isFailing && chosen.includes("critical"))}
+            onClick={() => onChange(chosen === condition ? "" : condition)}
+          >
+            <Mark status={condition} label="" />
+            <span class="word">{CONDITION_WORDS[condition]}</span>{" "}
+            <span class="dim">{figure(count)}</span>
+          </button>
+        );
+      })}
     </div>
   );
 }
@@ -75,16 +79,20 @@ function useMatching(rows: Row[], query: string): Row[] {
 
 interface HealthTableProps {
   rows: Row[];
+  conditions: Condition[];
   searchLabel: string;
   head: { name: string; healthy: string; why: string; where: string };
 }
 
-export function HealthTable({ rows, searchLabel, head }: HealthTableProps) {
+export function HealthTable({ rows, conditions, searchLabel, head }: HealthTableProps) {
   const [query, setQuery] = useParameter("filter");
   const [status, setStatus] = useParameter("status");
   const matching = useMatching(rows, query);
   const found = useMemo(
-    () => (status ? matching.filter((row) => status.includes(row.Status)) : matching),
+    () =>
+      status
+        ? matching.filter((row) => status.includes(row.Status) || status.includes(row.condition))
+        : matching,
     [matching, status],
   );
   const listed = useMemo(() => (found === rows ? foldByNode(rows) : found), [found]);
@@ -97,7 +105,12 @@ export function HealthTable({ rows, searchLabel, head }: HealthTableProps) {
     <>
       <div class="toolbar">
         <Search label={searchLabel} query={query} found={found.length} onChange={setQuery} />
-        <StatusFilter counts={tally(matching)} chosen={status} onChange={setStatus} />
+        <StatusFilter
+          rows={matching}
+          conditions={conditions}
+          chosen={status}
+          onChange={setStatus}
+        />
       </div>
       {listed.length === 0 ? (
         <NoMatch query={query} onReset={reset} />

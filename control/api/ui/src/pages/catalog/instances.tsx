@@ -1,19 +1,24 @@
 // Instances and their checks, for the pages of a service and of a node.
 import { useRef } from "preact/hooks";
 import type { Check, Instance, Status } from "../../model/catalog";
-import { compareText, hostPort } from "../../model/format";
-import { byStatus, statusSince, tally, verdict, worstOf } from "../../model/health";
+import { hostPort, plural } from "../../model/format";
+import { byStatus, gist, statusSince, tally, verdict, worstOf } from "../../model/health";
+import {
+  groupAlike,
+  instanceKey,
+  troubledChecks,
+  troubleOf,
+  type Alike,
+} from "../../model/instances";
 import { keepOrder } from "../../model/lists";
 import { Copy } from "../../parts/copy";
-import { Disclosures, type Item } from "../../parts/disclosures";
+import { Disclosure, Disclosures, usePortion, type Item } from "../../parts/disclosures";
 import { Age } from "../../parts/figures";
 import { Mark } from "../../parts/icons";
 import { href } from "../../state/router";
 
 /** So few instances are all shown open. */
 const FEW = 2;
-/** A longer ID may be cut in its row, so it is repeated below. */
-const SHORT_ID = 20;
 
 /** "2 of 7 instances are failing, the first for 12 min." */
 export function Verdict({
@@ -80,17 +85,12 @@ export function Checks({ checks }: { checks: Check[] }) {
 type Owner = "service" | "node";
 
 function InstanceBody({ instance, of }: { instance: Instance; of: Owner }) {
-  const { ID, Node, Service, Address, Port, Tags, Meta, Weights } = instance;
+  const { Node, Service, Address, Port, Tags, Meta, Weights } = instance;
   return (
     <>
       <Checks checks={instance.Checks} />
       <div class="toolbar">
         <ul class="chips" aria-label="Tags, metadata and weights">
-          {ID.length > SHORT_ID && (
-            <li>
-              ID <strong>{ID}</strong>
-            </li>
-          )}
           {Tags.map((tag) => (
             <li>
               <strong>{tag}</strong>
@@ -123,6 +123,68 @@ function InstanceBody({ instance, of }: { instance: Instance; of: Owner }) {
   );
 }
 
+const placeOf = (instance: Instance, of: Owner) =>
+  of === "service" ? instance.Node : instance.Service;
+
+function instanceItem(instance: Instance, of: Owner, isOneOfFew: boolean): Item {
+  const since = statusSince(instance.Status, instance.Checks);
+  return {
+    key: instanceKey(instance),
+    mark: <Mark status={instance.Status} />,
+    title: instance.ID,
+    notes: [hostPort(instance.Address, instance.Port), placeOf(instance, of)],
+    end: since && <Age since={since} />,
+    terms: instance.Tags.join(" "),
+    startsOpen: instance.Status !== "passing" || isOneOfFew,
+    body: () => <InstanceBody instance={instance} of={of} />,
+  };
+}
+
+/** The first one's checks stand for all; each instance opens to show its own. */
+function AlikeBody({ group, of }: { group: Alike; of: Owner }) {
+  const [portion, more] = usePortion(group);
+  return (
+    <>
+      <Checks checks={troubledChecks(group[0])} />
+      <div class="panel disclosures">
+        {portion.map((instance) => (
+          <Disclosure
+            key={instanceKey(instance)}
+            item={{ ...instanceItem(instance, of, false), startsOpen: false }}
+          />
+        ))}
+        {more}
+      </div>
+    </>
+  );
+}
+
+function alikeItem(group: Alike, of: Owner): Item {
+  const [first] = group;
+  const [check] = troubledChecks(first);
+  const since = statusSince(first.Status, group.flatMap(troubledChecks));
+  const places = new Set(group.map((instance) => placeOf(instance, of)));
+  return {
+    key: troubleOf(first),
+    mark: <Mark status={first.Status} />,
+    title: `${plural(group.length, "instance")} ${first.Status === "critical" ? "fail" : "warn"} alike`,
+    notes: [
+      gist(check?.Output || check?.Name || "")
+        .replace(/ \(.*|:.*|\n[^]*/, "")
+        .slice(0, 80),
+      places.size > 1
+        ? plural(places.size, of === "service" ? "node" : "service")
+        : placeOf(first, of),
+    ],
+    end: since && <Age since={since} />,
+    terms: group
+      .map((one) => [one.ID, one.Address, placeOf(one, of), ...one.Tags].join(" "))
+      .join(" "),
+    startsOpen: true,
+    body: () => <AlikeBody group={group} of={of} />,
+  };
+}
+
 export function Instances({
   instances,
   of,
@@ -132,22 +194,8 @@ export function Instances({
   of: Owner;
   linked?: string;
 }) {
-  const sorted = [...instances].sort((a, b) => byStatus(a, b) || compareText(a.ID, b.ID));
-  const items = sorted.map((instance): Item => {
-    const since = statusSince(instance.Status, instance.Checks);
-    return {
-      key: `${instance.Node}/${instance.ID}`,
-      mark: <Mark status={instance.Status} />,
-      title: instance.ID,
-      notes: [
-        hostPort(instance.Address, instance.Port),
-        of === "service" ? instance.Node : instance.Service,
-      ],
-      end: since && <Age since={since} />,
-      terms: instance.Tags.join(" "),
-      startsOpen: instance.Status !== "passing" || instances.length <= FEW,
-      body: () => <InstanceBody instance={instance} of={of} />,
-    };
-  });
+  const items = groupAlike(instances, linked).map((group) =>
+    group.length > 1 ? alikeItem(group, of) : instanceItem(group[0], of, instances.length <= FEW),
+  );
   return <Disclosures items={items} linked={linked} searchLabel="Search instances" />;
 }

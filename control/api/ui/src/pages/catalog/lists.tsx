@@ -2,7 +2,7 @@ import { useMemo } from "preact/hooks";
 import * as catalog from "../../api/catalog";
 import { useLive, type Live } from "../../api/live";
 import { shellWord } from "../../model/format";
-import { tally, verdict } from "../../model/health";
+import { SERVICE_CONDITIONS, servicesVerdict, STATUSES, tally, verdict } from "../../model/health";
 import { nodeRow, serviceRow, worstFirst, type Row } from "../../model/rows";
 import { Command } from "../../parts/copy";
 import { Empty, Heading } from "../../parts/layout";
@@ -11,7 +11,7 @@ import { HAS_ACLS } from "../../state/session";
 import { HealthTable } from "./health-table";
 
 function useRows<T>({ reading }: Live<T[]>, toRow: (summary: T) => Row): Row[] {
-  return useMemo(() => reading?.value.map(toRow).sort(worstFirst) ?? [], [reading?.value]);
+  return useMemo(() => worstFirst(reading?.value.map(toRow) ?? []), [reading?.value]);
 }
 
 /** Even a new cluster has a node and the service "consul": without rows, they are hidden or late. */
@@ -50,12 +50,13 @@ export function Services() {
           <NothingVisible what="services" />
         ) : (
           <>
-            <Heading title={isNew ? "No services yet" : verdict(tally(rows), "service")} />
+            <Heading title={isNew ? "No services yet" : servicesVerdict(rows)} />
             {isNew ? (
               <FirstService />
             ) : (
               <HealthTable
                 rows={rows}
+                conditions={SERVICE_CONDITIONS}
                 searchLabel="Search name, tag or node"
                 head={{
                   name: "Service",
@@ -85,6 +86,7 @@ export function Nodes() {
             <Heading title={verdict(tally(rows), "node")} />
             <HealthTable
               rows={rows}
+              conditions={STATUSES}
               searchLabel="Search name, address or version"
               head={{ name: "Node", healthy: "Instances", why: "Detail", where: "Address" }}
             />

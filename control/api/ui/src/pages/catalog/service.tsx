@@ -1,12 +1,14 @@
 import * as catalog from "../../api/catalog";
 import { useLive } from "../../api/live";
-import { tally, worstOf } from "../../model/health";
+import { conditionOf, tally, type Condition } from "../../model/health";
 import type { Route } from "../../model/routes";
 import { Columns, Heading, type Trail } from "../../parts/layout";
 import { Loaded, MaybeHidden } from "../../parts/loaded";
 import { href } from "../../state/router";
 import { InDns } from "./in-dns";
 import { Instances, Verdict } from "./instances";
+
+const SUMMARIES: Partial<Record<Condition, string>> = { down: "Down. ", degraded: "Degraded. " };
 
 export function ServicePage({ name, instance }: Route) {
   const trail: Trail = [["Services", href("services")]];
@@ -22,7 +24,8 @@ export function ServicePage({ name, instance }: Route) {
           </>
         ) : (
           <>
-            <Heading title={name} trail={trail} status={worstOf(tally(instances))}>
+            <Heading title={name} trail={trail} status={conditionOf(tally(instances))}>
+              {SUMMARIES[conditionOf(tally(instances))]}
               <Verdict
                 items={instances}
                 checks={instances.flatMap(({ Checks }) => Checks)}

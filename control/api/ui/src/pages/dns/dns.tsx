@@ -2,11 +2,21 @@ import { THIS_AGENT } from "../../api/client";
 import { useLive } from "../../api/live";
 import { polled } from "../../api/sources";
 import { figure, hostPort, percent, plural, size } from "../../model/format";
-import { Shares } from "../../parts/figures";
 import { Mark } from "../../parts/icons";
 import { Card, Facts, Heading } from "../../parts/layout";
 import { Loaded } from "../../parts/loaded";
-import { dropWords, isBackground, latest, lossesOf, sum, sumByName, type Report } from "./report";
+import { Graph } from "./graph";
+import {
+  dropWords,
+  latest,
+  lossesOf,
+  seriesByName,
+  slowWords,
+  sum,
+  type Named,
+  type Report,
+} from "./report";
+import { Top } from "./top";
 import { Workers } from "./workers";
 
 function DnsHeading({ Workers: workers, Ports, Node }: Report) {
@@ -81,59 +91,63 @@ const PortsCard = ({ Ports, Interfaces = [], TCP }: Report) => (
   </Card>
 );
 
-interface CountedProps {
-  title: string;
-  recent: [string, number][];
-  /** Since the start, by worker. */
-  ever: number[];
-  tint?: "warning";
+const renamed = (all: Named[], words: (name: string) => string) =>
+  all.map(([name, series]): Named => [words(name), series]);
+
+function SlowPath({ Workers: workers, SlowPath: reasons }: Report) {
+  const slow = sum(workers.flatMap((worker) => worker.Slow));
+  const answered = sum(workers.flatMap((worker) => worker.Answered));
+  return (
+    <Card title={`${percent(slow / Math.max(1, slow, answered))} of questions leave the fast path`}>
+      <Graph unit="questions" of={renamed(Object.entries(reasons), slowWords)} />
+    </Card>
+  );
 }
 
-const Counted = ({ title, recent, ever, tint }: CountedProps) => (
-  <Card title={`${title}, last 2 minutes`}>
-    {recent.length > 0 ? (
-      <div class={tint}>
-        <Shares of={recent} />
-      </div>
-    ) : (
-      <p class="dim">None</p>
-    )}
-    <Facts of={{ "Since the start": figure(sum(ever)) }} />
-  </Card>
-);
-
-function Figures(report: Report) {
-  const { Workers: workers, Table } = report;
-  const rcodes = sumByName(workers.map((worker) => worker.Rcodes));
-  const drops = sumByName(workers.map((worker) => worker.Drops));
+function Graphs(report: Report) {
+  const byName = (member: "Types" | "Rcodes" | "Drops") =>
+    seriesByName(report.Workers.map((worker) => worker[member]));
+  const totals = report.Workers.map(({ Totals }) => Totals);
+  const dropped = sum(totals.flatMap(({ Drops }) => Object.values(Drops)));
   return (
-    <div class="cards">
-      <Counted
-        title="Answers"
-        recent={rcodes.map(([name, count]) => [name.toUpperCase(), count])}
-        ever={workers.map(({ Totals }) => Totals.Answered)}
-      />
-      <Counted
-        title="Dropped"
-        tint={drops.every(([reason]) => isBackground(reason)) ? undefined : "warning"}
-        recent={drops.map(([reason, count]) => [dropWords(reason), count])}
-        ever={workers.flatMap(({ Totals }) => Object.values(Totals.Drops))}
-      />
-      <PortsCard {...report} />
-      <Card title="Table">
-        <Facts
-          of={{
-            Names: figure(Table.Entries),
-            Memory: size(Table.MemoryBytes),
-            "Huge pages": Table.HugePages ? "yes" : "no",
-            Updates: figure(Table.Commits),
-            "Asked the slow path": figure(sum(workers.map(({ Totals }) => Totals.Slow))),
-          }}
+    <div class="graphs">
+      <Card title="Questions by type">
+        <Graph
+          unit="questions"
+          of={byName("Types")}
+          usual={["A", "AAAA", "SRV", "PTR", "TXT", "NAPTR"]}
         />
       </Card>
+      <Card
+        title={`Answers by response code, ${figure(sum(totals.map(({ Answered }) => Answered)))} since the start`}
+      >
+        <Graph
+          unit="answers"
+          of={renamed(byName("Rcodes"), (name) => name.toUpperCase())}
+          usual={["NOERROR", "NXDOMAIN", "REFUSED", "SERVFAIL"]}
+        />
+      </Card>
+      <SlowPath {...report} />
+      <Card title={`Drops by reason, ${figure(dropped)} since the start`}>
+        <Graph unit="drops" of={renamed(byName("Drops"), dropWords)} />
+      </Card>
+      <Top />
     </div>
   );
 }
+
+const TableCard = ({ Table }: Report) => (
+  <Card title="Table">
+    <Facts
+      of={{
+        Names: figure(Table.Entries),
+        Memory: size(Table.MemoryBytes),
+        "Huge pages": Table.HugePages ? "yes" : "no",
+        Updates: figure(Table.Commits),
+      }}
+    />
+  </Card>
+);
 
 export const Dns = () => (
   <Loaded
@@ -145,11 +159,15 @@ export const Dns = () => (
         <DnsHeading {...report} />
         {report.Workers.length > 0 && (
           <div class="stack">
+            <Graphs {...report} />
             <Workers {...report} />
-            <Figures {...report} />
+            <div class="graphs">
+              <PortsCard {...report} />
+              <TableCard {...report} />
+            </div>
             <p class="dim">
-              <code>lictor top</code> lists the most frequent names and clients;{" "}
-              <code>lictor capture</code> shows each question with the worker that took it.
+              <code>lictor why NAME</code> explains an answer; <code>lictor capture</code> shows
+              each question with the worker that took it.
             </p>
           </div>
         )}

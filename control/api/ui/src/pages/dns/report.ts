@@ -9,6 +9,7 @@ export interface Worker {
   Slow: Series;
   Busy: Series;
   Rcodes: Record<string, Series>;
+  Types: Record<string, Series>;
   Drops: Record<string, Series>;
   Totals: { Answered: number; Slow: number; Drops: Record<string, number> };
 }
@@ -16,6 +17,7 @@ export interface Worker {
 export interface Report {
   Node: string;
   Workers: Worker[];
+  SlowPath: Record<string, Series>;
   Ports: {
     Name: string;
     Driver: string;
@@ -43,8 +45,19 @@ const DROP_WORDS: Record<string, string> = {
 
 export const dropWords = (reason: string) => DROP_WORDS[reason] ?? reason.replaceAll("_", " ");
 
+const SLOW_WORDS: Record<string, string> = {
+  recursor: "names for recursors",
+  other_datacenter: "other datacenters",
+  prepared_query: "query templates and failover",
+  mesh: "names of the mesh",
+  stale: "catalog too stale",
+  alias: "addresses that are names",
+};
+
+export const slowWords = (reason: string) => SLOW_WORDS[reason] ?? reason.replaceAll("_", " ");
+
 /** Every Ethernet carries such frames; they are nobody's lost questions. */
-export const isBackground = (reason: string) =>
+const isBackground = (reason: string) =>
   reason === "frame_not_for_us" || reason === "frame_unknown_ethertype";
 
 export const lossesOf = (worker: Worker) =>
@@ -55,6 +68,20 @@ export const SECONDS = 120;
 export const sum = (values: number[]) => values.reduce((a, b) => a + b, 0);
 
 export const latest = (series: Series) => series.at(-1) ?? 0;
+
+export type Named = [name: string, series: Series];
+
+/** Second by second; all series end now. */
+export const addSeries = (all: Series[]): Series =>
+  Array.from({ length: Math.max(0, ...all.map((series) => series.length)) }, (_, i) =>
+    sum(all.map((series) => series.at(-1 - i) ?? 0)),
+  ).reverse();
+
+/** Each name's series over all workers. The order is fixed, so that colours stay with names. */
+export function seriesByName(workers: Record<string, Series>[]): Named[] {
+  const names = new Set(workers.flatMap((worker) => Object.keys(worker)));
+  return [...names].map((name) => [name, addSeries(workers.map((worker) => worker[name] ?? []))]);
+}
 
 /** The sum for each name over all workers and seconds, the largest first. */
 export function sumByName(workers: Record<string, Series>[]): [string, number][] {
