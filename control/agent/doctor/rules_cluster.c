@@ -18,7 +18,8 @@ static void judge_files(struct doctor_report *report)
                         continue;
                 are_readable = false;
                 doctor_find(report, DOCTOR_FAILURE, "The agent %s. It would not start%s. See %s",
-                            file->problem, facts->is_running ? " again" : "", MANUAL "install.md");
+                            file->problem, facts->is_running ? " again" : "",
+                            MANUAL "troubleshooting.md");
                 doctor_fix(report, "sudo chown -R %s '%s'  # if it exists; also see: namei -l",
                            *facts->user != '\0' ? facts->user : "AGENT_USER", file->path);
         }
@@ -52,7 +53,7 @@ static void judge_leader(struct doctor_report *report)
                             "The majority is lost: %u of %u servers can be reached. Writes fail, "
                             "and DNS answers grow old. Start the others; if they are gone for "
                             "good, see %s",
-                            facts->servers_alive, facts->server_count, MANUAL "clusters.md");
+                            facts->servers_alive, facts->server_count, MANUAL "backup.md");
                 doctor_fix(report, "lictor operator raft list-peers -stale  # and: lictor members");
         } else if (facts->is_running && !facts->is_copy_refused) {
                 doctor_find(report, DOCTOR_FAILURE,
