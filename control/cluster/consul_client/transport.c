@@ -67,6 +67,9 @@ static void on_received(void *arg, const uint8_t *bytes, size_t len)
                 byte_buffer_append(&session->stash, bytes, len);
         else
                 take_frames(session, bytes, len);
+        // A server that does not read is not read either, or its bytes would pile up here.
+        if (session->stash.len > 0)
+                connection_pause(session->connection, true);
 }
 
 static void on_ended(void *arg, int error, const char *text)
@@ -85,6 +88,8 @@ static void take_stash(struct session *session)
         session->stash = (struct byte_buffer)BYTE_BUFFER_INIT;
         take_frames(session, stash.bytes, stash.len);
         byte_buffer_fini(&stash);
+        if (session->stash.len == 0 && !session_is_over(session))
+                connection_pause(session->connection, false);
 }
 
 // --- Output.

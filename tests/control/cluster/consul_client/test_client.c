@@ -2,6 +2,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
 
 #include "control/cluster/consul_client/client.h"
 #include "control/state/fsm/propose.h"
@@ -402,4 +404,52 @@ Test(client, without_servers_a_call_fails_at_once)
         TURN_UNTIL(group, outcome.times == 1);
         cr_expect_str_eq(outcome.error, "No known Consul servers");
         stop(group);
+}
+
+// A server's socket that the test writes itself. returns  the listener.
+static int listen_instead(struct server *server)
+{
+        const int listener = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK, 0), room = 4096;
+        struct sockaddr_in address;
+        socklen_t len = sizeof(address);
+
+        uv_ip4_addr("127.0.0.1", 0, &address);
+        cr_assert_geq(listener, 0);
+        cr_assert_eq(setsockopt(listener, SOL_SOCKET, SO_RCVBUF, &room, sizeof(room)), 0);
+        cr_assert_eq(bind(listener, (struct sockaddr *)&address, len), 0);
+        cr_assert_eq(listen(listener, 1), 0);
+        cr_assert_eq(getsockname(listener, (struct sockaddr *)&address, &len), 0);
+        snprintf(server->address, sizeof(server->address), "127.0.0.1:%u", ntohs(address.sin_port));
+        return listener;
+}
+
+Test(client, a_server_that_reads_no_answers_to_its_pings_is_not_read_either)
+{
+        // Far more than the sockets of both sides hold.
+        const size_t too_much = (size_t)128 << 20;
+        static uint8_t pings[12 * 8192];
+        struct group *group = start(1);
+        const int listener = listen_instead(&group->servers[0]);
+        struct outcome outcome;
+        size_t sent = 0;
+        int peer = -1;
+
+        for (size_t i = 0; i < sizeof(pings); i += 12) {
+                pings[i + 1] = 2;
+                pings[i + 3] = 1;
+        }
+        ask(group, "Test.Keep", "", false, 0, &outcome);
+        TURN_UNTIL(group, peer >= 0 || (peer = accept(listener, NULL, NULL)) >= 0);
+        for (unsigned refusals = 0; refusals < 20 && sent < too_much; turn(group)) {
+                const size_t at = sent % sizeof(pings);
+                const ssize_t len =
+                    send(peer, pings + at, sizeof(pings) - at, MSG_DONTWAIT | MSG_NOSIGNAL);
+
+                refusals = len < 0 ? refusals + 1 : 0;
+                sent += len > 0 ? (size_t)len : 0;
+        }
+        cr_expect_lt(sent, too_much);
+        stop(group);
+        close(peer);
+        close(listener);
 }
