@@ -202,14 +202,13 @@ void relay_call_failed(struct relay_call *call, enum relay_error error)
                 try_call(call);
                 return;
         }
-        if (call->hold_until_ms == 0)
-                call->hold_until_ms = now_ms + relay->options.hold_ms;
-        if (call->repeatable && now_ms < call->hold_until_ms)
-                relay_call_postpone(
-                    call, now_ms + random_below(relay,
-                                                relay->options.hold_ms / RELAY_JITTER_DIVISOR + 1));
-        else
+        if (!call->repeatable || relay->options.hold_ms == 0) {
                 end_soon(call, error);
+                return;
+        }
+        call->repeatable = false;
+        relay_call_postpone(
+            call, now_ms + random_below(relay, relay->options.hold_ms / RELAY_JITTER_DIVISOR + 1));
 }
 
 static void tell_cancelled(const struct relay_call *call)
@@ -319,20 +318,6 @@ struct relay_call *relay_start(struct relay *relay, const struct relay_question 
         if (relay->options.divert != NULL)
                 other = relay->options.divert(relay->options.arg, question);
         return start_call(other != NULL ? other : relay, question, events);
-}
-
-void relay_more(struct relay_call *call, uint32_t dealt_with)
-{
-        const struct relay_link *link = call->link;
-        struct byte_buffer bytes = BYTE_BUFFER_INIT;
-
-        if (link == NULL || link->stream == NULL || !call->sent)
-                return;
-        relay_more_encode(dealt_with, &bytes);
-        // A connection that breaks now is reported by an event.
-        call->relay->options.transport->send(link->stream, RELAY_MORE, call->node.id, bytes.bytes,
-                                             bytes.len);
-        byte_buffer_fini(&bytes);
 }
 
 void relay_cancel(struct relay_call *take_call)

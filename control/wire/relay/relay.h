@@ -4,7 +4,8 @@
 /**
  * Calls to servers, over one connection to each, which is made when needed and kept; any number of
  * calls may wait on it. A server that fails is avoided for a while. A call that only reads is
- * repeated elsewhere; one that may have changed something never is.
+ * repeated elsewhere, but only once, as it may be what ended its server. One that may have changed
+ * something never is.
  *
  * context  the loop's thread.
  */
@@ -50,8 +51,8 @@ struct relay_options {
         uv_loop_t *loop;                         /* borrowed, as all below */
         const struct relay_transport *transport; /* NULL: relay_codec.h's */
         const struct log *log;                   /* NULL: failures are not logged */
-        uint64_t hold_ms; /* how long a call is repeated after a break or a refusal */
-        double rate;      /* calls a second; 0: no limit */
+        uint64_t hold_ms;                        /* how long a call is repeated after a refusal */
+        double rate;                             /* calls a second; 0: no limit */
         double burst;
         void *arg;
         /* List the servers of a datacenter. @datacenter  "": this agent's own. */
@@ -106,7 +107,7 @@ bool relay_says_elsewhere(const void *text, size_t len);
 struct relay_question {
         enum relay_kind kind;
         const char *datacenter; /* "": this agent's own */
-        bool repeatable;        /* it only reads: repeated when its connection breaks */
+        bool repeatable;        /* it only reads: repeated once when its connection breaks */
         bool is_ordered; /* such calls keep their order: one server, no repeat after a refusal */
         bool unlimited;  /* the rate limit does not count it */
         uint64_t timeout_ms; /* until the answer or its first item; 0: none */
@@ -124,6 +125,12 @@ struct relay_call *relay_start(struct relay *relay, const struct relay_question 
 
 /** Allow the server to send so many more bytes of an answer in pieces. */
 void relay_more(struct relay_call *call, uint32_t dealt_with);
+
+/** Send a NOTE for a call of which an item has come. @bytes  copied. */
+void relay_note(struct relay_call *call, const void *bytes, size_t len);
+
+/** Ask other servers before that of this call, which answers but is of no use. */
+void relay_avoid_server(const struct relay_call *call);
 
 /** Cancel a call; the server is told, and done is not called. */
 void relay_cancel(struct relay_call *take_call);

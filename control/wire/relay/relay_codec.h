@@ -21,18 +21,20 @@
  *                 unless the body is incomplete.
  *      MORE       a relay_more: so many more bytes of a body in ITEMs may be sent. RELAY_WINDOW
  *                 bytes may be sent without it.
+ *      NOTE       more input for an open call, as its kind defines. Releases up to 0.2.0 close the
+ *                 connection, so it is sent only after an ITEM that shows a later one.
  *      PROPOSE    an encoded command: an encoded fsm_result
  *      INDEX      nothing: a relay_index
  *      FOLLOW     a feed_request: ITEMs (control/cluster/feed/feed_codec.h) until it ends
  *      DNS        1 byte, bit 0 for TCP and bit 1 for WAN addresses; the longest answer allowed (2
  *                 bytes); the query: a DNS message or nothing
  *      CALL       a method of Consul's RPC (control/wire/consul_codec/relayed.h): its outcome
- *     ENVELOPE   a kind (1 byte), an ACL token and a NUL, a message of that kind: as that kind
+ *      ENVELOPE   a kind (1 byte), an ACL token and a NUL, a message of that kind: as that kind
  *      LOADS      changed loads (control/cluster/loads/load_table.h): those of the server
  *      SUBSCRIBE  a SubscribeRequest (control/cluster/subscribe/subscribe_codec.h): ITEMs with
- *                 events as gRPC frames them, until it ends with a status code and a text in
- * msgpack CANCEL     nothing: no ANSWER is to be sent any more PING       nothing: a PONG instead
- * of an ANSWER
+ *                 events as gRPC frames them, until it ends with a msgpack status code and text
+ *      CANCEL     nothing: no ANSWER is to be sent any more
+ *      PING       nothing: a PONG instead of an ANSWER
  *
  * Pure. Bytes may be hostile: every bound is checked.
  */
@@ -67,6 +69,7 @@ enum relay_kind {
         RELAY_MORE = 10,
         RELAY_LOADS = 11,
         RELAY_ENVELOPE = 12,
+        RELAY_NOTE = 13,
         RELAY_ANSWER = 0x81,
         RELAY_ITEM = 0x82,
         RELAY_PONG = 0x86,

@@ -33,10 +33,9 @@ struct relay_call {
         struct relay_link *link; /* NULL: it waits to be tried again */
         struct relay_calls *list;
         TAILQ_ENTRY(relay_call) entry;
-        size_t attempts;        /* to find a server, since it was last sent */
-        uint64_t hold_until_ms; /* 0: no connection has broken yet */
-        uint64_t refused_ms;    /* when a server first refused it; 0: none has */
-        uint64_t again_ms;      /* in relay->waiting: when it is tried again */
+        size_t attempts;     /* to find a server, since it was last sent */
+        uint64_t refused_ms; /* when a server first refused it; 0: none has */
+        uint64_t again_ms;   /* in relay->waiting: when it is tried again */
         struct deadline deadline;
         struct relay_events events;
         uint8_t kind;

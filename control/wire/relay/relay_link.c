@@ -182,6 +182,36 @@ void relay_hurry(struct relay *relay, const char *address, uint64_t within_ms)
         }
 }
 
+// A connection that breaks now is reported by an event.
+static void send_for(struct relay_call *call, enum relay_kind kind, const void *bytes, size_t len)
+{
+        const struct relay_link *link = call->link;
+
+        if (link != NULL && link->stream != NULL && call->sent)
+                call->relay->options.transport->send(link->stream, kind, call->node.id, bytes, len);
+}
+
+void relay_more(struct relay_call *call, uint32_t dealt_with)
+{
+        struct byte_buffer bytes = BYTE_BUFFER_INIT;
+
+        relay_more_encode(dealt_with, &bytes);
+        send_for(call, RELAY_MORE, bytes.bytes, bytes.len);
+        byte_buffer_fini(&bytes);
+}
+
+void relay_note(struct relay_call *call, const void *bytes, size_t len)
+{
+        send_for(call, RELAY_NOTE, bytes, len);
+}
+
+void relay_avoid_server(const struct relay_call *call)
+{
+        if (call->link != NULL)
+                rotation_fail(&call->area->rotation, call->link->address,
+                              uv_now(call->relay->options.loop));
+}
+
 // --- The protocol between Lictor's agents.
 
 static void *create_own(struct connection *take_connection,

@@ -24,6 +24,9 @@ struct relay_incoming {
         void *arg;
         void (*more)(void *arg, uint32_t dealt_with);
         void *more_arg;
+        void (*note)(void *arg, const uint8_t *bytes, size_t len);
+        void *note_arg;
+        bool is_in_item; // its last piece has not been sent
 };
 
 struct relay_peer {
@@ -32,6 +35,7 @@ struct relay_peer {
         struct relay_stream *stream;
         struct id_table calls;
         struct relay_incoming *first;
+        uint64_t number;
         bool paused;
         char peer[64];
 };
@@ -42,10 +46,16 @@ struct relay_server {
         struct relay_server_stats stats;
         struct log_limit complaints;
         unsigned per_source_max;
+        uint64_t accepted;
 };
 
 static void remove_incoming(struct relay_incoming *take_incoming)
 {
+        struct relay_stream *stream = take_incoming->connection->stream;
+
+        // The caller would keep the pieces of an item that never ends.
+        if (take_incoming->is_in_item && stream != NULL)
+                relay_stream_send(stream, RELAY_ITEM, take_incoming->node.id, NULL, 0);
         id_table_remove(&take_incoming->connection->calls, &take_incoming->node);
         *take_incoming->prev = take_incoming->next;
         if (take_incoming->next != NULL)
@@ -142,6 +152,12 @@ static bool take_more(struct relay_incoming *incoming, const uint8_t *bytes, siz
         return true;
 }
 
+static void take_note(struct relay_incoming *incoming, const uint8_t *bytes, size_t len)
+{
+        if (incoming != NULL && incoming->note != NULL)
+                incoming->note(incoming->note_arg, bytes, len);
+}
+
 static void on_message(void *arg, enum relay_kind kind, uint64_t id, const uint8_t *bytes,
                        size_t len)
 {
@@ -163,6 +179,9 @@ static void on_message(void *arg, enum relay_kind kind, uint64_t id, const uint8
                 if (take_more((struct relay_incoming *)known, bytes, len))
                         return;
                 break;
+        case RELAY_NOTE:
+                take_note((struct relay_incoming *)known, bytes, len);
+                return;
         case RELAY_REQUEST:
         case RELAY_PROPOSE:
         case RELAY_INDEX:
@@ -238,6 +257,7 @@ void relay_server_accept(struct relay_server *server, uv_tcp_t *take_tcp, const 
         }
         id_table_init(&connection->calls);
         connection->server = server;
+        connection->number = ++server->accepted;
         snprintf(connection->peer, sizeof(connection->peer), "%s", peer);
         connection->stream = relay_stream_create(accepted, server->options.framing, &events);
         if (connection->stream == NULL) {
@@ -267,6 +287,13 @@ void relay_incoming_on_more(struct relay_incoming *incoming,
         incoming->more_arg = arg;
 }
 
+void relay_incoming_on_note(struct relay_incoming *incoming,
+                            void (*note)(void *arg, const uint8_t *bytes, size_t len), void *arg)
+{
+        incoming->note = note;
+        incoming->note_arg = arg;
+}
+
 // A connection that breaks now is reported by on_ended.
 void relay_incoming_answer(struct relay_incoming *take_incoming, struct byte_buffer *take_bytes)
 {
@@ -288,6 +315,30 @@ int relay_incoming_item_buffer(struct relay_incoming *incoming, struct byte_buff
 {
         return relay_stream_send_buffer(incoming->connection->stream, RELAY_ITEM, incoming->node.id,
                                         take_bytes);
+}
+
+bool relay_incoming_has_room(const struct relay_incoming *incoming)
+{
+        return relay_stream_has_room(incoming->connection->stream);
+}
+
+void relay_incoming_item_piece(struct relay_incoming *incoming, const uint8_t *bytes, size_t len,
+                               bool is_last)
+{
+        const struct relay_head head = {(uint32_t)len, RELAY_ITEM, is_last, incoming->node.id};
+
+        incoming->is_in_item = !is_last;
+        relay_stream_send_piece(incoming->connection->stream, &head, bytes);
+}
+
+bool relay_incoming_is_queued(const struct relay_incoming *incoming)
+{
+        return relay_stream_is_queued(incoming->connection->stream, incoming->node.id);
+}
+
+uint64_t relay_incoming_connection(const struct relay_incoming *incoming)
+{
+        return incoming->connection->number;
 }
 
 size_t relay_incoming_backlog(const struct relay_incoming *incoming)

@@ -52,6 +52,10 @@ void relay_incoming_on_cancel(struct relay_incoming *incoming, void (*cancel)(vo
 void relay_incoming_on_more(struct relay_incoming *incoming,
                             void (*more)(void *arg, uint32_t dealt_with), void *arg);
 
+/** Set what is called with each NOTE, which is borrowed until return. */
+void relay_incoming_on_note(struct relay_incoming *incoming,
+                            void (*note)(void *arg, const uint8_t *bytes, size_t len), void *arg);
+
 /** Send the answer. The buffer is emptied. */
 void relay_incoming_answer(struct relay_incoming *take_incoming, struct byte_buffer *take_bytes);
 
@@ -59,6 +63,23 @@ void relay_incoming_answer(struct relay_incoming *take_incoming, struct byte_buf
 int relay_incoming_item(struct relay_incoming *incoming, const void *bytes, size_t len);
 /** Likewise; the buffer is emptied. */
 int relay_incoming_item_buffer(struct relay_incoming *incoming, struct byte_buffer *take_bytes);
+
+/** Whether the caller has taken what was sent so far, so that more would not be queued here. */
+bool relay_incoming_has_room(const struct relay_incoming *incoming);
+
+/**
+ * Send an item piece by piece, each when there is room, so that a long one is never copied whole.
+ * No other item may come between the pieces. If the call ends before the last, the item is cut off.
+ * @len  1 to RELAY_PIECE_MAX.
+ */
+void relay_incoming_item_piece(struct relay_incoming *incoming, const uint8_t *bytes, size_t len,
+                               bool is_last);
+
+/** Whether an item of this call still waits for the connection. */
+bool relay_incoming_is_queued(const struct relay_incoming *incoming);
+
+/** A number that the calls of one connection share. */
+uint64_t relay_incoming_connection(const struct relay_incoming *incoming);
 
 /** Bytes queued for the connection. */
 size_t relay_incoming_backlog(const struct relay_incoming *incoming);

@@ -312,6 +312,28 @@ int relay_stream_send_buffer(struct relay_stream *stream, enum relay_kind kind, 
         return stream->closing || stream->ended ? -ENOTCONN : 0;
 }
 
+bool relay_stream_has_room(const struct relay_stream *stream)
+{
+        return !stream->closing && !stream->ended && stream->first == NULL &&
+               connection_backlog(stream->connection) == 0;
+}
+
+void relay_stream_send_piece(struct relay_stream *stream, const struct relay_head *head,
+                             const uint8_t *bytes)
+{
+        put_frame(stream, head->kind, head->id, head->last, bytes, head->length);
+        flush(stream);
+}
+
+bool relay_stream_is_queued(const struct relay_stream *stream, uint64_t id)
+{
+        const struct outgoing *outgoing = stream->first;
+
+        while (outgoing != NULL && outgoing->id != id)
+                outgoing = outgoing->next;
+        return outgoing != NULL;
+}
+
 static struct outgoing **find_outgoing(struct relay_stream *stream, uint64_t id)
 {
         struct outgoing **at = &stream->first;
@@ -326,7 +348,7 @@ bool relay_stream_withdraw(struct relay_stream *stream, uint64_t id)
         struct outgoing **at = find_outgoing(stream, id), *outgoing = *at;
 
         if (outgoing == NULL || outgoing->sent > 0 || outgoing->kind == RELAY_MORE ||
-            outgoing->after != NULL)
+            outgoing->kind == RELAY_NOTE || outgoing->after != NULL)
                 return false;
         *at = outgoing->next;
         if (*at == NULL)

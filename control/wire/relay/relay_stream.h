@@ -57,6 +57,20 @@ int relay_stream_send(struct relay_stream *stream, enum relay_kind kind, uint64_
 int relay_stream_send_buffer(struct relay_stream *stream, enum relay_kind kind, uint64_t id,
                              struct byte_buffer *take_bytes);
 
+/** Whether nothing is queued, and the kernel has taken nearly all that was sent. */
+bool relay_stream_has_room(const struct relay_stream *stream);
+
+/**
+ * Send the next piece of a message, while there is room. The call sends nothing else until the
+ * last.
+ * @head  its length is 1 to the framing's piece_max.
+ */
+void relay_stream_send_piece(struct relay_stream *stream, const struct relay_head *head,
+                             const uint8_t *bytes);
+
+/** Whether a message of a call waits for its turn. */
+bool relay_stream_is_queued(const struct relay_stream *stream, uint64_t id);
+
 /** Drop the queued messages of a call of which nothing has been sent. */
 void relay_stream_cancel(struct relay_stream *stream, uint64_t id);
 

@@ -311,6 +311,27 @@ Test(relay, a_read_whose_server_dies_is_asked_of_another_one)
         end(world);
 }
 
+Test(relay, a_read_that_outlives_two_servers_is_not_given_to_a_third)
+{
+        struct world *world = begin(3, 0);
+        struct outcome outcome = {0};
+        unsigned which;
+
+        for (unsigned i = 0; i < 3; i++)
+                world->servers[i].hold = true;
+        ask(world, RELAY_REQUEST, true, "x", 1, &outcome);
+        for (unsigned i = 0; i < 2; i++) {
+                run_until_held(world, &which);
+                stop_server(&world->servers[which]);
+                world->servers[which].held_count = 0;
+        }
+        while (outcome.count == 0 && total_seen(world) == 2)
+                uv_run(&world->loop, UV_RUN_ONCE);
+        cr_expect_eq(outcome.error, RELAY_LOST);
+        cr_expect_eq(total_seen(world), 2);
+        end(world);
+}
+
 Test(relay, a_read_of_which_something_came_is_not_asked_again)
 {
         struct world *world = begin(2, 0);
