@@ -18,6 +18,7 @@ struct acl_resolver_wait {
         acl_resolved_fn done;
         void *arg;
         struct cached_token *token;
+        uint64_t announced_index; // the cache's, when it began
         TAILQ_ENTRY(acl_resolver_wait) entry;
 };
 
@@ -32,6 +33,8 @@ struct cached_token {
         struct acl_identity *identity; // NULL if there is none to fall back on
         json_t *digests;               // of the IDs that it depends on
         json_int_t change_index;       // of the last change that its grant has
+        uint64_t asked_index;          // announced when the last fetch began
+        uint64_t known_index;          // the same for the last that has ended, or its grant's
         const struct error *error;     // instead, for those who have waited
         uint64_t fresh_until_ms;       // loop time; 0 once listeners know that it is stale
         uint64_t expiry_ms;            // Unix time; 0: never
@@ -101,10 +104,15 @@ static void outdate(struct acl_resolver *resolver, const json_t *changes)
 {
         struct cached_token *token;
 
+        // Indexes may have begun anew.
+        if (changes == NULL)
+                resolver->cache.announced_index = 0;
         TAILQ_FOREACH(token, &resolver->cache.by_use, use)
         {
                 json_int_t index = last_change(token, changes);
 
+                if (changes == NULL)
+                        token->asked_index = token->known_index = 0;
                 token->is_overtaken = true;
                 if (index > token->change_index)
                         set_identity(token, NULL);
@@ -122,6 +130,7 @@ static void on_changes(struct task *task)
         json_int_t index = json_schema_int(answer, "Index"),
                    seen = json_schema_int(before, "Index");
 
+        resolver->cache.watched_index = (uint64_t)index;
         if (index < seen || strcmp(json_text(answer, "SourceDatacenter"),
                                    json_text(before, "SourceDatacenter")) != 0)
                 outdate(resolver, NULL);
@@ -185,6 +194,12 @@ static void on_tick(uv_timer_t *timer)
                 uv_timer_stop(timer);
 }
 
+void acl_resolver_announce(struct acl_resolver *resolver, uint64_t index)
+{
+        if (index > resolver->cache.announced_index)
+                resolver->cache.announced_index = index;
+}
+
 // --- Fetching.
 
 static void take_grant(struct acl_resolver *resolver, struct cached_token *token,
@@ -198,6 +213,8 @@ static void take_grant(struct acl_resolver *resolver, struct cached_token *token
         set_identity(token, acl_compile(&resolver->compiler, grant));
         token->expiry_ms = acl_expiry_ms(own);
         token->change_index = json_schema_int(grant, "ChangeIndex");
+        if ((uint64_t)token->change_index > token->known_index)
+                token->known_index = (uint64_t)token->change_index;
         json_decref(token->digests);
         token->digests = json_pack("[I]", (json_int_t)acl_id_digest(json_text(own, "AccessorID")));
         for (enum acl_kind kind = ACL_POLICIES; kind <= ACL_ROLES; kind++) {
@@ -245,12 +262,19 @@ static void take_failure(struct acl_resolver *resolver, struct cached_token *tok
         }
 }
 
+static bool begin_fetch(struct token_cache *cache, struct cached_token *token);
+
 static void deliver(struct cached_token *token)
 {
+        struct token_cache *cache = &token->resolver->cache;
         struct acl_resolver_wait *wait;
 
         token->is_delivering = true;
         while (token->fetch == NULL && (wait = TAILQ_FIRST(&token->waits)) != NULL) {
+                // It has joined a fetch that may have come before a change which it knows of.
+                if (token->identity != NULL && wait->announced_index > token->known_index &&
+                    cache->announced_index > token->known_index && begin_fetch(cache, token))
+                        break;
                 TAILQ_REMOVE(&token->waits, wait, entry);
                 wait->done(wait->arg, token->identity,
                            token->identity == NULL ? token->error : NULL);
@@ -278,6 +302,7 @@ static void on_fetched(void *arg, const struct error *error, json_t *grant)
         resolver->cache.fetch_count--;
         token_times_add(&resolver->resolve_times, token->asked_ns);
         token->error = acl_resolver_not_found(resolver);
+        token->known_index = token->asked_index;
         if (grant != NULL)
                 take_grant(resolver, token, grant);
         else
@@ -302,6 +327,7 @@ static bool begin_fetch(struct token_cache *cache, struct cached_token *token)
                                json_pack("{so}", "Secret", json_string_nocheck(token->secret)),
                                on_fetched, token);
                 token->is_overtaken = false;
+                token->asked_index = cache->announced_index;
                 cache->fetch_count++;
                 cache->misses++;
                 token->asked_ns = uv_hrtime();
@@ -325,6 +351,9 @@ const struct acl_identity *token_cache_get(struct acl_resolver *resolver, const 
         TAILQ_INSERT_TAIL(&resolver->cache.by_use, token, use);
         // Servers may be back at any moment, and then the down policy must end.
         if (token->identity == resolver->while_down)
+                return NULL;
+        if (resolver->cache.announced_index > token->known_index &&
+            resolver->cache.announced_index > resolver->cache.watched_index)
                 return NULL;
         if (uv_now(&resolver->agent->loop) < token->fresh_until_ms ||
             (resolver->config->down_policy == ACL_DOWN_ASYNC_CACHE &&
@@ -368,7 +397,11 @@ struct acl_resolver_wait *acl_resolve_later(struct acl_resolver *resolver, const
             token != NULL && begin_fetch(&resolver->cache, token) ? malloc(sizeof(*wait)) : NULL;
 
         if (wait != NULL) {
-                *wait = (struct acl_resolver_wait){.done = done, .arg = arg, .token = token};
+                *wait =
+                    (struct acl_resolver_wait){.done = done,
+                                               .arg = arg,
+                                               .token = token,
+                                               .announced_index = resolver->cache.announced_index};
                 TAILQ_INSERT_TAIL(&token->waits, wait, entry);
         }
         return wait;

@@ -164,6 +164,18 @@ const struct acl_identity *acl_resolve(struct acl_resolver *resolver, const char
         return identity;
 }
 
+uint64_t acl_resolver_change_index(const struct acl_resolver *resolver)
+{
+        return tokens_are_stored(resolver) ? acl_model_change_index(resolver->model) : 0;
+}
+
+bool acl_resolver_is_stand_in(const struct acl_resolver *resolver,
+                              const struct acl_identity *identity)
+{
+        return identity == resolver->while_down || identity == resolver->unrestricted ||
+               identity == resolver->recovery;
+}
+
 struct acl_identity *acl_resolver_compile(struct acl_resolver *resolver, const json_t *grant)
 {
         return acl_compile(&resolver->compiler, grant);

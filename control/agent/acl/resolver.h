@@ -64,6 +64,17 @@ struct acl_resolver_wait *acl_resolve_later(struct acl_resolver *resolver, const
 /** Cancel a wait; its function is not called. */
 void acl_resolver_cancel(struct acl_resolver_wait *take_wait);
 
+/** On a server: the index of the last change that may have taken a right away; 0 if not known. */
+uint64_t acl_resolver_change_index(const struct acl_resolver *resolver);
+/**
+ * On a client: a server has named such an index. Cached tokens that may not have that change yet
+ * are resolved again before their next use.
+ */
+void acl_resolver_announce(struct acl_resolver *resolver, uint64_t index);
+/** Whether an identity is the down policy's or another stand-in, which no server would give. */
+bool acl_resolver_is_stand_in(const struct acl_resolver *resolver,
+                              const struct acl_identity *identity);
+
 /** A secret of the agent, "" without one; borrowed until control returns to the loop. */
 const char *acl_agent_token(const struct acl_resolver *resolver, enum own_token which);
 /** Replace one. @done  called once, perhaps before return, when it has been saved; or with an

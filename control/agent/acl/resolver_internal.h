@@ -26,7 +26,9 @@ struct token_cache {
         size_t fetch_count;
         uint64_t hits, misses;
         uv_timer_t tick;
-        struct task *watch; // for changes
+        struct task *watch;       // for changes
+        uint64_t watched_index;   // up to which that has told them
+        uint64_t announced_index; // see acl_resolver_announce()
 };
 
 // The replication of one kind from the primary datacenter.

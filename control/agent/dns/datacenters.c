@@ -176,7 +176,9 @@ static void tell_contact(void *arg, struct feed_contact *out)
         struct feed_client_state state;
 
         feed_client_state(copy->feed_client, &state);
-        *out = (struct feed_contact){state.cluster_id, state.age_ms, state.known_leader};
+        *out = (struct feed_contact){.cluster_id = state.cluster_id,
+                                     .contact_ms = state.age_ms,
+                                     .known_leader = state.known_leader};
 }
 
 static bool make_feed(struct copy *copy)

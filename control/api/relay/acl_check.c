@@ -39,18 +39,20 @@ static void on_rights(void *arg, const struct error *error)
 
         // The feed client comes again, and gets a snapshot for its new rights.
         if (incoming == NULL) {
-                feed_drop_reader(call->feed, &call->reader);
+                feed_drop_reader(&call->reader);
                 return;
         }
         call->incoming = NULL;
         relay_incoming_on_cancel(incoming, NULL, NULL);
         if (error == NULL && call->kind == RELAY_FOLLOW) {
-                call->reader =
-                    (struct feed_reader){acl_identity_hold(call->hold.identity), release, call};
+                call->reader = (struct feed_reader){acl_identity_hold(call->hold.identity), release,
+                                                    call, NULL};
                 feed_serve(call->feed, incoming, call->bytes, call->len, &call->reader);
                 return;
         }
-        if (error != NULL)
+        if (error != NULL && call->kind == RELAY_FOLLOW)
+                feed_refuse(incoming);
+        else if (error != NULL)
                 relay_incoming_answer(incoming, &nothing);
         else if (call->kind == RELAY_DNS)
                 dns_via_relay_serve(call->agent, incoming, call->bytes, call->len, &call->hold);

@@ -8,7 +8,7 @@
 #include "control/cluster/feed/feed.h"
 #include "control/wire/relay/relay_server.h"
 
-/** Serve FOLLOW, DNS or LOADS with ACLs on. A token that does not resolve gets an empty answer. */
+/** Serve FOLLOW, DNS or LOADS with ACLs on. A token that does not resolve learns nothing. */
 void api_relay_serve_checked(struct agent *agent, struct feed *feed,
                              struct relay_incoming *take_incoming,
                              const struct relay_envelope *call);

@@ -105,6 +105,7 @@ static void on_readable(void *arg, const char *error)
         struct relay_index index = {.catalog_index = feed_catalog_index(serving->agent->store)};
 
         if (serving->incoming != NULL) {
+                feed_hurry(serving->agent->serving->feed, serving->incoming);
                 snprintf(index.error, sizeof(index.error), "%s", error != NULL ? error : "");
                 relay_index_encode(&index, &bytes);
                 relay_incoming_answer(serving->incoming, &bytes);
@@ -195,8 +196,19 @@ static void tell_contact(void *arg, struct feed_contact *out)
 
         raft_node_status(server_raft_node(server), &status);
         server_contact(server, &contact);
-        *out =
-            (struct feed_contact){status.cluster_id, contact.last_contact_ms, contact.known_leader};
+        *out = (struct feed_contact){.cluster_id = status.cluster_id,
+                                     .contact_ms = contact.last_contact_ms,
+                                     .known_leader = contact.known_leader,
+                                     .is_catching_up = !server_has_caught_up(server),
+                                     .acl_index =
+                                         acl_resolver_change_index(remote->agent->acl_resolver)};
+}
+
+static void read_store(void *arg, void (*done)(void *done_arg, const char *error), void *done_arg)
+{
+        const struct api_relay_server *remote = arg;
+
+        server_read(remote->agent->server, SERVER_READ_DEFAULT, done, done_arg);
 }
 
 int api_relay_server_start(struct agent *agent)
@@ -207,6 +219,7 @@ int api_relay_server_start(struct agent *agent)
         struct feed_options feeding = {.loop = &agent->loop,
                                        .store = agent->store,
                                        .contact = tell_contact,
+                                       .read = read_store,
                                        .filters = acl_enforced(agent)};
 
         if (agent->server == NULL)

@@ -1,10 +1,10 @@
 #include "control/cluster/feed/snapshot_load.h"
 
-#include <errno.h>
 #include <stdlib.h>
-#include <string.h>
 
+#include "control/cluster/feed/feed_codec.h"
 #include "control/state/store/background_work.h"
+#include "control/wire/relay/relay_codec.h"
 
 struct snapshot_load {
         struct store *store;
@@ -13,8 +13,8 @@ struct snapshot_load {
         void *arg;
         bool busy, decoding, closed;
         uv_work_t work;
-        uint8_t *bytes;
-        size_t len;
+        struct byte_buffer bytes;
+        bool is_packed;
         struct store_state *state;
         int result;
 };
@@ -39,12 +39,21 @@ static void on_settled(void *arg)
 static void decode(uv_work_t *work)
 {
         struct snapshot_load *snapshot_load = work->data;
+        struct byte_buffer plain = snapshot_load->bytes;
+        int ret = 0;
 
-        snapshot_load->result =
-            store_state_decode(snapshot_load->bytes, snapshot_load->len, &snapshot_load->state);
-        if (snapshot_load->result < 0)
+        if (snapshot_load->is_packed) {
+                plain = (struct byte_buffer)BYTE_BUFFER_INIT;
+                ret = feed_unpack(snapshot_load->bytes.bytes, snapshot_load->bytes.len,
+                                  RELAY_ANSWER_MAX, &plain);
+                byte_buffer_fini(&snapshot_load->bytes);
+        }
+        if (ret == 0)
+                ret = store_state_decode(plain.bytes, plain.len, &snapshot_load->state);
+        if (ret < 0)
                 snapshot_load->state = NULL;
-        free(snapshot_load->bytes);
+        snapshot_load->result = ret;
+        byte_buffer_fini(&plain);
 }
 
 static void on_decoded(uv_work_t *work, int status)
@@ -64,23 +73,35 @@ static void on_decoded(uv_work_t *work, int status)
         }
 }
 
-int snapshot_load_begin(struct snapshot_load *snapshot_load, const uint8_t *bytes, size_t len)
+static int begin(struct snapshot_load *snapshot_load, struct byte_buffer *take_bytes,
+                 bool is_packed)
 {
         int ret;
 
-        snapshot_load->bytes = malloc(len + 1);
-        if (snapshot_load->bytes == NULL)
-                return -ENOMEM;
-        memcpy(snapshot_load->bytes, bytes, len);
-        snapshot_load->len = len;
+        snapshot_load->bytes = *take_bytes;
+        *take_bytes = (struct byte_buffer)BYTE_BUFFER_INIT;
+        snapshot_load->is_packed = is_packed;
         snapshot_load->work.data = snapshot_load;
         ret = uv_queue_work(snapshot_load->background_work.idle.loop, &snapshot_load->work, decode,
                             on_decoded);
         if (ret < 0)
-                free(snapshot_load->bytes);
+                byte_buffer_fini(&snapshot_load->bytes);
         else
                 snapshot_load->busy = snapshot_load->decoding = true;
         return ret;
+}
+
+int snapshot_load_begin(struct snapshot_load *snapshot_load, const uint8_t *bytes, size_t len)
+{
+        struct byte_buffer copy = BYTE_BUFFER_INIT;
+
+        byte_buffer_append(&copy, bytes, len);
+        return begin(snapshot_load, &copy, false);
+}
+
+int snapshot_load_begin_packed(struct snapshot_load *snapshot_load, struct byte_buffer *take_bytes)
+{
+        return begin(snapshot_load, take_bytes, true);
 }
 
 bool snapshot_load_is_busy(const struct snapshot_load *snapshot_load)

@@ -13,6 +13,7 @@
 #include <stdint.h>
 #include <uv.h>
 
+#include "control/base/bytes/byte_buffer.h"
 #include "control/state/store/store.h"
 
 struct snapshot_load;
@@ -34,6 +35,9 @@ void snapshot_load_destroy(struct snapshot_load *take_snapshot_load);
  * returns  0 or a negative errno.
  */
 int snapshot_load_begin(struct snapshot_load *snapshot_load, const uint8_t *bytes, size_t len);
+
+/** Likewise for one in zstd. The buffer is emptied. */
+int snapshot_load_begin_packed(struct snapshot_load *snapshot_load, struct byte_buffer *take_bytes);
 
 /** Whether a snapshot is being taken in. */
 bool snapshot_load_is_busy(const struct snapshot_load *snapshot_load);

@@ -6,6 +6,7 @@ lictor_core(ct_store
     store_catalog.c
     store_compare.c
     store_coordinate.c
+    store_copy.c
     store_document.c
     store_draft.c
     store_gather.c

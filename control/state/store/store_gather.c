@@ -329,7 +329,8 @@ struct store_mark *store_mark_change(struct store *s, struct btree *marks, const
                 retire_mark(s->newest, mark);
                 mark = copy;
         }
-        mark->index = index;
+        if (!mark->is_pinned)
+                mark->index = index;
         return mark;
 }
 

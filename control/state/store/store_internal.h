@@ -15,6 +15,7 @@ struct store_mark {
         uint64_t index;
         uint32_t instance_count; /* of a service name, which is removed with the last one */
         uint32_t key_len;
+        bool is_pinned; /* see store_pin_service(); it counts as an instance */
         uint8_t key[];
 };
 

@@ -274,7 +274,7 @@ uint64_t store_service_index(const struct store *s, const char *service)
 {
         const struct store_mark *mark = store_find(s->tables.service_marks, &service, 1);
 
-        return mark != NULL ? mark->index : s->tables.vanished_index;
+        return mark != NULL && mark->index != 0 ? mark->index : s->tables.vanished_index;
 }
 
 bool store_node_was_known(const struct store *s, const char *node)

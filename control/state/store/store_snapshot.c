@@ -1,6 +1,7 @@
 #include "control/base/bytes/memory.h"
 #include "control/state/records/record_codec.h"
 #include "control/state/store/check_times.h"
+#include "control/state/store/store_copy.h"
 #include "control/state/store/store_internal.h"
 #include "lictor/bytes.h"
 #include <errno.h>
@@ -18,6 +19,7 @@ struct part {
         store_keep_fn keep;
         const void *arg;
         struct btree *nodes, *instances, *service_names;
+        bool only_queries; // are selected; all other rows are written
 };
 
 struct sink {
@@ -176,7 +178,7 @@ static int write_all_marks(struct sink *sink, const struct store_snapshot *h)
         const struct part *part = sink->part;
         int ret;
 
-        if (part != NULL) {
+        if (part != NULL && !part->only_queries) {
                 // Nobody blocks on a part, so the index of the whole will do for each name.
                 for (size_t i = btree_count(part->nodes) + btree_count(part->service_names); i > 0;
                      i--)
@@ -205,7 +207,7 @@ static int encode(const struct store_snapshot *h, unsigned tables, const struct 
         msgpack_put_uint(&sink.buffer, h->tables.vanished_index);
         for (int i = 0; i < snapshot_table_count(version) && ret == 0; i++) {
                 if (tables >> i & 1)
-                        ret = part != NULL
+                        ret = part != NULL && (!part->only_queries || i == STORE_QUERIES)
                                   ? write_selected(
                                         &sink, store_table_rows(&h->tables, (enum store_table)i))
                                   : write_rows(&sink, h, (enum store_table)i);
@@ -233,13 +235,22 @@ int store_snapshot_encode_catalog(const struct store_snapshot *h, store_write_fn
 int store_snapshot_encode_part(const struct store_snapshot *h, store_keep_fn keep,
                                const void *keep_arg, store_write_fn write, void *arg)
 {
-        const struct part part = {keep, keep_arg, btree_create(), btree_create(), btree_create()};
+        const struct part part = {keep,           keep_arg,       btree_create(),
+                                  btree_create(), btree_create(), false};
         int ret = encode(h, CATALOG_TABLES, &part, write, arg);
 
         btree_destroy(part.nodes);
         btree_destroy(part.instances);
         btree_destroy(part.service_names);
         return ret;
+}
+
+int store_snapshot_encode_with_queries(const struct store_snapshot *h, store_keep_fn keep,
+                                       const void *keep_arg, store_write_fn write, void *arg)
+{
+        const struct part part = {.keep = keep, .arg = keep_arg, .only_queries = true};
+
+        return encode(h, CATALOG_TABLES, &part, write, arg);
 }
 
 int store_snapshot_write(struct store *s, store_write_fn write, void *arg)
