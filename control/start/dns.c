@@ -1,5 +1,6 @@
 #include <errno.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "control/agent/dns/datacenters.h"
@@ -9,6 +10,7 @@
 #include "control/agent/follow/follow.h"
 #include "control/agent/mesh/mesh.h"
 #include "control/agent/rpc_client.h"
+#include "control/base/bytes/memory.h"
 #include "control/dns/dns_tcp.h"
 #include "control/dns/failover_cache.h"
 #include "control/dns/publisher/publisher.h"
@@ -21,6 +23,9 @@
 #include "control/start/start_internal.h"
 #include "dataplane/plane/plane.h"
 
+// What a turn of the loop spends on the publisher's steps.
+#define PUBLISH_TURN_NS 1000000u
+
 void agent_log_addresses(const struct agent *agent, const struct config_listen *listen,
                          const char *message, const char *network)
 {
@@ -31,6 +36,36 @@ void agent_log_addresses(const struct agent *agent, const struct config_listen *
                          config_address_text(&listen->addresses[i], text), network);
 }
 
+static void free_handle(uv_handle_t *take_handle)
+{
+        free(take_handle);
+}
+
+static void publish_some(uv_idle_t *idle)
+{
+        const struct agent *agent = idle->data;
+        const uint64_t end_ns = uv_hrtime() + PUBLISH_TURN_NS;
+        bool more = !agent->stopping;
+
+        while (more && uv_hrtime() < end_ns)
+                more = publisher_step(agent->publisher);
+        if (!more)
+                uv_close((uv_handle_t *)idle, free_handle);
+}
+
+static void on_publisher_backlog(void *arg)
+{
+        struct agent *agent = arg;
+        uv_idle_t *idle;
+
+        if (agent->stopping)
+                return;
+        idle = memory_get(sizeof(*idle));
+        uv_idle_init(&agent->loop, idle);
+        idle->data = agent;
+        uv_idle_start(idle, publish_some);
+}
+
 int agent_start_resolver(struct agent *agent, char *error, size_t error_size)
 {
         struct dns_resolver_config settings = {.dataplane = agent->dataplane,
@@ -38,6 +73,7 @@ int agent_start_resolver(struct agent *agent, char *error, size_t error_size)
         struct dns_failover failover;
         int ret;
 
+        publisher_work_in_steps(agent->publisher, on_publisher_backlog, agent);
         agent_recursor_settings(agent->config, &settings.recursors);
         settings.recursors.log = agent->log;
         dns_via_relay(agent, &settings.elsewhere);

@@ -30,6 +30,7 @@ void leader_loop_release(struct leader_loop *leader_loop)
                 return;
         if (leader_loop->closed != NULL)
                 leader_loop->closed(leader_loop->closed_arg);
+        record_release(leader_loop->unmet_after.record);
         free(leader_loop);
 }
 

@@ -12,10 +12,11 @@ struct leader_loop {
         struct autopilot autopilot;
         uint64_t leading_since_ms;
         bool was_leading;
-        bool change_pending;     /* Raft is changing the configuration */
-        bool setting_pending;    /* autopilot's first settings are being written */
-        unsigned writes_pending; /* to the catalog */
-        bool reconcile_due;      /* members changed, or the last walk wrote something */
+        bool change_pending;         /* Raft is changing the configuration */
+        bool setting_pending;        /* autopilot's first settings are being written */
+        unsigned writes_pending;     /* to the catalog */
+        bool reconcile_due;          /* members changed, or the last walk wrote something */
+        union store_row unmet_after; /* the node behind which the catalog's walk goes on, or NULL */
         uint64_t reconcile_next_ms, reconcile_after_ms;
         struct summary reconcile_times;
         uint64_t coordinate_next_ms, coordinate_cycle_ms;

@@ -10,6 +10,7 @@
 
 #define WRITES_MAX  256u   /* at a time */
 #define INTERVAL_MS 60000u /* between walks without a change */
+#define NODES_STEP  2048u  /* of the catalog, looked at in one tick */
 #define RETRY_MS    2000u  /* after a write that failed */
 /* How long after the election of a leader a node without a member is registered as failed, and then
  * deregistered: after all agents have restarted, the first leader has yet to hear of the others. */
@@ -122,17 +123,26 @@ static void reconcile_member(struct leader_loop *leader_loop, const struct membe
         }
 }
 
-// Nodes with the check of a member that gossip does not know.
+static void set_unmet_after(struct leader_loop *leader_loop, const struct node_record *node)
+{
+        record_take(node != NULL ? &node->head : NULL);
+        record_release(leader_loop->unmet_after.record);
+        leader_loop->unmet_after.node = node;
+}
+
+// Nodes with the check of a member that gossip does not know. After a write the step is repeated.
 static void reconcile_unmet(struct leader_loop *leader_loop, uint64_t leading_ms)
 {
         const struct store *store = leader_loop->server->options.store;
         const struct serf *serf = members_serf(leader_loop->server->options.members, MEMBER_LAN);
-        const struct node_record *node;
+        const struct node_record *node = NULL;
         char name[SERVER_NAME_MAX];
         struct store_iter it;
 
         store_nodes(store, &it);
-        while ((node = store_next_node(&it)) != NULL) {
+        if (leader_loop->unmet_after.node != NULL)
+                store_iter_resume(store, &it, leader_loop->unmet_after);
+        for (unsigned i = 0; i < NODES_STEP && (node = store_next_node(&it)) != NULL; i++) {
                 const struct check_record *check =
                     store_check_get(store, node->node.name, MEMBER_ALIVE_CHECK);
                 struct command command = {.type = COMMAND_REGISTER};
@@ -156,6 +166,7 @@ static void reconcile_unmet(struct leader_loop *leader_loop, uint64_t leading_ms
                 write_catalog(leader_loop, &command);
                 return;
         }
+        set_unmet_after(leader_loop, node);
 }
 
 static bool may_write(const struct leader_loop *leader_loop)
@@ -219,10 +230,14 @@ static size_t walk_members(struct leader_loop *leader_loop)
 void leader_loop_reconcile(struct leader_loop *leader_loop)
 {
         uint64_t now_ms = uv_now(leader_loop->server->options.loop);
+        const uint64_t leading_ms = now_ms - leader_loop->leading_since_ms;
 
-        if (may_write(leader_loop) &&
-            (leader_loop->reconcile_due || now_ms >= leader_loop->reconcile_next_ms))
+        if (!may_write(leader_loop))
+                return;
+        if (leader_loop->reconcile_due || now_ms >= leader_loop->reconcile_next_ms)
                 walk_members(leader_loop);
+        else if (leader_loop->unmet_after.node != NULL && leading_ms > UNMET_AFTER_MS)
+                reconcile_unmet(leader_loop, leading_ms);
 }
 
 const struct summary *server_reconcile_times(const struct server *server)

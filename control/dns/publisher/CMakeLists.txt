@@ -4,6 +4,7 @@ lictor_core(ct_publisher
     publisher_acl.c
     publisher_address.c
     publisher_answer.c
+    publisher_backlog.c
     publisher_config.c
     publisher_dirty.c
     publisher_exclusions.c

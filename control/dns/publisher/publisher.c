@@ -63,6 +63,9 @@ void publisher_publish_dirty(struct publisher *p)
                 if (query)
                         publisher_publish_query(p, query);
         }
+        nodes = p->dirty.crowded.items;
+        for (size_t i = 0; i < p->dirty.crowded.count; i++)
+                backlog_add_walk(p, WALK_SERVICES_OF_NODE, nodes[i]);
         dirty_clear(&p->dirty);
         lictor_commit(p->dp);
         p->stats.commits++;
@@ -125,33 +128,59 @@ void publisher_flush(struct publisher *p)
                 publisher_publish_dirty(p);
 }
 
+void publisher_note_change(struct publisher *p, const struct store_change *change)
+{
+        if (change->table == STORE_QUERIES && change->before.query)
+                publisher_remove_names(p, change->before.query);
+        dirty_note(&p->dirty, p->store, change);
+}
+
 static void on_changes(void *arg, uint64_t index, const struct store_change changes[], size_t count)
 {
         struct publisher *p = arg;
+        // The parts of a large command follow each other in one turn.
+        const size_t most =
+            store_is_telling_parts(p->store) ? DIRECT_ROWS_MAX / 4 : DIRECT_ROWS_MAX;
 
         (void)index;
+        if (p->held)
+                return;
+        for (size_t i = 0; i < count; i++)
+                count_open(p, &changes[i]);
         // publisher_replace.c publishes a new state, in steps.
-        if (p->held || store_is_settling(p->store))
+        if (store_is_settling(p->store))
                 return;
         // Of a log that is replayed, many commands are published as one.
         p->dirty.keeps = p->config.zone.unready && store_expects_more(p->store);
         for (size_t i = 0; i < count; i++) {
-                if (changes[i].table == STORE_QUERIES && changes[i].before.query)
-                        publisher_remove_names(p, changes[i].before.query);
-                count_open(p, &changes[i]);
-                dirty_note(&p->dirty, p->store, &changes[i]);
+                if (!p->dirty.defers || dirty_size(&p->dirty) < most)
+                        publisher_note_change(p, &changes[i]);
+                else if (changes[i].table <= STORE_QUERIES)
+                        backlog_add_change(p, &changes[i]);
         }
-        if (!p->dirty.keeps || p->dirty.kept.count >= KEPT_MAX)
+        if (!p->dirty.keeps || p->dirty.kept.count >= KEPT_MAX ||
+            (p->dirty.defers && dirty_size(&p->dirty) >= most / 2))
                 publisher_flush(p);
         p->dirty.keeps = false;
+}
+
+bool publisher_defers_walks(const struct publisher *p)
+{
+        return p->dirty.defers && store_count(p->store, STORE_NODES) +
+                                          store_count(p->store, STORE_SERVICES) +
+                                          store_count(p->store, STORE_QUERIES) >
+                                      DIRECT_INSTANCES_MAX;
 }
 
 static void publish_all(struct publisher *p)
 {
         struct store_change change = {.table = STORE_SERVICES};
         struct large former = p->large;
+        const bool defers = p->dirty.defers;
         struct store_iter it;
 
+        // Entries that were not complete when the former ones go would leave a gap in answers.
+        p->dirty.defers = false;
         large_init(&p->large);
         store_services(p->store, &it);
         while ((change.after.service = store_next_service(&it)))
@@ -168,6 +197,7 @@ static void publish_all(struct publisher *p)
         publisher_publish_dirty(p);
         // Only now, so that there are answers all the time.
         large_fini(&former);
+        p->dirty.defers = defers;
 }
 
 static void count_all_open(struct publisher *p)
@@ -203,7 +233,8 @@ int publisher_create(struct store *store, struct lictor_dataplane *dp,
         p->dp = dp;
         publisher_config_copy(config, &p->config);
         large_init(&p->large);
-        ret = store_listen(store, on_changes, p);
+        backlog_init(&p->backlog);
+        ret = store_listen_in_parts(store, on_changes, p);
         if (ret < 0)
                 goto free_publisher;
         publisher_inherit(p);
@@ -229,13 +260,14 @@ void publisher_destroy(struct publisher *p)
         struct dirty_list *lists[] = {&p->dirty.kept,      &p->dirty.nodes,   &p->dirty.tags,
                                       &p->dirty.addresses, &p->dirty.queries, &p->dirty.instances,
                                       &p->instances,       &p->records,       &p->members,
-                                      &p->subset,          &p->servers};
+                                      &p->subset,          &p->servers,       &p->dirty.crowded};
 
         store_set_heir(p->store, NULL);
         store_unlisten(p->store, on_changes, p);
         dirty_clear(&p->dirty);
         for (size_t i = 0; i < ARRAY_LEN(lists); i++)
                 dirty_list_fini(lists[i]);
+        backlog_fini(&p->backlog);
         publisher_free_loads(p);
         acl_identity_release(p->rights.identity);
         large_fini(&p->large);
@@ -273,6 +305,7 @@ void publisher_set_ready(struct publisher *p)
 int publisher_configure(struct publisher *p, const struct publisher_config *config)
 {
         struct publisher_config copy;
+        bool keeps_large;
         int ret;
 
         publisher_config_copy(config, &copy);
@@ -283,10 +316,17 @@ int publisher_configure(struct publisher *p, const struct publisher_config *conf
                 publisher_config_fini(&copy);
                 return ret;
         }
+        keeps_large = publisher_config_keeps_large(&p->config, &copy);
         publisher_config_fini(&p->config);
         p->config = copy;
-        if (!p->held)
+        if (p->held)
+                return 0;
+        if (!publisher_defers_walks(p) || (!keeps_large && btree_count(p->large.entries) > 0)) {
                 publish_all(p);
+                return 0;
+        }
+        for (enum backlog_walk walk = WALK_NODES; walk <= WALK_QUERIES; walk++)
+                backlog_add_walk(p, walk, "");
         return 0;
 }
 

@@ -61,6 +61,15 @@ void publisher_hold(struct publisher *p);
 void publisher_release(struct publisher *p);
 
 /**
+ * From now on leave work that would take a long turn to publisher_step(). Each name stays right by
+ * itself, but many names, and the instances of a very large service, then change bit by bit.
+ * @wake  called when there is such work, and not again before publisher_step() has found its end.
+ */
+void publisher_work_in_steps(struct publisher *p, void (*wake)(void *arg), void *arg);
+/** Do one step, mostly far below a millisecond. returns  whether there is more. */
+bool publisher_step(struct publisher *p);
+
+/**
  * Publish what has been put off: while the zone is unready and the store expects more commands,
  * many are published as one. The last of them, publisher_set_ready and this end the waiting.
  */

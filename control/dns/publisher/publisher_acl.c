@@ -40,7 +40,9 @@ void publisher_set_acl(struct publisher *p, const struct publisher_acl *rights)
 
         p->rights = *rights;
         acl_identity_hold(rights->identity);
-        if (!p->held) {
+        if (!p->held && publisher_defers_walks(p)) {
+                backlog_add_rights(p, former);
+        } else if (!p->held) {
                 note_differences(p, former);
                 publisher_flush(p);
         }
@@ -54,8 +56,12 @@ void publisher_renew_token_queries(struct publisher *p)
         struct store_change change = {.table = STORE_QUERIES};
         struct store_iter it;
 
-        if (p->held)
+        if (p->held || p->token_count == 0)
                 return;
+        if (p->dirty.defers && store_count(p->store, STORE_QUERIES) > DIRECT_ROWS_MAX) {
+                backlog_add_walk(p, WALK_QUERIES, "");
+                return;
+        }
         store_queries(p->store, &it);
         while ((change.after.query = store_next_query(&it)) != NULL) {
                 if (*change.after.query->query.token != '\0')

@@ -36,6 +36,7 @@ void dirty_clear(struct dirty *d)
         d->addresses.count = 0;
         d->queries.count = 0;
         d->instances.count = 0;
+        d->crowded.count = 0;
         d->kept.count = 0;
 }
 
@@ -84,8 +85,13 @@ static void note_services_of_node(struct dirty *d, const struct store *s, const 
         struct store_iter it;
 
         store_services_of_node(s, node, &it);
-        while ((service = store_next_service(&it)))
+        while ((service = store_next_service(&it))) {
                 dirty_note_instance(d, service);
+                if (d->defers && d->instances.count > DIRECT_ROWS_MAX) {
+                        add_text(&d->crowded, service->service.node);
+                        return;
+                }
+        }
 }
 
 void dirty_note_node(struct dirty *d, const struct node_record *node)

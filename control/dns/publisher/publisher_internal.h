@@ -6,9 +6,16 @@
  * each of those is compiled from the store's present state. Only the settings outlive a batch.
  */
 
+#include <sys/queue.h>
+
 #include "control/base/bytes/byte_buffer.h"
 #include "control/dns/publisher/publisher.h"
 #include "control/state/acl/visible.h"
+
+/* What the turn of a change does itself, when the rest may be left to steps. */
+#define DIRECT_ROWS_MAX      256u  /* rows noted */
+#define DIRECT_QUERIES_MAX   32u   /* queries of a small service compiled */
+#define DIRECT_INSTANCES_MAX 1024u /* instances with which a large service or its query begins */
 
 /* An array that grows and keeps its memory for the next batch. */
 struct dirty_list {
@@ -30,6 +37,8 @@ struct dirty {
         struct dirty_list queries;   /* const char *, ids */
         struct dirty_list instances; /* const struct service_record *, for publisher_large.c */
         struct dirty_list kept;      /* const struct record *, referenced */
+        struct dirty_list crowded;   /* const char *, nodes whose services are left to a walk */
+        bool defers;                 /* work may be left to steps */
         bool keeps;                  /* the records noted now, as the batch outlives the command */
 };
 
@@ -55,7 +64,25 @@ struct takeover {
         union store_row old, new; /* the next ones; .record is NULL at the end */
 };
 
+enum backlog_walk {
+        WALK_NONE,
+        WALK_NODES,
+        WALK_SERVICES,
+        WALK_QUERIES,
+        WALK_SERVICES_OF_NODE, /* these three have a name */
+        WALK_INSTANCES,
+        WALK_QUERIES_OF_SERVICE,
+};
+
+struct backlog {
+        STAILQ_HEAD(backlog_items, backlog_item) changes, walks;
+        void (*wake)(void *arg);
+        void *arg;
+        bool is_awake;
+};
+
 struct publisher {
+        struct backlog backlog;
         bool has_query_failed; // the one compiled last
         struct store *store;
         struct lictor_dataplane *dp;
@@ -71,7 +98,6 @@ struct publisher {
         struct large large;
         struct btree *loads;         /* by instance; NULL until there is one */
         struct dirty_list loaded;    /* const struct service_record *, referenced: new loads */
-        size_t walked;               /* instances the last gathering looked at */
         struct dirty_list instances; /* struct lictor_instance, scratch */
         struct dirty_list records;   /* const struct service_record *, beside instances */
         struct dirty_list members;   /* struct member, scratch of publisher_services.c */
@@ -95,11 +121,37 @@ void dirty_note_instance(struct dirty *d, const struct service_record *service);
 /** Note one instance and its own address. NULL is allowed and does nothing. */
 void dirty_note_service(struct dirty *d, const struct service_record *service);
 
+/** The rows noted so far. */
+static inline size_t dirty_size(const struct dirty *d)
+{
+        return d->nodes.count + d->instances.count + d->queries.count;
+}
+
+/** Begin and end a backlog. */
+void backlog_init(struct backlog *backlog);
+void backlog_fini(struct backlog *backlog);
+
+/** Leave to steps: a change; all rows of a walk; all that @former and the present rights see
+ * differently. Only while p->dirty.defers. */
+void backlog_add_change(struct publisher *p, const struct store_change *change);
+void backlog_add_walk(struct publisher *p, enum backlog_walk walk, const char *name);
+void backlog_add_rights(struct publisher *p, const struct acl_identity *former);
+
+/** Whether a walk over the whole catalog is to be left to steps. */
+bool publisher_defers_walks(const struct publisher *p);
+
+/** dirty_note(), after removing the names that a query no longer has. */
+void publisher_note_change(struct publisher *p, const struct store_change *change);
+
 /** Sort each set and remove duplicates. */
 void dirty_finish(struct dirty *d);
 
 /** Begin the next batch. */
 void dirty_clear(struct dirty *d);
+
+/** Whether the entries of large services fit both configurations. */
+bool publisher_config_keeps_large(const struct publisher_config *a,
+                                  const struct publisher_config *b);
 
 /** Copy a configuration with its texts. */
 void publisher_config_copy(const struct publisher_config *config, struct publisher_config *out);
@@ -172,6 +224,9 @@ void large_refresh(struct publisher *p);
 
 /** Keep a service as a large one from now on, and publish its entries. @tags  of all dirty ones. */
 void large_add_service(struct publisher *p, const struct dirty_tag tags[], size_t tag_count);
+
+/** Remove from the table those of a large service's @tags that no instance has. */
+void large_drop_unused_tags(struct publisher *p, const struct dirty_tag tags[], size_t tag_count);
 
 /** Publish a query of a large service afresh. */
 void large_add_query(struct publisher *p, const struct query_record *query);

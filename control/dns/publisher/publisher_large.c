@@ -291,6 +291,30 @@ void large_refresh(struct publisher *p)
         large_publish(p);
 }
 
+// The next of the instances with which an entry begins; a walk adds the others. @count  so far.
+static const struct service_record *next_direct(struct publisher *p, struct store_iter *it,
+                                                size_t count)
+{
+        const struct service_record *service = store_next_service(it);
+
+        if (service == NULL || !p->dirty.defers || count < DIRECT_INSTANCES_MAX)
+                return service;
+        backlog_add_walk(p, WALK_INSTANCES, service->service.name);
+        return NULL;
+}
+
+// A tag may have lost its instances while the service was small, and the change have waited since.
+void large_drop_unused_tags(struct publisher *p, const struct dirty_tag tags[], size_t tag_count)
+{
+        for (size_t i = 0; p->dirty.defers && i < tag_count; i++) {
+                const struct lictor_service set = {
+                    .kind = LICTOR_SERVICE, .name = tags[i].service, .tag = tags[i].tag};
+
+                if (find_entry(&p->large, &set) == NULL)
+                        publisher_set_service(p, &set);
+        }
+}
+
 void large_add_service(struct publisher *p, const struct dirty_tag tags[], size_t tag_count)
 {
         struct lictor_service set = {.kind = LICTOR_SERVICE, .name = tags[0].service};
@@ -304,7 +328,7 @@ void large_add_service(struct publisher *p, const struct dirty_tag tags[], size_
                 touch(&p->large, get_entry(&p->large, &set));
         }
         store_instances(p->store, set.name, &it);
-        while ((service = store_next_service(&it)))
+        for (size_t count = 0; (service = next_direct(p, &it, count)) != NULL; count++)
                 update_service(p, service, service);
         large_publish(p);
 }
@@ -346,7 +370,7 @@ void large_add_query(struct publisher *p, const struct query_record *query)
         struct store_iter it;
 
         store_instances(p->store, query->query.service, &it);
-        while ((service = store_next_service(&it)))
+        for (size_t count = 0; (service = next_direct(p, &it, count)) != NULL; count++)
                 update_query(p, query, service, service);
         large_publish(p);
         // Only now, so that there is an answer all the time.

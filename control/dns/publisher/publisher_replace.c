@@ -1,8 +1,9 @@
 #include "control/dns/publisher/publisher_internal.h"
 #include <string.h>
 
-// Rows published in one step. A service with more instances is not split.
-#define ROWS_STEP 128
+// Rows published in one step. Only a service with more than INSTANCES_STEP is split.
+#define ROWS_STEP      128
+#define INSTANCES_STEP 256
 
 static int order_keys(const uint8_t *a, size_t a_len, const uint8_t *b, size_t b_len)
 {
@@ -74,13 +75,14 @@ static int order_names(const struct service_record *a, const struct service_reco
         return order_keys(a->name_key, name_len(a), b->name_key, name_len(b));
 }
 
-// Note all instances of one service. returns  how many.
+// Note the next instances of one service. returns  how many.
 static size_t note_instances(struct dirty *d, const struct service_record **next,
                              struct store_iter *it, const struct service_record *name)
 {
         size_t count = 0;
 
-        for (; *next && order_names(*next, name) == 0; count++) {
+        for (; *next && order_names(*next, name) == 0 && (count < INSTANCES_STEP || !d->defers);
+             count++) {
                 dirty_note_service(d, *next);
                 *next = store_next_service(it);
         }
@@ -100,22 +102,27 @@ static void note_services(struct publisher *p)
                 rows += note_instances(&p->dirty, &t->old.service, &t->old_it, name);
                 rows += note_instances(&p->dirty, &t->new.service, &t->new_it, name);
         }
-        if (t->old.service == NULL && t->new.service == NULL)
-                t->phase = TAKEOVER_QUERIES;
+        if (t->old.service != NULL || t->new.service != NULL)
+                return;
+        t->phase = TAKEOVER_QUERIES;
+        store_queries(t->former, &t->old_it);
+        store_queries(p->store, &t->new_it);
 }
 
 static void note_queries(struct publisher *p)
 {
         struct store_change change = {.table = STORE_QUERIES};
-        const struct query_record *former;
-        struct store_iter it;
+        struct takeover *t = &p->takeover;
 
-        store_queries(p->takeover.former, &it);
-        while ((former = store_next_query(&it)))
-                publisher_remove_names(p, former);
-        store_queries(p->store, &it);
-        while ((change.after.query = store_next_query(&it)))
+        for (size_t rows = 0; rows < ROWS_STEP / 4; rows++) {
+                t->old.query = store_next_query(&t->old_it);
+                change.after.query = store_next_query(&t->new_it);
+                if (t->old.query != NULL)
+                        publisher_remove_names(p, t->old.query);
                 dirty_note(&p->dirty, p->store, &change);
+        }
+        if (t->old.query != NULL || change.after.query != NULL)
+                return;
         publisher_publish_nameservers(p);
         p->takeover.phase = TAKEOVER_DONE;
 }
@@ -129,7 +136,6 @@ static void begin(void *arg, const struct store *former)
                 p->takeover.phase = TAKEOVER_DONE;
                 return;
         }
-        publisher_recount_open(p);
         begin_nodes(p);
 }
 

@@ -28,13 +28,11 @@ static void gather(struct publisher *p, const char *name, const struct catalog_q
 
         p->instances.count = 0;
         p->records.count = 0;
-        p->walked = 0;
         (mesh ? store_mesh_instances : store_instances)(p->store, name, &it);
         while ((service = store_next_service(&it))) {
                 enum store_health health = store_instance_health(p->store, service, NULL);
                 struct lictor_instance *instance;
 
-                p->walked++;
                 if (!acl_sees(reader, &service->head) || (mesh && !query_is_mesh_of(service, name)))
                         continue;
                 if (query ? !query_selects(p->store, query, service, false, &health)
@@ -147,16 +145,27 @@ static size_t fill_tag(struct publisher *p, const struct dirty_tag tags[], size_
         return at;
 }
 
+static bool has_many_instances(const struct publisher *p, const char *service)
+{
+        struct store_iter it;
+        size_t count = 0;
+
+        store_instances(p->store, service, &it);
+        while (count < p->config.large_service && store_next_service(&it) != NULL)
+                count++;
+        return count == p->config.large_service;
+}
+
 static void publish_tags(struct publisher *p, const struct dirty_tag tags[], size_t tag_count)
 {
         struct lictor_service set;
         size_t at = 0;
 
-        gather_tags(p, tags, tag_count, p->config.is_wan, &set);
-        if (p->walked >= p->config.large_service) {
+        if (has_many_instances(p, tags[0].service)) {
                 large_add_service(p, tags, tag_count);
                 return;
         }
+        gather_tags(p, tags, tag_count, p->config.is_wan, &set);
         for (size_t i = 0; i < tag_count; i++) {
                 at = fill_tag(p, tags, i, at, &set);
                 publisher_set_service(p, &set);
@@ -172,12 +181,19 @@ void publisher_publish_service(struct publisher *p, const struct dirty_tag tags[
         if (text_equal_fold(tags[0].service, "consul"))
                 publisher_publish_nameservers(p);
         // large_refresh has done the rest.
-        if (large)
+        if (large) {
+                large_drop_unused_tags(p, tags, tag_count);
                 return;
+        }
         publish_tags(p, tags, tag_count);
         store_queries_of_service(p->store, tags[0].service, &it);
-        while ((query = store_next_query(&it)))
+        for (size_t count = 0; (query = store_next_query(&it)) != NULL; count++) {
+                if (count == DIRECT_QUERIES_MAX && p->dirty.defers) {
+                        backlog_add_walk(p, WALK_QUERIES_OF_SERVICE, tags[0].service);
+                        return;
+                }
                 publisher_publish_query(p, query);
+        }
 }
 
 void publisher_remove_query(struct publisher *p, const char *name)

@@ -248,6 +248,12 @@ union store_row {
 union store_row store_row_after(const struct store *s, enum store_table table, const char *node,
                                 const char *id);
 
+/**
+ * Have a walk of nodes, services or queries that has just been begun go on behind a row which an
+ * earlier walk of the same set gave. The row need not be in the store any more.
+ */
+void store_iter_resume(const struct store *s, struct store_iter *it, union store_row last);
+
 struct store_change {
         enum store_table table;
         union store_row before; /* .record is NULL for an insertion */

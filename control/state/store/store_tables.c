@@ -194,3 +194,22 @@ void store_tables_put(struct store_tables *t, enum store_table table, union stor
                         btree_set(ix, new[i].key, new[i].key_len, new[i].value);
         }
 }
+
+void store_iter_resume(const struct store *s, struct store_iter *it, union store_row last)
+{
+        const enum store_table table = last.record->kind == RECORD_NODE      ? STORE_NODES
+                                       : last.record->kind == RECORD_SERVICE ? STORE_SERVICES
+                                                                             : STORE_QUERIES;
+        const struct btree_cursor begun = it->cursor;
+        struct btree_entry keys[STORE_INDEX_MAX];
+        unsigned i = 0;
+
+        while (*store_table_index_at((struct store_tables *)&s->tables, table, i) != begun.index)
+                i++;
+        store_row_keys(last, keys);
+        // A NUL follows each key, which makes the smallest key behind it.
+        btree_seek(begun.index, keys[i].key, keys[i].key_len + 1, &it->cursor);
+        it->cursor.end_leaf = begun.end_leaf;
+        it->cursor.end_slot = begun.end_slot;
+        it->cursor.meter = begun.meter;
+}

@@ -660,6 +660,61 @@ Test(publisher, what_comes_while_it_is_held_is_published_at_its_release)
         bench_fini(&b);
 }
 
+static void count_wake(void *arg)
+{
+        (*(unsigned *)arg)++;
+}
+
+// returns  the most entries that the change's own turn or one step has written.
+static unsigned finish_steps(struct bench *b, unsigned round)
+{
+        unsigned most = fake_take_writes(b->dp);
+        bool more;
+
+        do {
+                more = store_background_step(b->m.store);
+                more |= publisher_step(b->publisher);
+                const unsigned writes = fake_take_writes(b->dp);
+
+                most = writes > most ? writes : most;
+        } while (more);
+        compare_with_fresh(b, 0, round);
+        return most;
+}
+
+Test(publisher, a_node_with_many_services_is_published_in_steps)
+{
+        enum { COUNT = 2400, TURN_MAX = 600 };
+        struct byte_buffer full = BYTE_BUFFER_INIT;
+        unsigned wakes = 0;
+        char id[32];
+        struct bench b;
+
+        bench_init(&b);
+        publisher_hold(b.publisher);
+        expect_ok(machine_node(&b.m, "n", "10.0.0.1"));
+        for (int i = 0; i < COUNT; i++) {
+                snprintf(id, sizeof(id), "s%d", i);
+                expect_ok(machine_service(&b.m, "n", id, i % 12 ? id : "large", NULL, "", i));
+        }
+        publisher_release(b.publisher);
+        publisher_work_in_steps(b.publisher, count_wake, &wakes);
+        cr_assert_eq(store_snapshot_write(b.m.store, append_bytes, &full), 0);
+        fake_take_writes(b.dp);
+        expect_ok(machine_check(&b.m, "n", "alive", "", "critical"));
+        cr_expect_lt(finish_steps(&b, 1), TURN_MAX);
+        cr_expect_eq(wakes, 1);
+        expect_ok(machine_deregister(&b.m, "n", "", ""));
+        cr_expect_lt(finish_steps(&b, 2), TURN_MAX);
+        adopt(b.m.store, &full);
+        cr_expect_lt(finish_steps(&b, 3), TURN_MAX);
+        b.config.only_passing = true;
+        cr_assert_eq(publisher_configure(b.publisher, &b.config), 0);
+        cr_expect_lt(finish_steps(&b, 4), TURN_MAX);
+        byte_buffer_fini(&full);
+        bench_fini(&b);
+}
+
 Test(publisher, keys_cost_no_commit)
 {
         struct command c = {.type = COMMAND_KV};
