@@ -66,3 +66,11 @@ enum limiter_verdict limiter_take(struct limiter *limiter, const char *source, u
                 return LIMITER_OVER_GLOBAL;
         return LIMITER_ALLOWS;
 }
+
+void limiter_charge(struct limiter *limiter, uint64_t now_ms)
+{
+        struct rate_limit *bucket = &limiter->global;
+
+        if (!take(bucket, now_ms) && bucket->tokens > -bucket->burst)
+                bucket->tokens--;
+}

@@ -37,4 +37,7 @@ void limiter_set(struct limiter *limiter, double rate, double source_rate, uint6
 /** Count a request. @source  "ip:port"; the port does not matter. NULL: only the global rate. */
 enum limiter_verdict limiter_take(struct limiter *limiter, const char *source, uint64_t now_ms);
 
+/** Count a request that another limiter has allowed: it may put this one a burst into debt. */
+void limiter_charge(struct limiter *limiter, uint64_t now_ms);
+
 #endif

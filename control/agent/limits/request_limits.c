@@ -6,7 +6,9 @@
 #include <string.h>
 #include <sys/random.h>
 
+#include "control/agent/acl/caller.h"
 #include "control/cluster/server/server.h"
+#include "control/state/acl/methods/model.h"
 #include "control/wire/relay/relay.h"
 #include "lictor/bytes.h"
 
@@ -24,6 +26,7 @@ static struct request_limiter *create(void)
                 seed = uv_hrtime();
         for (size_t i = 0; i < ARRAY_LEN(limiter->classes); i++)
                 limiter_init(&limiter->classes[i], seed);
+        limiter_init(&limiter->anonymous, seed);
         for (size_t i = 0; i < ARRAY_LEN(names); i++)
                 limiter->limits[i].name = names[i];
         limiter->complaints.interval_ms = COMPLAINT_INTERVAL_MS;
@@ -49,11 +52,40 @@ int request_limits_configure(struct agent *agent, char *error, size_t error_size
                     config->read_rate_per_client, uv_now(&agent->loop));
         limiter_set(&agent->limiter->classes[REQUEST_WRITE], config->write_rate,
                     config->write_rate_per_client, uv_now(&agent->loop));
+        limiter_set(&agent->limiter->anonymous, config->write_rate, config->write_rate_per_client,
+                    uv_now(&agent->loop));
         return 0;
 }
 
+// A token that only another datacenter can vouch for counts as none until it has been resolved.
+static bool lacks_token(const struct agent *agent, const char *secret)
+{
+        const struct error *error;
+
+        return secret != NULL && acl_enforced(agent) &&
+               (*secret == '\0' || strcmp(secret, ACL_ANONYMOUS_SECRET) == 0 ||
+                acl_resolve(agent->acl_resolver, secret, &error) == NULL);
+}
+
+// @source  NULL: only the global rate. @secret  NULL: the caller has been checked.
+static enum limiter_verdict judge(const struct agent *agent, enum request_class kind,
+                                  const char *source, const char *secret)
+{
+        struct request_limiter *limiter = agent->limiter;
+        const uint64_t now_ms = uv_now(&agent->loop);
+        enum limiter_verdict verdict;
+
+        if (kind == REQUEST_WRITE && lacks_token(agent, secret))
+                return limiter_take(&limiter->anonymous, source, now_ms);
+        verdict = limiter_take(&limiter->classes[kind], source, now_ms);
+        if (kind == REQUEST_WRITE && verdict == LIMITER_ALLOWS)
+                limiter_charge(&limiter->anonymous, now_ms);
+        return verdict;
+}
+
 static const struct error *take(const struct agent *agent, enum request_class kind,
-                                const char *name, const char *source, bool by_source)
+                                const char *name, const char *source, bool by_source,
+                                const char *secret)
 {
         const bool enforces = agent->config->request_limits.mode == CONFIG_LIMITS_ENFORCING;
         struct request_limiter *limiter = agent->limiter;
@@ -63,8 +95,7 @@ static const struct error *take(const struct agent *agent, enum request_class ki
 
         if (limiter == NULL || kind == REQUEST_EXEMPT)
                 return NULL;
-        verdict =
-            limiter_take(&limiter->classes[kind], by_source ? source : NULL, uv_now(&agent->loop));
+        verdict = judge(agent, kind, by_source ? source : NULL, secret);
         if (verdict == LIMITER_ALLOWS)
                 return NULL;
         limit = verdict == LIMITER_OVER_SOURCE ? REQUEST_EXEMPT + kind : kind;
@@ -85,7 +116,13 @@ static const struct error *take(const struct agent *agent, enum request_class ki
 const struct error *request_limits_take(const struct agent *agent, enum request_class kind,
                                         const char *name, const char *source)
 {
-        return take(agent, kind, name, source, true);
+        return take(agent, kind, name, source, true, NULL);
+}
+
+const struct error *request_limits_take_as(const struct agent *agent, enum request_class kind,
+                                           const char *name, const char *source, const char *secret)
+{
+        return take(agent, kind, name, source, true, secret);
 }
 
 static const char *text_of(const struct error *refusal)
@@ -96,7 +133,7 @@ static const char *text_of(const struct error *refusal)
 // The source is a server, which speaks for many and has held each to its own rate.
 const char *request_limits_take_forwarded(void *agent, const char *source)
 {
-        return text_of(take(agent, REQUEST_WRITE, "propose", source, false));
+        return text_of(take(agent, REQUEST_WRITE, "propose", source, false, NULL));
 }
 
 struct log_proposer *request_limits_proposer(const struct agent *agent)
@@ -134,11 +171,12 @@ enum request_class request_class_of(const char *method)
         return REQUEST_READ;
 }
 
-const char *request_limits_take_call(void *agent, const char *method, const char *source)
+const char *request_limits_take_call(void *agent, const char *method, const char *source,
+                                     const char *secret)
 {
         const struct agent *self = agent;
 
         return self->limiter != NULL
-                   ? text_of(take(self, request_class_of(method), method, source, true))
+                   ? text_of(take(self, request_class_of(method), method, source, true, secret))
                    : NULL;
 }

@@ -17,6 +17,8 @@ enum request_class { REQUEST_READ, REQUEST_WRITE, REQUEST_EXEMPT };
 /* agent->limiter; freed with free(). */
 struct request_limiter {
         struct limiter classes[REQUEST_EXEMPT];
+        /* With ACLs, of writes without a valid token: they get what the others leave. */
+        struct limiter anonymous;
         struct {
                 const char *name;
                 uint64_t exceeded;
@@ -36,9 +38,15 @@ int request_limits_configure(struct agent *agent, char *error, size_t error_size
 const struct error *request_limits_take(const struct agent *agent, enum request_class kind,
                                         const char *name, const char *source);
 
+/** Likewise, where the caller's token is known. @secret  "" for none. */
+const struct error *request_limits_take_as(const struct agent *agent, enum request_class kind,
+                                           const char *name, const char *source,
+                                           const char *secret);
+
 /** The same, as a text for the wire, for a method of Consul's RPC or a path of gRPC, whose name
  * tells the class. */
-const char *request_limits_take_call(void *agent, const char *method, const char *source);
+const char *request_limits_take_call(void *agent, const char *method, const char *source,
+                                     const char *secret);
 
 /** The same at the leader, for a change that another server has counted and forwarded. */
 const char *request_limits_take_forwarded(void *agent, const char *source);

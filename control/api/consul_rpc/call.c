@@ -240,14 +240,33 @@ static void serve(struct consul_call *call)
                 consul_serve_checked(call);
 }
 
+// returns  NULL, or why a call is over a limit.
+static const char *limit_of(struct agent *agent, const struct consul_method *method,
+                            struct pack_slice args, const char *source)
+{
+        struct sender {
+                const char *token;
+        } sender = {""};
+        static const struct wire_field field = WIRE_FIELD(struct sender, token, "Token", WIRE_TEXT);
+        struct arena arena = ARENA_INIT;
+        const char *refusal;
+
+        if (agent->limiter == NULL)
+                return NULL;
+        // Arguments that are no structure have no token.
+        (void)wire_get_value(args, &field, 1, &arena, &sender);
+        refusal = request_limits_take_call(agent, method->rpc.name, source, sender.token);
+        arena_fini(&arena);
+        return refusal;
+}
+
 void consul_call_serve(struct consul_service *service, const struct consul_method *method,
                        struct pack_slice args, struct rpc_call *take_rpc,
                        struct relay_incoming *take_incoming)
 {
-        const char *refusal =
-            request_limits_take_call(service->agent, method->rpc.name,
-                                     take_rpc != NULL ? rpc_call_source_text(take_rpc)
-                                                      : relay_incoming_source(take_incoming));
+        const char *refusal = limit_of(service->agent, method, args,
+                                       take_rpc != NULL ? rpc_call_source_text(take_rpc)
+                                                        : relay_incoming_source(take_incoming));
         struct consul_call *call = refusal == NULL ? malloc(sizeof(*call)) : NULL;
         struct byte_buffer nothing = BYTE_BUFFER_INIT;
 

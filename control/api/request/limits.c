@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "control/agent/limits/request_limits.h"
+#include "control/api/request/acl/require.h"
 #include "control/api/request/read.h"
 #include "control/api/routes.h"
 #include "control/config/query_time.h"
@@ -81,9 +82,10 @@ bool api_is_within_limits(struct api *api, struct http_request *request)
         // Without either, it comes from within the agent, for a call that has been counted.
         if (peer == NULL && http_request_source(request)[0] == '\0')
                 return true;
-        refusal = request_limits_take(
+        refusal = request_limits_take_as(
             api->agent, class_of(api, request), api_route_of(request)->pattern,
-            peer != NULL ? address_text(peer, text, sizeof(text)) : http_request_source(request));
+            peer != NULL ? address_text(peer, text, sizeof(text)) : http_request_source(request),
+            api_secret(api, request));
         if (refusal != NULL)
                 http_reply_text(request, error_http_status(refusal), "%s", refusal->text);
         return refusal == NULL;

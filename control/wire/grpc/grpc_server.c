@@ -137,12 +137,12 @@ static void on_ended(void *arg, int error, const char *text)
         break_link(link, link->is_in_handshake ? "failed the TLS handshake" : "");
 }
 
-static const char *ask_limit(void *arg, const char *path)
+static const char *ask_limit(void *arg, const char *path, const char *token)
 {
         const struct grpc_link *link = arg;
         const struct grpc_server_options *options = &link->server->options;
 
-        return options->limit(options->limit_arg, path, link->source_text);
+        return options->limit(options->limit_arg, path, link->source_text, token);
 }
 
 // --- Time.
@@ -155,6 +155,10 @@ static void on_tick(uv_timer_t *timer)
 
         LIST_FOREACH(link, &server->links, entry)
         {
+                if (now_ms >= server->options.patience_ms &&
+                    grpc_session_has_late_request(link->session,
+                                                  now_ms - server->options.patience_ms))
+                        break_link(link, "does not complete a request");
                 if (now_ms - link->since_ms < server->options.patience_ms)
                         continue;
                 if (is_writing(link))

@@ -28,9 +28,10 @@ struct grpc_server_options {
         unsigned per_source_max;      /* connections of one address; 0: 100 */
         unsigned keepalive_s;         /* of silence before TCP probes a connection; 0: 60 */
         unsigned keepalive_timeout_s; /* for an answer to its probes; 0: the system's */
-        uint64_t patience_ms;         /* for HTTP/2 to begin, and for bytes to be taken; 0: 60000 */
+        uint64_t patience_ms; /* for HTTP/2 to begin, a request to end, bytes to go; 0: 60000 */
         /* Asked before each call. returns  NULL, or why it is over a limit. May be NULL. */
-        const char *(*limit)(void *limit_arg, const char *path, const char *source);
+        const char *(*limit)(void *limit_arg, const char *path, const char *source,
+                             const char *token);
         void *limit_arg;
 };
 

@@ -151,8 +151,11 @@ static void fail_unknown(struct grpc_call *call)
 static bool is_within_limits(struct grpc_call *call)
 {
         const struct grpc_session_options *options = &call->session->options;
+        const char *token = grpc_call_metadata(call, "x-consul-token");
         const char *refusal =
-            options->limit != NULL ? options->limit(options->arg, call->method->path) : NULL;
+            options->limit != NULL
+                ? options->limit(options->arg, call->method->path, token != NULL ? token : "")
+                : NULL;
 
         if (refusal != NULL)
                 fail(call, GRPC_RESOURCE_EXHAUSTED, refusal);
@@ -201,6 +204,8 @@ static int on_begin_headers(nghttp2_session *http, const nghttp2_frame *frame, v
                                                  NGHTTP2_REFUSED_STREAM);
         call->session = session;
         call->stream = frame->hd.stream_id;
+        call->begun_ms = session->now_ms;
+        session->may_have_partial = true;
         STAILQ_INIT(&call->queue);
         LIST_INSERT_HEAD(&session->calls, call, entry);
         (*options->calls_open)++;
@@ -434,4 +439,20 @@ bool grpc_session_has_begun(const struct grpc_session *session)
 void grpc_session_go_away(struct grpc_session *session)
 {
         break_session(session, NGHTTP2_NO_ERROR);
+}
+
+bool grpc_session_has_late_request(struct grpc_session *session, uint64_t before_ms)
+{
+        const struct grpc_call *call;
+
+        if (!session->may_have_partial)
+                return false;
+        session->may_have_partial = false;
+        LIST_FOREACH(call, &session->calls, entry)
+        {
+                session->may_have_partial |= !call->is_served;
+                if (!call->is_served && call->begun_ms <= before_ms)
+                        return true;
+        }
+        return false;
 }

@@ -30,7 +30,7 @@ struct grpc_session_options {
         struct grpc_source *source; /* borrowed; counts the calls too */
         void *arg;
         /* As in grpc_server_options. */
-        const char *(*limit)(void *arg, const char *path);
+        const char *(*limit)(void *arg, const char *path, const char *token);
 };
 
 /** returns  0; -ENOMEM, also when the library is missing. */
@@ -56,6 +56,9 @@ bool grpc_session_is_over(const struct grpc_session *session);
 
 /** Whether the other side has said that it speaks HTTP/2. */
 bool grpc_session_has_begun(const struct grpc_session *session);
+
+/** Whether a request that began by @before_ms has not ended. */
+bool grpc_session_has_late_request(struct grpc_session *session, uint64_t before_ms);
 
 /** Tell the other side to go elsewhere; no further calls are taken. */
 void grpc_session_go_away(struct grpc_session *session);

@@ -16,6 +16,7 @@ struct grpc_call {
         struct grpc_session *session;
         LIST_ENTRY(grpc_call) entry;
         int32_t stream;
+        uint64_t begun_ms;
         const struct grpc_method *method;
         char *path; /* for the error, if no method has it; else NULL */
         struct byte_buffer request;
@@ -47,6 +48,7 @@ struct grpc_session {
         size_t pending_len;
         struct rate_limit resets;
         uint64_t now_ms;
+        bool may_have_partial; /* a call whose request has not ended */
         bool has_begun;
         bool is_broken;
 };

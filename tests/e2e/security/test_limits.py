@@ -53,6 +53,14 @@ class Limits(TestCase):
         limit(self.client)
         self.assertTrue(eventually(lambda: self.client.get("/v1/catalog/nodes")[0] == 200))
 
+    def test_writes_without_a_valid_token_leave_the_rate_to_those_with_one(self):
+        acl = {"enabled": True, "default_policy": "deny", "tokens": {"initial_management": "root", "agent": "root"}}
+        rates = {"mode": "enforcing", "write_rate": 1, "write_rate_per_client": 1}
+        with Agent({"acl": acl, "limits": {"request_limits": rates}}) as agent:
+            statuses = [agent.request("PUT", "/v1/kv/a" + token, 1)[0] for token in ("", "?token=invented") * 20]
+            self.assertEqual(set(statuses), {403, 503})
+            self.assertEqual([agent.request("PUT", "/v1/kv/a?token=root", 1)[0] for _ in range(5)], [200] * 5)
+
     def test_rates_hold_at_every_door(self):
         for _ in range(3):
             self.server.get("/v1/catalog/nodes")  # so that the answer is kept

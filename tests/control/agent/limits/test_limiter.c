@@ -73,3 +73,12 @@ Test(limiter, only_a_changed_rate_brings_a_new_burst)
         cr_expect_eq(allowed("", 2999), 0);
         cr_expect_eq(allowed("", 3000), 30);
 }
+
+Test(limiter, a_charged_limiter_allows_only_what_is_left_of_its_rate)
+{
+        begin(2, -1);
+        for (unsigned i = 0; i < TRIES; i++)
+                limiter_charge(&limiter, 1000);
+        cr_expect_eq(allowed("[::1]:1", 10000), 0);
+        cr_expect_eq(allowed("[::1]:1", 13000), 4, "the debt is one burst at most");
+}
