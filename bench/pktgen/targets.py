@@ -110,7 +110,7 @@ def open_other(options: argparse.Namespace, setup: trials.Setup) -> Target:
     setup.framers = [traffic.Framer(sources.get(address.version, address), address, port, vlan=options.vlan,
                                     destination_mac=options.server_mac or traffic.SERVER_MAC)
                      for address, port in options.server]
-    address, port = min(options.server, key=lambda server: server[0].version)
+    address, port = min(options.server, key=lambda server: int(server[0].version))
     if options.device:
         setup.device, eal = device_options(options.device)
         setup.eal = [*eal, *memory_options(), *options.eal]

@@ -178,6 +178,22 @@ static int open_networks(struct dpdk_port *p, const struct runtime_port_config *
         return ret < 0 ? ret : port_guards_open(&p->guards, set, error);
 }
 
+static int start_relay(struct dpdk_port *p, const struct port_error *error)
+{
+        struct kernel_relay_config config = {
+            .queue_count = p->queue_count, .mtu = p->host.mtu, .vlans = p->networks.taps};
+        int ret;
+
+        for (unsigned i = 0; p->kernel != NULL && i < p->queue_count; i++)
+                config.own[i] = ethdev_port_queue(p->kernel, i);
+        ret = kernel_relay_start(&config, &p->relay);
+        if (ret < 0)
+                return port_fail(error, ret,
+                                 "dataplane: port %s: no thread for the kernel's frames: %s",
+                                 p->status.name, strerror(-ret));
+        return 0;
+}
+
 int dpdk_port_open(const struct runtime_config *all, size_t index, unsigned queue_max,
                    const int nodes[ETHDEV_QUEUE_MAX], struct dpdk_port **out,
                    const struct port_error *error)
@@ -202,6 +218,8 @@ int dpdk_port_open(const struct runtime_config *all, size_t index, unsigned queu
                 ret = open_kernel(p, config, error);
         if (ret == 0)
                 ret = open_networks(p, config, error);
+        if (ret == 0)
+                ret = start_relay(p, error);
         if (ret < 0) {
                 dpdk_port_close(p);
                 return ret;
@@ -212,6 +230,7 @@ int dpdk_port_open(const struct runtime_config *all, size_t index, unsigned queu
 
 void dpdk_port_close(struct dpdk_port *take_port)
 {
+        kernel_relay_stop(take_port->relay);
         handover_delist(&take_port->random_mac);
         port_guards_close(&take_port->guards);
         networks_fini(&take_port->networks);

@@ -12,6 +12,7 @@
 #include "dataplane/port/ethdev/exception_path.h"
 #include "dataplane/port/handover/devices.h"
 #include "dataplane/port/kernel/interface_watch.h"
+#include "dataplane/port/kernel/kernel_relay.h"
 #include "dataplane/port/memif/port_memif.h"
 #include "dataplane/port/net_address.h"
 #include "dataplane/port/vhost/port_vhost.h"
@@ -23,6 +24,7 @@ struct dpdk_port {
         struct vhost_port *vhost;          /* instead of wire, with our own driver */
         struct memif_port *memif;          /* likewise */
         struct ethdev_port *kernel;        /* NULL: no kernel interface of net_tap's */
+        struct kernel_relay *relay;        /* between the workers and all kernel interfaces */
         struct port_guards guards;         /* of a wire that the kernel listens to as well */
         struct handover_device random_mac; /* enlisted if the port has made up its MAC */
         unsigned queue_count;

@@ -57,20 +57,17 @@ static int open_ports(struct runtime *rt, const struct runtime_config *config,
         return ret;
 }
 
-static int give_queue(struct runtime_worker *rw, const struct dpdk_port *p, unsigned index)
+static void give_queue(struct runtime_worker *rw, const struct dpdk_port *p, unsigned index)
 {
         struct worker *w = rw->worker;
 
         w->units[w->unit_count++] = (struct worker_unit){
             .queue = dpdk_port_queue(p, index),
-            .exception = p->kernel == NULL ? NULL : ethdev_port_queue(p->kernel, index),
+            .exception = kernel_relay_queue(p->relay, index),
             .host = &p->host,
             .published = &p->networks.published,
-            .vlan_taps = taps_queue(p->networks.taps),
-            .reads_vlan_taps = index == 0,
             .port_index = (uint8_t)p->networks.port_index,
         };
-        return index == 0 ? taps_set_wake(p->networks.taps, w->idle.wake_fd) : 0;
 }
 
 int runtime_dpdk_open(struct runtime *rt, const struct runtime_config *config,
@@ -104,11 +101,10 @@ int runtime_dpdk_open(struct runtime *rt, const struct runtime_config *config,
                 rw->is_eal = true;
         }
         for (unsigned i = 0; i < rt->port_count; i++)
-                for (unsigned q = 0; q < rt->ports[i]->queue_count && ret == 0; q++)
-                        ret = give_queue(
-                            &lcores[queue_spread_next(&spread, rt->placement.ports[i].node)],
-                            rt->ports[i], q);
-        return ret < 0 ? port_fail(error, ret, "dataplane: no descriptor: %s", strerror(-ret)) : 0;
+                for (unsigned q = 0; q < rt->ports[i]->queue_count; q++)
+                        give_queue(&lcores[queue_spread_next(&spread, rt->placement.ports[i].node)],
+                                   rt->ports[i], q);
+        return 0;
 }
 
 struct worker *runtime_lcore(const struct runtime *rt, size_t index)

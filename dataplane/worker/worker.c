@@ -8,7 +8,6 @@
 
 #include "dataplane/capture/dissect.h"
 #include "dataplane/plane/plane.h"
-#include "dataplane/port/ethdev/taps.h"
 #include "dataplane/worker/burst.h"
 #include "dataplane/worker/tapped_burst.h"
 #include "lictor/units.h"
@@ -125,22 +124,14 @@ static void send_all(struct worker *w, struct port_queue *q, const struct port_p
 }
 
 static void send_to_kernel(struct worker *w, const struct worker_unit *u,
-                           struct port_packet packets[], unsigned n)
+                           const struct port_packet packets[], unsigned n)
 {
-        unsigned sent = 0, left = 0;
+        const unsigned sent =
+            u->exception != NULL
+                ? port_operations(u->exception)->send_copies(u->exception, packets, n)
+                : 0;
 
-        for (unsigned i = 0; i < n; i++) {
-                const int ret =
-                    u->vlan_taps != NULL ? u->vlan_taps->send(u->vlan_taps, &packets[i]) : -ENODEV;
-
-                sent += ret == 0;
-                if (ret == -ENODEV && u->exception != NULL)
-                        packets[left++] = packets[i];
-                else
-                        port_operations(u->queue)->drop(u->queue, &packets[i], 1);
-        }
-        if (left > 0)
-                sent += port_operations(u->exception)->send(u->exception, packets, left);
+        port_operations(u->queue)->drop(u->queue, packets, n);
         counter_add(&w->counters.exception_to_kernel, sent);
         counter_add(&w->counters.exception_dropped, n - sent);
 }
@@ -176,7 +167,7 @@ static void dispatch(struct worker *w, const struct worker_unit *u, struct burst
                 case BURST_CONFLICT:
                         note_claim(w, u, b, i);
                         // The kernel may want to note it as well.
-                        if (u->exception != NULL)
+                        if (u->exception != NULL && worker_unit_host(u)->has_exception)
                                 kernel[kernel_count++] = b->packets[i];
                         else
                                 dead[dead_count++] = b->packets[i];
@@ -313,20 +304,8 @@ static unsigned serve_kernel(struct worker *w, const struct worker_unit *u)
         if (n == 0)
                 return 0;
         counter_add(&w->counters.exception_from_kernel, n);
-        send_all(w, u->queue, packets, n);
-        return n;
-}
-
-static unsigned serve_vlan_taps(struct worker *w, const struct worker_unit *u)
-{
-        struct port_packet frames[PORT_BURST_MAX];
-        const unsigned n = u->vlan_taps->receive(u->vlan_taps, frames);
-
-        if (n == 0)
-                return 0;
-        counter_add(&w->counters.exception_from_kernel, n);
         counter_add(&w->counters.send_dropped,
-                    n - port_operations(u->queue)->send_copies(u->queue, frames, n));
+                    n - port_operations(u->queue)->send_copies(u->queue, packets, n));
         return n;
 }
 
@@ -370,8 +349,6 @@ unsigned worker_turn(struct worker *w)
                 moved += serve_queue(w, &w->units[i]);
                 if (w->units[i].exception != NULL)
                         moved += serve_kernel(w, &w->units[i]);
-                if (w->units[i].reads_vlan_taps && w->units[i].vlan_taps->readable != 0)
-                        moved += serve_vlan_taps(w, &w->units[i]);
         }
         for (struct handler *h = handlers_of(w); h != NULL; h = h->next)
                 if (h->turn != NULL)

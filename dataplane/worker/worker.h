@@ -27,12 +27,10 @@
 /* One queue of one port. */
 struct worker_unit {
         struct port_queue *queue;
-        struct port_queue *exception;  /* NULL without a kernel interface */
+        struct port_queue *exception;  /* to the kernel's interfaces (kernel_relay.h), or NULL */
         const struct frame_host *host; /* NULL on datagram ports */
         /* The host with the addresses of the moment, under RCU. NULL: they are those of host. */
         const struct frame_host *_Atomic const *published;
-        struct taps_queue *vlan_taps; /* further kernel interfaces, or NULL */
-        bool reads_vlan_taps;         /* one unit of a port does */
         uint8_t port_index;
 };
 

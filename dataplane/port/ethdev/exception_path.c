@@ -18,7 +18,7 @@ int exception_open(const struct exception_config *config, struct ethdev_port **o
             .queue_max = config->queue_count,
             .pools = config->pools,
             .forwards = true,
-            .copies = config->pools == NULL,
+            .copies = true,
         };
         struct sigaction action;
 

@@ -5,8 +5,8 @@
  * The exception path: a kernel interface with a port's own MAC and IP addresses, so that whatever
  * the fast path does not own reaches the host through the same NIC.
  *
- * A TAP interface driven by DPDK's net_tap, one queue for each of the port's, fed from the port's
- * own buffers where those are mbufs.
+ * A TAP interface driven by DPDK's net_tap, one queue for each of the port's. Only the
+ * port's kernel_relay uses them.
  */
 
 #include <stddef.h>
@@ -16,7 +16,7 @@
 struct exception_config {
         const char *interface_name;
         const uint8_t *mac;              /* of the port whose traffic it takes */
-        const struct ethdev_port *pools; /* whose mbufs that traffic comes in; NULL: not in mbufs */
+        const struct ethdev_port *pools; /* whose pools of mbufs it shares; NULL: it has its own */
         unsigned queue_count;
 };
 

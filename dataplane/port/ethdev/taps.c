@@ -10,14 +10,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/epoll.h>
-#include <sys/eventfd.h>
 #include <sys/ioctl.h>
 #include <sys/uio.h>
 #include <unistd.h>
 
 #include "dataplane/packet/trunk.h"
-#include "dataplane/port/ethdev/ethdev_queue.h"
-#include "dataplane/port/thread.h"
 
 static_assert(TRUNK_HOST_MAX <= 64, "a word has a bit for each interface");
 
@@ -27,15 +24,12 @@ struct tap {
 };
 
 struct taps {
-        struct taps_queue queue;
-        unsigned next; // the reading worker's: interfaces take turns
+        _Atomic uint64_t readable; // a bit for each interface that may have frames
+        atomic_uint count;
+        unsigned next; // the reader's: interfaces take turns
         uint16_t frame_max;
         const uint8_t *mac;
         int epoll_fd;
-        int stop_fd;
-        atomic_int wake_fd; // a duplicate, since the worker ends first
-        bool is_watched;
-        pthread_t watcher;
         struct tap list[TRUNK_HOST_MAX];
         _Atomic uint8_t places[TRUNK_ID_COUNT]; // by VLAN: 1 + the index in list
         uint8_t buffers[];                      // PORT_BURST_MAX of frame_max
@@ -68,9 +62,8 @@ int tap_open(const char *name, const struct port_error *error)
                          name, strerror(-ret));
 }
 
-static int send_frame(const struct taps_queue *q, const struct port_packet *frame)
+int taps_send(const struct taps *taps, const struct port_packet *frame)
 {
-        const struct taps *taps = (const struct taps *)q;
         const unsigned place = taps->places[trunk_vlan_of(frame->data, frame->length)];
         const size_t rest =
             TRUNK_TAG_OFFSET + (trunk_is_tagged(frame->data, frame->length) ? TRUNK_TAG_LENGTH : 0);
@@ -79,8 +72,6 @@ static int send_frame(const struct taps_queue *q, const struct port_packet *fram
 
         if (place == 0)
                 return -ENODEV;
-        if (frame->handle != NULL)
-                ethdev_complete_checksum(frame->handle);
         return writev(taps->list[place - 1].fd, parts, ARRAY_LEN(parts)) < 0 ? -EIO : 0;
 }
 
@@ -93,10 +84,9 @@ static uint16_t read_frame(const struct tap *tap, uint8_t *frame, size_t size)
         return length < ETH_HLEN ? 0 : trunk_push_tag(frame, (uint16_t)length, tap->vlan);
 }
 
-static unsigned receive(struct taps_queue *q, struct port_packet frames[PORT_BURST_MAX])
+unsigned taps_receive(struct taps *taps, struct port_packet frames[PORT_BURST_MAX])
 {
-        struct taps *taps = (struct taps *)q;
-        uint64_t left = atomic_exchange(&q->readable, 0);
+        uint64_t left = atomic_exchange(&taps->readable, 0);
         unsigned count = 0;
 
         while (left != 0 && count < PORT_BURST_MAX) {
@@ -110,67 +100,46 @@ static unsigned receive(struct taps_queue *q, struct port_packet frames[PORT_BUR
                 else
                         left &= ~(UINT64_C(1) << i);
         }
-        atomic_fetch_or(&taps->queue.readable, left);
+        atomic_fetch_or(&taps->readable, left);
         return count;
 }
 
-// An event holds its interface's bit; the order to stop has none.
-static void *watch(void *argument)
+int taps_fd(const struct taps *taps)
 {
-        struct taps *taps = argument;
+        return taps->epoll_fd;
+}
 
-        for (;;) {
-                struct epoll_event event;
+// An event holds its interface's bit.
+void taps_notice(struct taps *taps)
+{
+        struct epoll_event events[TRUNK_HOST_MAX];
 
-                if (epoll_wait(taps->epoll_fd, &event, 1, -1) != 1)
-                        continue;
-                if (event.data.u64 == 0)
-                        return NULL;
-                atomic_fetch_or(&taps->queue.readable, event.data.u64);
-                (void)eventfd_write(taps->wake_fd, 1);
-        }
+        for (int i = epoll_wait(taps->epoll_fd, events, TRUNK_HOST_MAX, 0); i-- > 0;)
+                atomic_fetch_or(&taps->readable, events[i].data.u64);
 }
 
 struct taps *taps_create(const uint8_t *mac, uint16_t mtu)
 {
         const size_t frame_max = (size_t)mtu + ETH_HLEN + TRUNK_TAG_LENGTH;
         struct taps *taps = calloc(1, sizeof(*taps) + PORT_BURST_MAX * frame_max);
-        struct epoll_event stop = {.events = EPOLLIN};
 
         if (taps == NULL)
                 return NULL;
         taps->frame_max = (uint16_t)frame_max;
         taps->mac = mac;
-        taps->queue.send = send_frame;
-        taps->queue.receive = receive;
-        taps->wake_fd = -1;
         for (size_t i = 0; i < TRUNK_HOST_MAX; i++)
                 taps->list[i].fd = -1;
         taps->epoll_fd = epoll_create1(EPOLL_CLOEXEC);
-        taps->stop_fd = eventfd(0, EFD_CLOEXEC);
-        if (epoll_ctl(taps->epoll_fd, EPOLL_CTL_ADD, taps->stop_fd, &stop) == 0)
+        if (taps->epoll_fd >= 0)
                 return taps;
-        taps_destroy(taps);
+        free(taps);
         return NULL;
-}
-
-int taps_set_wake(struct taps *taps, int fd)
-{
-        taps->wake_fd = fcntl(fd, F_DUPFD_CLOEXEC, 0);
-        return taps->wake_fd < 0 ? -errno : 0;
 }
 
 void taps_destroy(struct taps *take_taps)
 {
         if (take_taps == NULL)
                 return;
-        if (take_taps->is_watched) {
-                (void)eventfd_write(take_taps->stop_fd, 1);
-                pthread_join(take_taps->watcher, NULL);
-        }
-        if (take_taps->wake_fd >= 0)
-                close(take_taps->wake_fd);
-        close(take_taps->stop_fd);
         close(take_taps->epoll_fd);
         free(take_taps);
 }
@@ -179,13 +148,8 @@ int taps_attach(struct taps *taps, uint16_t vlan, int fd)
 {
         struct ifreq request = {.ifr_hwaddr.sa_family = ARPHRD_ETHER};
         struct epoll_event event = {.events = EPOLLIN | EPOLLET};
-        const int ret =
-            taps->is_watched ? 0 : thread_start(&taps->watcher, NULL, "port-taps", watch, taps);
         unsigned i = 0;
 
-        if (ret < 0)
-                return ret;
-        taps->is_watched = true;
         while (i < TRUNK_HOST_MAX && taps->list[i].fd >= 0)
                 i++;
         if (i == TRUNK_HOST_MAX)
@@ -198,7 +162,8 @@ int taps_attach(struct taps *taps, uint16_t vlan, int fd)
         taps->list[i].vlan = vlan;
         taps->list[i].fd = fd;
         taps->places[vlan] = (uint8_t)(i + 1);
-        atomic_fetch_or(&taps->queue.readable, event.data.u64);
+        taps->count++;
+        atomic_fetch_or(&taps->readable, event.data.u64);
         return 0;
 }
 
@@ -206,12 +171,14 @@ void taps_detach(struct taps *taps, uint16_t vlan)
 {
         const unsigned place = atomic_exchange(&taps->places[vlan], 0);
 
-        if (place != 0)
-                (void)epoll_ctl(taps->epoll_fd, EPOLL_CTL_DEL,
-                                atomic_exchange(&taps->list[place - 1].fd, -1), NULL);
+        if (place == 0)
+                return;
+        (void)epoll_ctl(taps->epoll_fd, EPOLL_CTL_DEL,
+                        atomic_exchange(&taps->list[place - 1].fd, -1), NULL);
+        taps->count--;
 }
 
-struct taps_queue *taps_queue(struct taps *taps)
+unsigned taps_count(const struct taps *taps)
 {
-        return &taps->queue;
+        return taps->count;
 }

@@ -12,6 +12,6 @@ lictor_test(test_xdp_datagram
   SOURCES test_xdp_datagram.c ../packet/frame_builder.c
   LIBS ${port_modules})
 foreach(name device_backing hugepages interface_watch moderation socket_path vhost_device
-             port_memif xdp_interface xdp_queues)
+             kernel_relay port_memif xdp_interface xdp_queues)
   lictor_test(test_${name} SOURCES test_${name}.c LIBS ${port_modules})
 endforeach()

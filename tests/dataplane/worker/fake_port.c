@@ -49,9 +49,8 @@ static unsigned fake_send(struct port_queue *q, const struct port_packet packets
 static unsigned fake_send_copies(struct port_queue *q, const struct port_packet frames[],
                                  unsigned n)
 {
-        for (unsigned i = 0; i < n; i++)
-                record(fake_of(q), &frames[i]);
-        return n;
+        fake_of(q)->held += (int)n;
+        return fake_send(q, frames, n);
 }
 
 static void fake_drop(struct port_queue *q, const struct port_packet packets[], unsigned n)
