@@ -66,8 +66,8 @@ def describe(one: Help, common: list[Item]) -> Iterator[str]:
 def render(program: Path) -> str:
     commands = subcommands(output(program, "-help"))
     helps = {name: list(read_help(program, name)) for name, _ in commands}
-    uses = Counter(option for group in helps.values() for one in group for option in one.options)
-    common = sorted(option for option, count in uses.items() if count >= 20)
+    uses = Counter(option for group in helps.values() for option in {option for one in group for option in one.options})
+    common = sorted(option for option, count in uses.items() if count >= 10)
     blocks = ["`lictor COMMAND -help` and `man lictor-COMMAND` give the same. A flag has one dash or two, and stands before the "
               "other arguments.",
               table(("Command", "Purpose"), ((f"[`{name}`](#{anchor(f'lictor {name}')})", about) for name, about in commands)),

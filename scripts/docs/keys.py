@@ -12,6 +12,7 @@ These are the keys of an agent's [configuration files](../configuration.md). `a.
 same in each item of the list `a`. A duration is a string such as `"1m30s"`. *Reload* says whether `lictor reload` applies a change;
 the other keys need a restart or `lictor upgrade`. [Older names](#older-names) and [keys without effect](#keys-without-effect) stand
 at the end."""
+ABSENT = "Lictor does not have what they set, and warns of them."
 HEAD = ("Key", "Type", "Default", "Reload", "Meaning")
 # The objects of control/api/fields.txt that files hold, and their keys there.
 DEFINITIONS = {"service": "Service definition", "check": "Check definition", "service.proxy": "Proxy",
@@ -35,7 +36,7 @@ class Reference:
     older: dict[str, str]
     without_effect: dict[str, str]  # reasons that stand elsewhere than in the schema
     sections: dict[str, list[str]] = field(default_factory=dict)
-    idle: list[tuple[str, str]] = field(default_factory=list)
+    idle: dict[str, list[str]] = field(default_factory=dict)  # keys by reason
 
     def add_block(self, block: str, about: str, keys: list[Field], reloads: bool) -> None:
         section = self.sections[block.replace("[]", "")] = [about] if about else []
@@ -43,11 +44,11 @@ class Reference:
         for key in keys:
             path = f"{block}.{key.name}" if block else key.name
             sentence, tags = untag(key.comment)
-            reason = self.without_effect.get(path, "Lictor lacks the feature, and warns." if key.has("LATER") else "")
+            reason = self.without_effect.get(path, ABSENT if key.has("LATER") else "")
             if sentence.startswith("No effect: "):
                 reason = sentence[11].upper() + sentence[12:]
             if reason:
-                self.idle.append((", ".join(f"`{name}`" for name in paths(key, path)), reason))
+                self.idle.setdefault(reason, []).extend(paths(key, path))
             if reason or path in self.older or f"`{block}`" not in tags.get("Only in", f"`{block}`"):
                 continue
             if not sentence.endswith("."):
@@ -60,7 +61,7 @@ class Reference:
             default = tags.get(f"Default in {block}", tags.get("Default", "`false`" if key.type == "boolean" else "none"))
             lines.append((f"`{path}`", key.type, default, "yes" if applies else "no", sentence))
         if lines:
-            section.append(table(HEAD, sorted(lines)))
+            section.append(table(HEAD, sorted(lines, key=lambda line: line[0].strip("`"))))
 
     def add_definition(self, block: str, definition: endpoints.Record) -> None:
         lines = []
@@ -90,7 +91,7 @@ def render() -> str:
     renamed = [strings([word for item in row for word in item]) for _, row in rows(blocks / "deprecated.c", "keys")]
     enterprise = [strings(row[0])[0] for _, row in rows(blocks / "limits.c", "keys")]
     reference = Reference({names[0]: names[1] for names in renamed if names[1:]},
-                          {**dict.fromkeys(enterprise, "It belongs to Consul Enterprise."),
+                          {**dict.fromkeys(enterprise, "They belong to Consul Enterprise."),
                            **{names[0]: "Consul ignores it too." for names in renamed if not names[1:]}})
     reference.add_block("", "", schema("config_schema"), False)
     for block, title in DEFINITIONS.items():
@@ -103,5 +104,6 @@ def render() -> str:
     out += ["## Older names", "These still work, and draw a warning.",
             table(("Key", "Now"), ((f"`{old}`", f"`{new}`") for old, new in sorted(reference.older.items()))),
             "## Keys without effect", "These are accepted so that files written for Consul load.",
-            table(("Keys", "Why"), sorted(reference.idle))]
+            table(("Keys", "Why"), sorted((", ".join(f"`{name}`" for name in sorted(names)), reason)
+                                          for reason, names in reference.idle.items()))]
     return page("Configuration reference", "control/config/schema/", out)

@@ -4,6 +4,7 @@ import re
 import tempfile
 from pathlib import Path
 
+import pages
 from lictor_e2e import TestCase, eventually, free_port
 from machine import BUILD, SOURCE, run, running
 
@@ -61,6 +62,14 @@ class Install(TestCase):
             zpty -r -m shell seen '*42!*'
             zpty -w -n shell $'lictor kv get -rec\t'
             zpty -r -m shell seen '*urse*'""", **options)
+
+    def test_the_manual_is_installed_with_working_links_and_every_key_in_a_man_page(self):
+        share = self.install("agent", "--component", "agent") / "share"
+        self.assertIn("docs/reference/http.md", files(share / "doc/lictor"))
+        self.assertEqual(list(pages.broken_links(share.glob("doc/lictor/**/*.md"))), [])
+        page = (share / "man/man5/lictor.hcl.5").read_text()
+        for key in re.findall(r"^\| `([\w.\[\]]+)`", (pages.REFERENCE / "configuration.md").read_text(), re.M):
+            self.assertIn(rf"\fB{key}\fR", page)
 
     def test_the_examples_build_against_an_installation(self):
         prefix = self.install("prefix", "--component", "dataplane")

@@ -1,7 +1,10 @@
 """The packages by lintian's rules, the library's on a machine that has nothing else, and the image."""
 import json
 import shutil
+import tempfile
+from pathlib import Path
 
+import pages
 from lictor_e2e import TestCase, eventually
 from machine import DEBIAN, SOURCE, Machine, packages, readme_line, run, slow
 
@@ -9,6 +12,13 @@ from machine import DEBIAN, SOURCE, Machine, packages, readme_line, run, slow
 class Packages(TestCase):
     def test_lintian_is_quiet(self):
         run("lintian", "--fail-on", "error,warning", *packages().iterdir())
+
+    def test_the_manual_s_links_work_in_the_package(self):
+        with tempfile.TemporaryDirectory() as folder:
+            run("dpkg-deb", "--extract", *packages().glob("lictor_*.deb"), folder)
+            installed = list(Path(folder).glob("usr/share/doc/lictor/**/*.md"))
+            self.assertGreater(len(installed), len(pages.GUIDES))
+            self.assertEqual(list(pages.broken_links(installed)), [])
 
     def test_the_readme_s_embedding_lines_need_only_the_packages(self):
         with Machine() as machine:

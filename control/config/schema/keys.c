@@ -218,7 +218,7 @@ const struct schema_field config_schema[] = {
     FIELD("recursors", TEXT, SCHEMA_LIST, RELOADS(NO_MEMBER)),
     // At its start, an agent that had left joins the members that it knew.
     FLAG("rejoin_after_leave"),
-    // No effect: it belongs to Consul Enterprise.
+    // No effect: they belong to Consul Enterprise.
     OBJECT("reporting", schema_reporting),
     // The pause between attempts to join. Default: `"30s"`.
     DURATION("retry_interval"),

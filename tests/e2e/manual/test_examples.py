@@ -6,10 +6,13 @@ import re
 import shlex
 import subprocess
 import tempfile
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pages
-from lictor_e2e import BINARY, DIES_WITH_TEST, TestCase, main, skip
+from lictor_e2e import BINARY, DIES_WITH_TEST, TestCase, main
+
+from cases import flatten  # isort: skip (lictor_e2e has put it on the path)
 
 UNSHARE = ["unshare", *(["--map-root-user"] if os.geteuid() else []), "--mount", "--net", "--uts", "--pid", "--kill-child"]
 ENVIRONMENT = {name: value for name, value in os.environ.items() if name == "PATH" or name.endswith("SAN_OPTIONS")}
@@ -53,13 +56,13 @@ def faults_of_call(line):
     known = flags_by_command()
     for call in re.findall(r"""(?:^|sudo |-u lictor |build/|\$\(|\| )lictor ((?:'[^']*'|"[^"]*"|[^|;&#)])+)""", line):
         command, words = "lictor", re.sub(r"""'[^']*'|"[^"]*\"""", "TEXT", call).split()
-        while words and f"{command} {words[0]}" in known:
+        while words and any(f"{name} ".startswith(f"{command} {words[0]} ") for name in known):
             command += f" {words.pop(0)}"
         if words and words[0].islower() and words[0][0] != "-" and any(name.startswith(f"{command} ") for name in known):
             yield f"{command} {words[0]}"
         elif command != "lictor":
             yield from (f"{command} {word}" for word in words
-                        if re.match(r"--?[a-z]", word) and word.lstrip("-").partition("=")[0] not in known[command])
+                        if re.match(r"--?[a-z]", word) and word.lstrip("-").partition("=")[0] not in known.get(command, {"help"}))
 
 
 def steps(blocks):
@@ -73,6 +76,10 @@ def steps(blocks):
 
 
 class Examples(TestCase):
+    """A case for each page. Their agents mostly wait, so several pages are tried at once."""
+
+    trials = {}
+
     def check_calls(self, page):
         for line in re.findall(r"`((?:sudo .*?)?lictor [^`]*)`", pages.prose(page)):
             self.assertEqual(list(faults_of_call(line)), [])
@@ -86,9 +93,9 @@ class Examples(TestCase):
 
     def run_commands(self, blocks):
         if not has_namespaces():
-            skip("needs root or user namespaces")
+            self.skipTest("needs root or user namespaces")
         if any("net_tap" in block.text for block in blocks) and not os.access("/dev/net/tun", os.W_OK):
-            skip("needs access to /dev/net/tun")
+            self.skipTest("needs access to /dev/net/tun")
         with tempfile.TemporaryDirectory(prefix="lictor-manual-") as folder:
             Path(folder, "steps").write_text("\n".join(steps(blocks)) + "\n")
             done = run(*DIES_WITH_TEST, *UNSHARE, Path(__file__).resolve().with_name("sandbox"), folder, pages.SOURCE, BINARY)
@@ -101,7 +108,7 @@ class Examples(TestCase):
                          - {"sh", "sh alone", "sh check"}, set())
         self.check_calls(page)
         if any('"dpdk"' in block.text for block in blocks) and not has_dpdk():
-            skip("the program was built without DPDK")
+            self.skipTest("the program was built without DPDK")
         for block in blocks:
             if block.kind in ("hcl", "json"):
                 done = validate(block.text, block.kind)
@@ -117,9 +124,18 @@ class Examples(TestCase):
             self.run_commands([pages.Block("sh", "lictor kv put a b\ncurl http://127.0.0.1:8500/v1/kv/b\n", 7)])
 
 
-for guide in pages.GUIDES:
-    name = re.sub(r"\W", "_", str(guide.relative_to(pages.SOURCE).with_suffix("")))
-    setattr(Examples, f"test_{name}", functools.partialmethod(Examples.try_page, guide))
+CASES = {"test_" + re.sub(r"\W", "_", str(page.relative_to(pages.SOURCE).with_suffix(""))): page for page in pages.GUIDES}
+for name in CASES:
+    setattr(Examples, name, lambda self, name=name: self.trials[name]() if name in self.trials else self.try_page(CASES[name]))
+
+
+def load_tests(_loader, selected, _pattern):
+    pool = ThreadPoolExecutor(6)
+    for case in flatten(selected):
+        if (name := case.id().rpartition(".")[2]) in CASES:
+            Examples.trials[name] = pool.submit(case.try_page, CASES[name]).result
+    return selected
+
 
 if __name__ == "__main__":
     main()
