@@ -11,10 +11,10 @@ from markdown import anchor, contents, page, table
 
 API = ROOT / "control/api"
 INTRODUCTION = """\
-[The HTTP API](../http-api.md) explains tokens, blocking queries, consistency and filters. `:name` in a path stands for a value.
-*Right* is what the token needs when ACLs are on, for the name in question; lists leave out the rows that lack it. An endpoint that
-blocks takes `index` and `wait`. Every endpoint takes `pretty`, which indents its JSON. Durations in requests are strings such as
-`"10s"`, and the names of fields may have any letter case."""
+[The HTTP API](../http-api.md) explains tokens, blocking queries, consistency and filters. `:name` in a path stands for a
+value. *Right* is what the token needs when ACLs are on, for the name in question; lists leave out the rows that lack it. An
+endpoint that blocks takes `index` and `wait`. Every endpoint takes `pretty`, which indents its JSON. Durations in requests
+are strings such as `"10s"`, and the names of fields may have any letter case."""
 RIGHTS = {"ANYONE": "none", "ANY_TOKEN": "any valid token", "ACLS_READ": "`acl:read`", "ACLS_WRITE": "`acl:write`",
           "TRAFFIC_READ": "`agent:write`, and `read` on all services, nodes and prepared queries"}
 GUARDS = {"ENTRY_UNGUARDED": "none", "ENTRY_BY_SERVICE": "`service:{}`", "ENTRY_BY_INTENTION": "`intention:{}`",

@@ -8,10 +8,10 @@ from c_tables import ROOT, Field, Incomplete, rows, schema, strings
 from markdown import page, table
 
 INTRODUCTION = """\
-These are the keys of an agent's [configuration files](../configuration.md). `a.b` is the key `b` in the block `a`, and `a[].b` the
-same in each item of the list `a`. A duration is a string such as `"1m30s"`. *Reload* says whether `lictor reload` applies a change;
-the other keys need a restart or `lictor upgrade`. [Older names](#older-names) and [keys without effect](#keys-without-effect) stand
-at the end."""
+These are the keys of an agent's [configuration files](../configuration.md). `a.b` is the key `b` in the block `a`, and
+`a[].b` the same in each item of the list `a`. A duration is a string such as `"1m30s"`. *Reload* says whether `lictor
+reload` applies a change; the other keys need a restart or `lictor upgrade`. [Older names](#older-names) and [keys without
+effect](#keys-without-effect) stand at the end."""
 ABSENT = "Lictor does not have what they set, and warns of them."
 HEAD = ("Key", "Type", "Default", "Reload", "Meaning")
 # The objects of control/api/fields.txt that files hold, and their keys there.

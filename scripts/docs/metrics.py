@@ -6,13 +6,13 @@ from c_tables import ROOT, Incomplete, is_string, sources, strings, tokens
 from markdown import page, table
 
 INTRODUCTION = """\
-`/v1/agent/metrics` reports these; see [Monitoring](../monitoring.md). For Prometheus, `.` and `-` in a name become `_`. A counter
-counts from the start of the process. A sample has a count, a sum and quantiles, in milliseconds. A metric appears once its
-part of the agent is in use."""
+`/v1/agent/metrics` reports these; see [Monitoring](../monitoring.md). For Prometheus, `.` and `-` in a name become `_`. A
+counter counts from the start of the process. A sample has a count, a sum and quantiles, in milliseconds. A metric appears
+once its part of the agent is in use."""
 SECTIONS = {
-    "lictor.dataplane.": ("The data plane", "Those of ports have the label `port`, those of `reflect` only the one named, and all "
-                          "others `worker`. Once DNS traffic has drained, `received` is the sum of `answered`, `dns_dropped`, "
-                          "`frame_dropped` and both `punt_dropped`."),
+    "lictor.dataplane.": ("The data plane", "Those of ports have the label `port`, those of `reflect` only the one named, and "
+                          "all others `worker`. Once DNS traffic has drained, `received` is the sum of `answered`, "
+                          "`dns_dropped`, `frame_dropped` and both `punt_dropped`."),
     "lictor.": ("The agent", "Those of gossip have the label `network`, and those of other datacenters `datacenter`."),
     "consul.": ("Under Consul's names", "Dashboards made for Consul ask for these. Those of Serf and memberlist have the label "
                 "`network`, and those of replication `peer_id`. `consul.state.*` and `consul.members.*` have the label "

@@ -32,8 +32,8 @@ def validate(text, extension="hcl"):
 
 @functools.cache
 def has_dpdk():
-    return validate('dataplane { driver = "dpdk", lcores = "auto", ports = [{ device = "net_tap0", addresses = ["10.0.0.1/8"] }] }'
-                    ).returncode == 0
+    port = '{ device = "net_tap0", addresses = ["10.0.0.1/8"] }'
+    return validate(f'dataplane {{ driver = "dpdk", lcores = "auto", ports = [{port}] }}').returncode == 0
 
 
 @functools.cache

@@ -65,7 +65,7 @@ class References(TestCase):
         reads = re.findall(r'setting_(?:bool|int|string)\(\s*([\w>.-]+),\s*"([\w.]+)",\s*(true|false|-?\d+|"[^"]+")\)',
                            sources("control"))
         # Within a block, the code names a key without its path.
-        blocks = {"telemetry": "telemetry.", "t->settings": "telemetry.", "settings": "telemetry.", "given": "dns_config.zones[]."}
+        blocks = {**dict.fromkeys(("telemetry", "t->settings", "settings"), "telemetry."), "given": "dns_config.zones[]."}
         compared = 0
         for block, key, fallback in reads:
             key = key if block.endswith("merged") else blocks.get(block, "?") + key
