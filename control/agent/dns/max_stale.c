@@ -119,7 +119,7 @@ void dns_max_stale_check(struct dns_max_stale *freshness)
 bool dns_max_stale_is_exceeded(const struct dns_max_stale *freshness)
 {
         return freshness->age_ms > freshness->agent->config->dns.max_stale_ms &&
-               freshness->age_ms > CUT_OFF_MIN_MS;
+               freshness->age_ms > CUT_OFF_MIN_MS && freshness->age_ms != UINT64_MAX;
 }
 
 struct dns_max_stale *dns_max_stale_start(struct agent *agent)
