@@ -11,7 +11,7 @@ if(LICTOR_HAS_MOLD)
 endif()
 add_link_options(-fno-lto)
 
-foreach(module table dns guard packet capture plane virtio memif cpus port worker runtime heartbeat probe reflect)
+foreach(module table dns guard packet capture plane virtio memif cpus port worker runtime heartbeat probe bfd reflect)
   add_subdirectory(dataplane/${module})
 endforeach()
 add_subdirectory(raft)

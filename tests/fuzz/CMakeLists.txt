@@ -21,6 +21,7 @@ lictor_fuzz(http_request SOURCES http_request.c LIBS ct_http_core lictor-cores)
 lictor_fuzz(probe_text SOURCES probe_text.c
   LIBS ct_lb_health_core ct_acl ct_http_core dp_reflect dp_bfd dp_packet lictor-cores)
 lictor_fuzz(reflect SOURCES reflect.c LIBS dp_reflect dp_bfd dp_packet)
+lictor_fuzz(bfd SOURCES bfd.c LIBS dp_bfd dp_packet)
 lictor_fuzz(dns_message SOURCES dns_message.c LIBS lictor-control)
 lictor_fuzz(gossip SOURCES gossip.c LIBS ct_gossip lictor-cores)
 lictor_fuzz(member SOURCES member.c LIBS lictor-control)

@@ -5,9 +5,10 @@ if(TARGET lictor)
     set(auto_cases Serving) # the others start a dozen agents, which is slow there
     set(networks_cases Trunk.test_reloads_lose_no_query_and_no_connection)
     set(upgrade_cases Ports.test_vhost_user)
+    set(bfd_cases Routers.test_lcores)
     set(probes_cases Sockets) # DPDK ports in namespaces are left to the release build
   endif()
-  foreach(name beats bond pcap probes tap tap_reflect af_xdp vhost_user shared_memory upgrade networks lcores recipes auto)
+  foreach(name beats bfd bond pcap probes tap tap_reflect af_xdp vhost_user shared_memory upgrade networks lcores recipes auto)
     add_test(NAME e2e_net_${name}
       COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/test_${name}.py ${${name}_cases})
     # Alone: each has an lcore that polls and a generator that wants the other CPU.
@@ -16,5 +17,5 @@ if(TARGET lictor)
       ENVIRONMENT "LICTOR_BINARY=$<TARGET_FILE:lictor>;PYTHONDONTWRITEBYTECODE=1")
   endforeach()
   # Their workers sleep.
-  set_tests_properties(e2e_net_auto e2e_net_networks PROPERTIES RUN_SERIAL OFF)
+  set_tests_properties(e2e_net_auto e2e_net_bfd e2e_net_networks PROPERTIES RUN_SERIAL OFF)
 endif()
