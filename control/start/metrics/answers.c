@@ -75,22 +75,27 @@ static void label_session(struct metric *metric, const struct bfd_report *r)
 
 static void add_bfd_session(struct metric_list *list, const struct bfd_report *r)
 {
-        label_session(metric_add(list, METRIC_GAUGE, "lictor.bfd.up",
-                                 "1 while a BFD session is up.", r->status.state == BFD_UP),
-                      r);
+        label_session(
+            metric_add(
+                list, METRIC_GAUGE, "lictor.bfd.up",
+                "1 while a BFD session is up; by router, local address, and any vlan or interface.",
+                r->status.state == BFD_UP),
+            r);
         label_session(metric_add(list, METRIC_GAUGE, "lictor.bfd.diagnostic",
-                                 "Why a BFD session is not up, as RFC 5880 numbers it.",
+                                 "Why a BFD session is not up, as RFC 5880 numbers it; by session.",
                                  r->status.diagnostic),
                       r);
-        label_session(metric_add(list, METRIC_GAUGE, "lictor.bfd.detection_time_ms",
-                                 "The silence after which a router counts as gone; 0 while it is.",
-                                 r->status.is_heard ? r->detection_us / 1000 : 0),
-                      r);
+        label_session(
+            metric_add(
+                list, METRIC_GAUGE, "lictor.bfd.detection_time_ms",
+                "The silence after which a router counts as gone, or 0 while it is; by session.",
+                r->status.is_heard ? r->detection_us / 1000 : 0),
+            r);
         label_session(metric_add(list, METRIC_COUNTER, "lictor.bfd.falls",
-                                 "Times a BFD session has gone down.", r->falls),
+                                 "Times a BFD session has gone down; by session.", r->falls),
                       r);
         label_session(metric_add(list, METRIC_COUNTER, "lictor.bfd.sent",
-                                 "BFD packets sent to a router.", r->sent),
+                                 "BFD packets sent to a router; by session.", r->sent),
                       r);
 }
 
@@ -106,7 +111,7 @@ static void add_bfd(struct metric_list *list, const struct bfd_speaker *speaker)
                    "BFD packets that passed all checks.", bfd_speaker_count(speaker, BFD_ACCEPTED));
         for (unsigned verdict = BFD_ACCEPTED + 1; verdict < BFD_VERDICT_COUNT; verdict++)
                 metric_label(metric_add(list, METRIC_COUNTER, "lictor.bfd.dropped",
-                                        "BFD packets that changed no session.",
+                                        "BFD packets that changed no session, by reason.",
                                         bfd_speaker_count(speaker, verdict)),
                              "reason", bfd_verdict_name(verdict));
 }
