@@ -1,5 +1,8 @@
+#include <string.h>
+
 #include <limits.h>
 
+#include "control/agent/acl/caller.h"
 #include "control/agent/limits/request_limits.h"
 #include "control/agent/rpc_client.h"
 #include "control/api/api.h"
@@ -9,9 +12,20 @@
 #include "control/cluster/server/server.h"
 #include "control/start/metrics/metric_list.h"
 #include "control/start/start_internal.h"
+#include "control/state/acl/methods/model.h"
 #include "control/wire/consul_rpc/server.h"
 #include "control/wire/server_port/demux.h"
 #include "lictor/bytes.h"
+
+// A token that only another datacenter can vouch for counts as none until it has been resolved.
+static bool lacks_token(const struct agent *agent, const char *secret)
+{
+        const struct error *error;
+
+        return acl_enforced(agent) &&
+               (*secret == '\0' || strcmp(secret, ACL_ANONYMOUS_SECRET) == 0 ||
+                acl_resolve(agent->acl_resolver, secret, &error) == NULL);
+}
 
 static void limit_server_port(const struct agent *agent)
 {
@@ -36,7 +50,7 @@ int agent_set_limits(struct agent *agent, char *error, size_t error_size)
                 limit_server_port(agent);
         else if (agent->relay != NULL && agent->consul_servers != NULL)
                 rpc_client_set_limit(agent);
-        return request_limits_configure(agent, error, error_size);
+        return request_limits_configure(agent, lacks_token, error, error_size);
 }
 
 void metrics_add_limits(struct metric_list *list, const struct agent *agent)

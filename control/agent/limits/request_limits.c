@@ -6,9 +6,7 @@
 #include <string.h>
 #include <sys/random.h>
 
-#include "control/agent/acl/caller.h"
 #include "control/cluster/server/server.h"
-#include "control/state/acl/methods/model.h"
 #include "control/wire/relay/relay.h"
 #include "lictor/bytes.h"
 
@@ -33,7 +31,8 @@ static struct request_limiter *create(void)
         return limiter;
 }
 
-int request_limits_configure(struct agent *agent, char *error, size_t error_size)
+int request_limits_configure(struct agent *agent, lacks_token_fn lacks_token, char *error,
+                             size_t error_size)
 {
         const struct config_request_limits *config = &agent->config->request_limits;
 
@@ -48,6 +47,7 @@ int request_limits_configure(struct agent *agent, char *error, size_t error_size
                 snprintf(error, error_size, "out of memory");
                 return -ENOMEM;
         }
+        agent->limiter->lacks_token = lacks_token;
         limiter_set(&agent->limiter->classes[REQUEST_READ], config->read_rate,
                     config->read_rate_per_client, uv_now(&agent->loop));
         limiter_set(&agent->limiter->classes[REQUEST_WRITE], config->write_rate,
@@ -55,16 +55,6 @@ int request_limits_configure(struct agent *agent, char *error, size_t error_size
         limiter_set(&agent->limiter->anonymous, config->write_rate, config->write_rate_per_client,
                     uv_now(&agent->loop));
         return 0;
-}
-
-// A token that only another datacenter can vouch for counts as none until it has been resolved.
-static bool lacks_token(const struct agent *agent, const char *secret)
-{
-        const struct error *error;
-
-        return secret != NULL && acl_enforced(agent) &&
-               (*secret == '\0' || strcmp(secret, ACL_ANONYMOUS_SECRET) == 0 ||
-                acl_resolve(agent->acl_resolver, secret, &error) == NULL);
 }
 
 // @source  NULL: only the global rate. @secret  NULL: the caller has been checked.
@@ -75,7 +65,7 @@ static enum limiter_verdict judge(const struct agent *agent, enum request_class 
         const uint64_t now_ms = uv_now(&agent->loop);
         enum limiter_verdict verdict;
 
-        if (kind == REQUEST_WRITE && lacks_token(agent, secret))
+        if (kind == REQUEST_WRITE && secret != NULL && limiter->lacks_token(agent, secret))
                 return limiter_take(&limiter->anonymous, source, now_ms);
         verdict = limiter_take(&limiter->classes[kind], source, now_ms);
         if (kind == REQUEST_WRITE && verdict == LIMITER_ALLOWS)
@@ -114,13 +104,7 @@ static const struct error *take(const struct agent *agent, enum request_class ki
 }
 
 const struct error *request_limits_take(const struct agent *agent, enum request_class kind,
-                                        const char *name, const char *source)
-{
-        return take(agent, kind, name, source, true, NULL);
-}
-
-const struct error *request_limits_take_as(const struct agent *agent, enum request_class kind,
-                                           const char *name, const char *source, const char *secret)
+                                        const char *name, const char *source, const char *secret)
 {
         return take(agent, kind, name, source, true, secret);
 }

@@ -14,11 +14,15 @@
 
 enum request_class { REQUEST_READ, REQUEST_WRITE, REQUEST_EXEMPT };
 
+/** Whether ACLs are on, and a secret is no valid token. */
+typedef bool (*lacks_token_fn)(const struct agent *agent, const char *secret);
+
 /* agent->limiter; freed with free(). */
 struct request_limiter {
         struct limiter classes[REQUEST_EXEMPT];
         /* With ACLs, of writes without a valid token: they get what the others leave. */
         struct limiter anonymous;
+        lacks_token_fn lacks_token;
         struct {
                 const char *name;
                 uint64_t exceeded;
@@ -27,21 +31,18 @@ struct request_limiter {
 };
 
 /** Take up the configuration, at the start and after a reload. returns  0 or -ENOMEM. */
-int request_limits_configure(struct agent *agent, char *error, size_t error_size);
+int request_limits_configure(struct agent *agent, lacks_token_fn lacks_token, char *error,
+                             size_t error_size);
 
 /**
  * Count a request.
  * @name    for the log.
  * @source  "ip:port".
+ * @secret  of the caller's token; "" for none.
  * returns  NULL, or its refusal, which is static.
  */
 const struct error *request_limits_take(const struct agent *agent, enum request_class kind,
-                                        const char *name, const char *source);
-
-/** Likewise, where the caller's token is known. @secret  "" for none. */
-const struct error *request_limits_take_as(const struct agent *agent, enum request_class kind,
-                                           const char *name, const char *source,
-                                           const char *secret);
+                                        const char *name, const char *source, const char *secret);
 
 /** The same, as a text for the wire, for a method of Consul's RPC or a path of gRPC, whose name
  * tells the class. */

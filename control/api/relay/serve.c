@@ -75,8 +75,8 @@ static void on_proposed(void *arg, const struct fsm_result *result)
 static void serve_proposal(struct api_relay_server *remote, struct relay_incoming *incoming,
                            const struct relay_envelope *call)
 {
-        const struct error *refusal = request_limits_take(remote->agent, REQUEST_WRITE, "propose",
-                                                          relay_incoming_source(incoming));
+        const struct error *refusal = request_limits_take(
+            remote->agent, REQUEST_WRITE, "propose", relay_incoming_source(incoming), call->token);
         struct log_proposer *proposer =
             server_counted_proposer(remote->agent->server, LEADER_COUNTED_ONCE);
         struct serving *serving = begin(remote->agent, incoming);

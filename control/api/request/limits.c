@@ -82,7 +82,7 @@ bool api_is_within_limits(struct api *api, struct http_request *request)
         // Without either, it comes from within the agent, for a call that has been counted.
         if (peer == NULL && http_request_source(request)[0] == '\0')
                 return true;
-        refusal = request_limits_take_as(
+        refusal = request_limits_take(
             api->agent, class_of(api, request), api_route_of(request)->pattern,
             peer != NULL ? address_text(peer, text, sizeof(text)) : http_request_source(request),
             api_secret(api, request));

@@ -666,7 +666,7 @@ static void count_wake(void *arg)
 }
 
 // returns  the most entries that the change's own turn or one step has written.
-static unsigned finish_steps(struct bench *b, unsigned round)
+static unsigned finish_steps(struct bench *b)
 {
         unsigned most = fake_take_writes(b->dp);
         bool more;
@@ -678,7 +678,6 @@ static unsigned finish_steps(struct bench *b, unsigned round)
 
                 most = writes > most ? writes : most;
         } while (more);
-        compare_with_fresh(b, 0, round);
         return most;
 }
 
@@ -701,16 +700,20 @@ Test(publisher, a_node_with_many_services_is_published_in_steps)
         publisher_work_in_steps(b.publisher, count_wake, &wakes);
         cr_assert_eq(store_snapshot_write(b.m.store, append_bytes, &full), 0);
         fake_take_writes(b.dp);
-        expect_ok(machine_check(&b.m, "n", "alive", "", "critical"));
-        cr_expect_lt(finish_steps(&b, 1), TURN_MAX);
-        cr_expect_eq(wakes, 1);
         expect_ok(machine_deregister(&b.m, "n", "", ""));
-        cr_expect_lt(finish_steps(&b, 2), TURN_MAX);
+        cr_expect_lt(finish_steps(&b), TURN_MAX);
+        cr_expect_eq(wakes, 1);
+        expect_entry(&b, "service s999", NULL);
         adopt(b.m.store, &full);
-        cr_expect_lt(finish_steps(&b, 3), TURN_MAX);
+        cr_expect_lt(finish_steps(&b), TURN_MAX);
+        compare_with_fresh(&b, 0, 1);
+        expect_ok(machine_check(&b.m, "n", "alive", "", "warning"));
+        cr_expect_lt(finish_steps(&b), TURN_MAX);
+        compare_with_fresh(&b, 0, 2);
         b.config.only_passing = true;
         cr_assert_eq(publisher_configure(b.publisher, &b.config), 0);
-        cr_expect_lt(finish_steps(&b, 4), TURN_MAX);
+        cr_expect_lt(finish_steps(&b), TURN_MAX);
+        compare_with_fresh(&b, 0, 3);
         byte_buffer_fini(&full);
         bench_fini(&b);
 }
