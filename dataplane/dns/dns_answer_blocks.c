@@ -72,9 +72,7 @@ static uint32_t owner_length(const struct dns_reply *reply, const struct dns_blo
 // The number of glue records to emit: all, or when lean only the address, which is first.
 static unsigned glue_count(const struct dns_block *block, bool lean)
 {
-        if (!lean || block->glue_count == 0)
-                return block->glue_count;
-        return load_be16(first_glue(block) + DNS_RECORD_TYPE) == DNS_TYPE_TXT ? 0 : 1;
+        return lean ? block->address_length != 0 : block->glue_count;
 }
 
 // Upper bound of the room a block's glue needs when it ends before @end.
@@ -89,7 +87,7 @@ static uint32_t glue_size(const struct dns_reply *reply, const struct dns_block 
                 return 0;
         // The address is owned by the target, which lies before the end.
         if (lean && !reply->full_owners && end < DNS_POINTER_REACH)
-                return dns_glue_length(glue);
+                return block->address_length;
         if (!lean && !reply->full_owners &&
             (block->node_length == 0 || !reply->query->alt_domain) &&
             end + block->glue_length < DNS_POINTER_REACH)

@@ -90,50 +90,108 @@ static bool is_current(const struct dns_env *env)
         return !env->zone->stale || env->when_stale == DNS_STALE_ANSWER;
 }
 
-// The general path, for a set of messages. Their lookups go together, so that cache misses overlap.
-__attribute__((noinline)) static void respond_generally(struct dns_env env,
+// A burst on the general path. The lookups in each table go together, so that cache misses overlap.
+struct general_burst {
+        struct dns_env env; // for the message whose turn it is
+        struct dns_random first, random;
+        struct dns_message *messages;
+        uint64_t *hashes;
+        struct dns_query queries[SVC_BURST_MAX];
+        struct dns_client clients[SVC_BURST_MAX];
+};
+
+static void turn_to(struct general_burst *b, size_t i)
+{
+        b->random = dns_random_of_message(b->first, i);
+        b->env.key_hashes = &b->hashes[i];
+        b->env.client = b->clients[i];
+}
+
+// returns  the messages that were for further zones.
+__attribute__((noinline)) static uint32_t respond_for_zones(struct general_burst *b, uint32_t set)
+{
+        const struct svc_entry *nodes[SVC_BURST_MAX], **node = nodes;
+        struct auth_question questions[SVC_BURST_MAX];
+        struct svc_key keys[SVC_BURST_MAX];
+        const struct auth_zone *last = NULL; // of a client in no view
+        uint32_t taken = 0;
+        unsigned count = 0;
+
+        DNS_FOR_EACH(i, set) {
+                b->env.client = b->clients[i];
+                questions[i].zone = b->env.client.view == 0 ? last : NULL;
+                if (!auth_begin(&b->env, &b->messages[i], &b->queries[i], &questions[i],
+                                &keys[count]))
+                        continue;
+                last = b->env.client.view == 0 ? questions[i].zone : last;
+                taken |= 1u << i;
+                count++;
+        }
+        if (count == 0)
+                return 0;
+        svc_table_lookup_burst(b->env.auth->table, keys, nodes, count);
+        for (unsigned k = 0; k < count; k++)
+                if (nodes[k] != NULL)
+                        __builtin_prefetch((const uint8_t *)nodes[k] + nodes[k]->size - 1);
+        DNS_FOR_EACH(i, taken) {
+                turn_to(b, i);
+                auth_finish(&b->env, &b->messages[i], &b->queries[i], &questions[i], *node++);
+        }
+        return taken;
+}
+
+static void respond_for_catalog(struct general_burst *b, uint32_t set)
+{
+        const struct svc_entry *entries[SVC_BURST_MAX], **entry = entries;
+        struct svc_key keys[SVC_BURST_MAX];
+        uint32_t looked_up = 0;
+        unsigned count = 0;
+
+        DNS_FOR_EACH(i, set) {
+                const struct dns_query *query = &b->queries[i];
+
+                if (query->action != DNS_LOOK_UP || !is_current(&b->env))
+                        continue;
+                b->hashes[i] = svc_key_hash(dns_query_key(query), query->key_length);
+                if (dns_policy_selector(b->env.policy, &b->clients[i], query) != NULL)
+                        continue;
+                keys[count++] =
+                    (struct svc_key){dns_query_key(query), query->key_length, b->hashes[i]};
+                looked_up |= 1u << i;
+        }
+        if (count > 0)
+                svc_table_lookup_burst(b->env.table, keys, entries, count);
+        DNS_FOR_EACH(i, set) {
+                turn_to(b, i);
+                if ((looked_up >> i & 1) != 0)
+                        dns_answer(&b->env, &b->messages[i], &b->queries[i], *entry++);
+                else
+                        dns_respond(&b->env, &b->messages[i], &b->queries[i]);
+        }
+}
+
+__attribute__((noinline)) static void respond_generally(const struct dns_env *env,
                                                         struct dns_message messages[],
                                                         uint64_t hashes[], uint32_t set)
 {
-        const struct dns_random first = *env.random;
-        const struct svc_entry *entries[SVC_BURST_MAX], **entry = entries;
-        struct dns_query queries[SVC_BURST_MAX];
-        struct svc_key keys[SVC_BURST_MAX];
-        struct dns_random random;
-        uint32_t looked_up = 0;
-        unsigned key_count = 0;
+        struct general_burst b;
 
+        b.env = *env;
+        b.env.random = &b.random;
+        b.first = *env->random;
+        b.messages = messages;
+        b.hashes = hashes;
         DNS_FOR_EACH(i, set) {
-                struct dns_query *query = &queries[i];
-
-                dns_parse(env.zone, &messages[i], query);
+                dns_parse(env->zone, &messages[i], &b.queries[i]);
+                b.clients[i] = dns_is_by_client(env)
+                                   ? dns_policy_client(env->policy, env->sources[i], &b.queries[i])
+                                   : env->client;
                 hashes[i] = 0;
-                if (query->action != DNS_LOOK_UP || !is_current(&env))
-                        continue;
-                hashes[i] = svc_key_hash(dns_query_key(query), query->key_length);
-                keys[key_count++] =
-                    (struct svc_key){dns_query_key(query), query->key_length, hashes[i]};
-                looked_up |= 1u << i;
         }
-        if (key_count > 0)
-                svc_table_lookup_burst(env.table, keys, entries, key_count);
-        env.random = &random;
-        DNS_FOR_EACH(i, set) {
-                const bool is_looked_up = (looked_up >> i & 1) != 0;
-
-                random = dns_random_of_message(first, i);
-                env.key_hashes = &hashes[i];
-                if (dns_is_by_client(&env))
-                        env.client = dns_policy_client(env.policy, env.sources[i], &queries[i]);
-                if (is_looked_up &&
-                    dns_policy_selector(env.policy, &env.client, &queries[i]) == NULL)
-                        dns_answer(&env, &messages[i], &queries[i], *entry);
-                else
-                        dns_respond(&env, &messages[i], &queries[i]);
-                entry += is_looked_up;
+        respond_for_catalog(&b, env->auth == NULL ? set : set ^ respond_for_zones(&b, set));
+        DNS_FOR_EACH(i, set)
                 if (!dns_has_records(&messages[i]))
                         hashes[i] = 0;
-        }
 }
 
 static bool has_fast_path(const struct dns_env *env)
@@ -153,6 +211,6 @@ void dns_respond_burst(const struct dns_env *env, struct dns_message messages[],
         left =
             has_fast_path(env) ? dns_fast_respond(env, messages, hashes, n) : dns_set_of_first(n);
         if (left != 0)
-                respond_generally(*env, messages, hashes, left);
+                respond_generally(env, messages, hashes, left);
         *env->random = dns_random_of_message(*env->random, n);
 }

@@ -37,24 +37,36 @@ static void choose_few(struct dns_random *random, uint32_t n, uint32_t k, uint32
         }
 }
 
-static void shuffle(struct dns_random *random, uint32_t n, uint32_t k, uint32_t picks[])
+// Step @i of that shuffle. returns  the card that it draws.
+static inline uint32_t draw_card(uint16_t deck[], size_t i, uint32_t n, uint64_t *word)
 {
+        const size_t other = i + dns_random_take(word, n - (uint32_t)i);
+        // NOLINTNEXTLINE(clang-analyzer-core.uninitialized.Assign): other < n
+        const uint32_t card = deck[other];
+
+        deck[other] = deck[i];
+        return card;
+}
+
+static void shuffle(struct dns_random *random, uint32_t n, uint32_t k, uint32_t *restrict picks)
+{
+        static const uint16_t first_row[DECK_ROW] = {0, 1, 2,  3,  4,  5,  6,  7,
+                                                     8, 9, 10, 11, 12, 13, 14, 15};
         uint16_t deck[DNS_CHOICE_WINDOW];
-        uint64_t state = random->state, word = 0;
+        uint64_t state = random->state, word;
+        size_t i = 0;
 
         for (size_t row = 0; row < n; row += DECK_ROW)
-                for (size_t i = 0; i < DECK_ROW; i++)
-                        deck[row + i] = (uint16_t)(row + i);
-        for (uint32_t i = 0; i < k; i++) {
-                uint32_t other;
-
-                if (i % DNS_DRAWS_PER_WORD == 0)
-                        word = random_next(&state);
-                other = i + dns_random_take(&word, n - i);
-                // NOLINTNEXTLINE(clang-analyzer-core.uninitialized.Assign): other < n
-                picks[i] = deck[other];
-                deck[other] = deck[i];
+#pragma GCC unroll 1
+                for (size_t card = 0; card < DECK_ROW; card++)
+                        deck[row + card] = (uint16_t)(first_row[card] + (uint16_t)row);
+        for (; i + DNS_DRAWS_PER_WORD <= k; i += DNS_DRAWS_PER_WORD) {
+                word = random_next(&state);
+                for (size_t step = 0; step < DNS_DRAWS_PER_WORD; step++)
+                        picks[i + step] = draw_card(deck, i + step, n, &word);
         }
+        for (word = random_next(&state); i < k; i++)
+                picks[i] = draw_card(deck, i, n, &word);
         random->state = state;
 }
 

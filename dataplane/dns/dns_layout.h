@@ -111,7 +111,7 @@ struct dns_block {
         uint8_t target; /* offset of the name inside the record */
         uint8_t flags;  /* DNS_BLOCK_* */
         uint8_t node_length;
-        uint8_t unused;
+        uint8_t address_length; /* of the glue's first record if that is an address, or 0 */
 };
 static_assert(sizeof(struct dns_block) == 20, "blocks are packed");
 
@@ -131,6 +131,12 @@ static inline const uint8_t *dns_payload_at(const struct dns_payload *payload, u
 static inline const struct dns_lists *dns_payload_lists(const struct dns_payload *payload)
 {
         return (const struct dns_lists *)(const void *)dns_payload_at(payload, payload->lists);
+}
+
+static inline enum dns_shape dns_payload_shape(const struct dns_payload *payload, unsigned ask)
+{
+        return (enum dns_shape)(payload->shapes >> ask * DNS_SHAPE_BITS &
+                                ((1u << DNS_SHAPE_BITS) - 1));
 }
 
 static inline bool dns_payload_is_paged(const struct dns_payload *payload)

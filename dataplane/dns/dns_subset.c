@@ -2,6 +2,9 @@
 
 #include <assert.h>
 #include <string.h>
+#ifdef __x86_64__
+#include <immintrin.h>
+#endif
 
 #define XXH_INLINE_ALL
 #include <xxhash.h>
@@ -47,7 +50,7 @@ void dns_subset_hash(const uint8_t *first, uint32_t count, uint32_t length,
         }
 }
 
-static void rank(struct ranking *r, int16_t coarse, uint32_t hash, uint32_t index)
+static inline void rank(struct ranking *r, int16_t coarse, uint32_t hash, uint32_t index)
 {
         const uint32_t fine = hash * r->tie_factor;
         const int64_t score = coarse * (INT64_C(1) << 32) + fine;
@@ -64,27 +67,84 @@ static void rank(struct ranking *r, int16_t coarse, uint32_t hash, uint32_t inde
                 r->bar = (int16_t)(r->scores[r->size - 1] >> 32);
 }
 
+static inline int16_t coarse_score(const struct ranking *r, const struct dns_page_hashes *hashes,
+                                   unsigned i)
+{
+        return (int16_t)((uint32_t)hashes->low[i] * r->low_factor +
+                         (uint32_t)hashes->high[i] * r->high_factor + r->offset);
+}
+
+// @first  the index of the page's first record.
+static inline void rank_record(struct ranking *r, const struct dns_page_hashes *hashes, unsigned i,
+                               uint32_t first)
+{
+        const int16_t coarse = coarse_score(r, hashes, i);
+
+        if (coarse <= r->bar)
+                rank(r, coarse, (uint32_t)hashes->high[i] << 16 | hashes->low[i], first + i);
+}
+
 static void rank_page(struct ranking *r, const struct dns_page_hashes *hashes, uint32_t count,
                       uint32_t first)
 {
-        int16_t coarse[DNS_PAGE_RECORDS], lowest = INT16_MAX;
+        int16_t lowest = INT16_MAX;
 
-        for (unsigned i = 0; i < DNS_PAGE_RECORDS; i++) {
-                coarse[i] = (int16_t)((uint32_t)hashes->low[i] * r->low_factor +
-                                      (uint32_t)hashes->high[i] * r->high_factor + r->offset);
-                if (coarse[i] < lowest)
-                        lowest = coarse[i];
-        }
-        if (lowest > r->bar)
-                return;
-        for (uint32_t i = 0; i < count; i++)
-                if (coarse[i] <= r->bar)
-                        rank(r, coarse[i], (uint32_t)hashes->high[i] << 16 | hashes->low[i],
-                             first + i);
+        for (unsigned i = 0; i < DNS_PAGE_RECORDS; i++)
+                if (coarse_score(r, hashes, i) < lowest)
+                        lowest = coarse_score(r, hashes, i);
+        for (unsigned i = 0; i < count && lowest <= r->bar; i++)
+                rank_record(r, hashes, i, first);
 }
+
+#ifdef __x86_64__
+// The same for a list in pages with AVX2, where a page is two vectors and tells which records pass.
+__attribute__((target("avx2"))) static void
+rank_pages_widely(struct ranking *r, const struct dns_subset_list *list, uint32_t first)
+{
+        const __m256i low_factor = _mm256_set1_epi16((int16_t)r->low_factor);
+        const __m256i high_factor = _mm256_set1_epi16((int16_t)r->high_factor);
+        const __m256i offset = _mm256_set1_epi16((int16_t)r->offset);
+        __m256i bar = _mm256_set1_epi16(r->bar);
+
+        for (uint32_t at = 0; at < list->count; at += DNS_PAGE_RECORDS) {
+                const struct dns_page_hashes *hashes = dns_page_of(list->at, at);
+                __m256i coarse[2], are_out;
+                uint32_t passing;
+
+                for (size_t half = 0; half < 2; half++) {
+                        const __m256i low = _mm256_loadu_si256((const __m256i *)hashes->low + half);
+                        const __m256i high =
+                            _mm256_loadu_si256((const __m256i *)hashes->high + half);
+
+                        coarse[half] = _mm256_add_epi16(
+                            _mm256_add_epi16(_mm256_mullo_epi16(low, low_factor), offset),
+                            _mm256_mullo_epi16(high, high_factor));
+                }
+                are_out = _mm256_cmpgt_epi16(_mm256_min_epi16(coarse[0], coarse[1]), bar);
+                passing = ~(uint32_t)_mm256_movemask_epi8(are_out);
+                if (__builtin_expect(passing == 0, 1))
+                        continue;
+                // Of the two bits of a lane, one stands for each half.
+                for (; passing != 0; passing &= passing - 1) {
+                        const unsigned bit = (unsigned)__builtin_ctz(passing);
+                        const unsigned i = bit / 2 + bit % 2 * (DNS_PAGE_RECORDS / 2);
+
+                        if (at + i < list->count)
+                                rank_record(r, hashes, i, first + at);
+                }
+                bar = _mm256_set1_epi16(r->bar);
+        }
+}
+#endif
 
 static void rank_list(struct ranking *r, const struct dns_subset_list *list, uint32_t first)
 {
+#ifdef __x86_64__
+        if (list->paged && __builtin_cpu_supports("avx2")) {
+                rank_pages_widely(r, list, first);
+                return;
+        }
+#endif
         for (uint32_t at = 0; at < list->count; at += DNS_PAGE_RECORDS) {
                 const uint32_t count =
                     list->count - at < DNS_PAGE_RECORDS ? list->count - at : DNS_PAGE_RECORDS;

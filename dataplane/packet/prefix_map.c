@@ -16,7 +16,10 @@ struct flat_address prefix_mask(unsigned length)
 
 static bool is_below(struct flat_address a, struct flat_address b)
 {
-        return a.high != b.high ? a.high < b.high : a.low < b.low;
+        // As one number, without a branch: a search would mispredict every other.
+        __extension__ typedef unsigned __int128 number;
+
+        return ((number)a.high << 64 | a.low) < ((number)b.high << 64 | b.low);
 }
 
 static struct flat_address first_of(const struct prefix *prefix)
@@ -105,8 +108,10 @@ const struct prefix_range *prefix_map_find(const struct prefix_map *map,
 {
         const struct prefix_range *at = map->ranges;
 
-        for (size_t count = map->count; count > 1; count -= count / 2)
-                if (!is_below(address, at[count / 2].first))
-                        at += count / 2;
+        for (size_t count = map->count; count > 1; count -= count / 2) {
+                const struct prefix_range *middle = at + count / 2;
+
+                at = is_below(address, middle->first) ? at : middle;
+        }
         return at;
 }

@@ -88,6 +88,35 @@ bool auth_is_static(const struct auth *auth, const struct auth_zone *zone, const
 const struct auth_zone *auth_zone_of(const struct auth *auth, const uint8_t *name,
                                      const char *view);
 
+/* A name and where its labels begin, so that it is walked once. */
+struct auth_name {
+        const uint8_t *wire;
+        uint8_t length, depth;
+        uint8_t at[DNS_LABELS_MAX + 1]; /* of each label, then of the root */
+};
+
+/* A question between the steps of auth_respond(), which a burst takes together. */
+struct auth_question {
+        const struct auth_zone *zone;
+        struct auth_name name;
+        uint8_t text[DNS_QUERY_NAME + DNS_NAME_MAX + 8];
+        uint8_t key[AUTH_KEY_MAX];
+};
+
+/**
+ * Find a question's zone.
+ * @question  its zone is NULL, or one of the client's view that is likely to be the right one.
+ * @key     gets the name's key in the zone's first layer; it points into @question.
+ * returns  false when it is for none of env->auth's zones.
+ */
+bool auth_begin(const struct dns_env *env, const struct dns_message *message,
+                const struct dns_query *query, struct auth_question *question, struct svc_key *key);
+
+/** Answer as auth_respond() does. @node  the entry of that key, or NULL. */
+void auth_finish(const struct dns_env *env, struct dns_message *message,
+                 const struct dns_query *query, const struct auth_question *question,
+                 const struct svc_entry *node);
+
 /** Whether a question is for one of env->auth's zones. */
 bool auth_covers(const struct dns_env *env, const struct dns_message *message,
                  const struct dns_query *query);

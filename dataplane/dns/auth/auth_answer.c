@@ -9,29 +9,42 @@
 struct outcome {
         const struct auth_rrset *aliases[ALIASES_MAX];
         unsigned alias_count;
-        const uint8_t *name;       // the last of the chain
-        struct auth_search search; // for that name; without a zone the chain is all there is
+        const struct auth_name *name; // the last of the chain
+        struct auth_name target;      // that name, if there are aliases
+        struct auth_search search;    // for that name; without a zone the chain is all there is
         struct auth_match match;
         const struct auth_rrset *rrset; // of the type asked for
 };
 
-// @text  gets the name in lower case, from DNS_QUERY_NAME on.
-static struct auth_search begin(const struct dns_env *env, const struct dns_message *message,
-                                const struct dns_query *query, uint8_t *text)
+bool auth_begin(const struct dns_env *env, const struct dns_message *message,
+                const struct dns_query *query, struct auth_question *question, struct svc_key *key)
 {
+        uint8_t *wire = question->text + DNS_QUERY_NAME;
+
         if (env->auth == NULL || !dns_is_outside_catalog(query))
-                return (struct auth_search){0};
-        dns_lower_copy(text + DNS_QUERY_NAME, message->data + DNS_HEADER_LENGTH,
-                       query->name_length);
-        return auth_search_for(env, text + DNS_QUERY_NAME, query->type);
+                return false;
+        // The labels are read in the message, where no load waits for the copy.
+        auth_name_split(&question->name, message->data + DNS_HEADER_LENGTH);
+        dns_lower_copy(wire, question->name.wire, query->name_length);
+        question->name.wire = wire;
+        question->zone = auth_zone_for(env, &question->name, question->zone);
+        if (question->zone == NULL)
+                return false;
+        key->bytes = question->key;
+        key->length = auth_key(question->key, question->zone->layers[0], wire,
+                               (size_t)query->name_length - question->zone->apex.length);
+        key->hash = svc_key_hash(key->bytes, key->length);
+        return true;
 }
 
 bool auth_covers(const struct dns_env *env, const struct dns_message *message,
                  const struct dns_query *query)
 {
-        uint8_t text[sizeof(query->text)];
+        struct auth_question question;
+        struct svc_key key;
 
-        return begin(env, message, query, text).zone != NULL;
+        question.zone = NULL;
+        return auth_begin(env, message, query, &question, &key);
 }
 
 static bool ends_chain(const struct outcome *o, const struct auth_rrset *alias)
@@ -42,8 +55,18 @@ static bool ends_chain(const struct outcome *o, const struct auth_rrset *alias)
         return o->alias_count == ALIASES_MAX;
 }
 
-static void resolve(const struct dns_env *env, struct outcome *o)
+// @node  of the question's name in its zone's first layer, or NULL.
+static void resolve(const struct dns_env *env, struct outcome *o, const struct svc_entry *node)
 {
+        // Nothing hides records of the first static layer but a delegation above them.
+        o->rrset = auth_rrset_of(node, o->search.type);
+        if (o->rrset != NULL && o->search.zone->cut_depths == 0 &&
+            o->search.zone->static_count > 0) {
+                o->match = (struct auth_match){.node = node};
+                if (env->key_hashes != NULL)
+                        *env->key_hashes = node->hash;
+                return;
+        }
         while (o->search.zone != NULL) {
                 const struct auth_rrset *alias;
 
@@ -60,8 +83,9 @@ static void resolve(const struct dns_env *env, struct outcome *o)
                         return;
                 }
                 o->aliases[o->alias_count++] = alias;
-                o->name = auth_rrset_data(alias, 0);
-                o->search = auth_search_target(env, o->name, o->search.type);
+                auth_name_split(&o->target, auth_rrset_data(alias, 0));
+                o->name = &o->target;
+                o->search = auth_search_target(env, o->name, o->search.type, o->search.zone);
         }
 }
 
@@ -72,7 +96,7 @@ static bool is_by_catalog(const struct dns_env *env, const struct outcome *o)
         if (search->zone == NULL)
                 return auth_is_of_catalog(env->zone, o->name);
         return search->zone->has_registrations &&
-               !auth_is_static(search->auth, search->zone, o->name, search->type);
+               !auth_is_static(search->auth, search->zone, o->name->wire, search->type);
 }
 
 // Whether a catalog that is not known here might change the answer.
@@ -81,7 +105,7 @@ static bool needs_catalog(const struct dns_env *env, const struct outcome *o)
         if (o->rrset != NULL || !(o->search.static_only || env->zone->unready) ||
             !is_by_catalog(env, o))
                 return false;
-        return o->search.zone != NULL || auth_catalog_entry(env, o->name) == NULL;
+        return o->search.zone != NULL || auth_catalog_entry(env, o->name->wire) == NULL;
 }
 
 // RFC 2308 section 3: the TTL of a negative answer is the less of the SOA's and its last field.
@@ -89,10 +113,12 @@ static bool write_denial(struct auth_reply *r, struct auth_search search)
 {
         const struct auth_zone *zone = search.zone;
         const struct auth_rrset *soa;
+        struct auth_name apex;
         uint32_t ttl_s;
 
         search.type = DNS_TYPE_SOA;
-        soa = auth_rrset_of(auth_find(&search, zone->apex.wire).node, DNS_TYPE_SOA);
+        auth_name_split(&apex, zone->apex.wire);
+        soa = auth_rrset_of(auth_find(&search, &apex).node, DNS_TYPE_SOA);
         ttl_s = load_be32(auth_rrset_data(soa, 1) - 4);
         if (ttl_s > soa->ttl_s)
                 ttl_s = soa->ttl_s;
@@ -163,38 +189,35 @@ static enum dns_rcode objection(const struct dns_message *message, const struct 
         return DNS_NOERROR;
 }
 
-// Not inlined, so that its stack and registers are no cost to the catalog's names.
-__attribute__((noinline)) bool auth_respond(const struct dns_env *env, struct dns_message *message,
-                                            const struct dns_query *query)
+void auth_finish(const struct dns_env *env, struct dns_message *message,
+                 const struct dns_query *query, const struct auth_question *question,
+                 const struct svc_entry *node)
 {
-        uint8_t text[sizeof(query->text)];
         struct outcome o;
         struct auth_reply r;
         enum dns_rcode rcode;
         bool is_whole;
 
-        o.search = begin(env, message, query, text);
-        if (o.search.zone == NULL)
-                return false;
-        o.name = text + DNS_QUERY_NAME;
+        o.search = auth_search_in(env, question->zone, query->type);
+        o.name = &question->name;
         o.alias_count = 0;
-        r.apex = &o.search.zone->apex;
+        r.zone = question->zone;
         r.target_count = 0;
-        resolve(env, &o);
+        resolve(env, &o, node);
         rcode = objection(message, query);
         if (rcode == DNS_NOERROR && needs_catalog(env, &o)) {
                 if (env->zone->stale && env->when_stale == DNS_STALE_PUNT && !env->answer_all) {
                         message->verdict = DNS_PUNT;
-                        return true;
+                        return;
                 }
                 rcode = DNS_SERVFAIL;
         }
         if (rcode != DNS_NOERROR) {
                 answer_error(env, message, query, rcode);
-                return true;
+                return;
         }
         dns_reply_open(&r.reply, env, message, query);
-        is_whole = write_records(&r, text + DNS_QUERY_NAME, &o);
+        is_whole = write_records(&r, question->name.wire, &o);
         rcode = o.match.node == NULL ? DNS_NXDOMAIN : DNS_NOERROR;
         if (dns_tells_errors(env) && (rcode == DNS_NXDOMAIN || env->origin.age_s > DNS_STALE_AGE_S))
                 dns_reply_zone_edns(&r.reply, rcode, is_by_catalog(env, &o));
@@ -203,5 +226,19 @@ __attribute__((noinline)) bool auth_respond(const struct dns_env *env, struct dn
                 message->data[2] |= DNS_FLAG_TC >> 8;
         if (o.match.cut != NULL && o.alias_count == 0)
                 message->data[2] &= (uint8_t) ~(DNS_FLAG_AA >> 8);
+}
+
+// Not inlined, so that its stack and registers are no cost to the catalog's names.
+__attribute__((noinline)) bool auth_respond(const struct dns_env *env, struct dns_message *message,
+                                            const struct dns_query *query)
+{
+        struct auth_question question;
+        struct svc_key key;
+
+        question.zone = NULL;
+        if (!auth_begin(env, message, query, &question, &key))
+                return false;
+        auth_finish(env, message, query, &question,
+                    svc_lookup_probe(svc_lookup_begin(env->auth->table), &key));
         return true;
 }

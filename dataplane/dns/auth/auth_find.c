@@ -6,7 +6,7 @@
 struct path {
         const uint8_t *name;
         unsigned count;
-        uint8_t at[DNS_LABELS_MAX + 1]; // of each label, then of the apex
+        const uint8_t *at; // of each label, then of the apex
 };
 
 static bool has_records(const struct svc_entry *node)
@@ -87,18 +87,14 @@ static struct auth_match find_cut(const struct auth_search *search, const struct
         return (struct auth_match){0};
 }
 
-struct auth_match auth_find(const struct auth_search *search, const uint8_t *name)
+struct auth_match auth_find(const struct auth_search *search, const struct auth_name *name)
 {
         const struct auth_zone *zone = search->zone;
-        const unsigned below = auth_name_length(name) - zone->apex.length;
+        struct path path = {name->wire, 0, name->at};
         struct auth_match match = {0};
-        struct path path;
 
-        path.name = name;
-        path.count = 0;
-        for (unsigned at = 0; at < below; at += name[at] + 1u)
-                path.at[path.count++] = (uint8_t)at;
-        path.at[path.count] = (uint8_t)below;
+        while (name->length - path.at[path.count] > zone->apex.length)
+                path.count++;
         if (zone->cut_depths != 0 && !search->for_glue)
                 match = find_cut(search, &path);
         if (match.cut != NULL)
@@ -120,15 +116,17 @@ bool auth_is_static(const struct auth *auth, const struct auth_zone *zone, const
                     uint16_t type)
 {
         const struct auth_search search = {auth, zone, type, .static_only = true};
-        const bool is_apex = auth_name_length(name) == zone->apex.length;
+        struct auth_name split;
 
-        return auth_rrset_of(auth_find(&search, name).node, is_apex ? type : DNS_TYPE_ANY) != NULL;
+        auth_name_split(&split, name);
+        return auth_rrset_of(auth_find(&search, &split).node,
+                             split.length == zone->apex.length ? type : DNS_TYPE_ANY) != NULL;
 }
 
-bool auth_is_of_catalog(const struct dns_zone *catalog, const uint8_t *name)
+bool auth_is_of_catalog(const struct dns_zone *catalog, const struct auth_name *name)
 {
         for (unsigned i = 0; i < catalog->domain_count; i++)
-                if (auth_name_below(name, &catalog->domains[i].name) >= 0)
+                if (auth_name_is_in(name, &catalog->domains[i].name))
                         return true;
         return false;
 }
@@ -144,23 +142,28 @@ const struct svc_entry *auth_catalog_entry(const struct dns_env *env, const uint
         return dns_find(env, &query);
 }
 
-struct auth_search auth_search_target(const struct dns_env *env, const uint8_t *name, uint16_t type)
-{
-        struct auth_search search = auth_search_for(env, name, type);
-
-        if (search.zone != NULL && auth_is_of_catalog(env->zone, name))
-                search.zone = NULL;
-        return search;
-}
-
-struct auth_search auth_search_for(const struct dns_env *env, const uint8_t *name, uint16_t type)
+const struct auth_zone *auth_zone_for(const struct dns_env *env, const struct auth_name *name,
+                                      const struct auth_zone *near)
 {
         const char *view = env->client.view != 0 ? env->policy->views[env->client.view].name : "";
 
+        return auth_zone_around(env->auth, name, view, near);
+}
+
+struct auth_search auth_search_target(const struct dns_env *env, const struct auth_name *name,
+                                      uint16_t type, const struct auth_zone *near)
+{
+        return auth_search_in(
+            env, auth_is_of_catalog(env->zone, name) ? NULL : auth_zone_for(env, name, near), type);
+}
+
+struct auth_search auth_search_in(const struct dns_env *env, const struct auth_zone *zone,
+                                  uint16_t type)
+{
         // A client without the catalog's table has other rights than those it was published with.
         return (struct auth_search){
             .auth = env->auth,
-            .zone = auth_zone_of(env->auth, name, view),
+            .zone = zone,
             .type = type,
             .static_only =
                 env->table == NULL || (env->zone->stale && env->when_stale != DNS_STALE_ANSWER),

@@ -3,6 +3,7 @@
 
 #include "dataplane/dns/auth/auth.h"
 #include "dataplane/dns/dns_answer.h"
+#include "dataplane/table/svc_lookup.h"
 
 /* Names whose records one answer's additional section may hold. */
 #define AUTH_TARGETS_MAX 64u
@@ -38,16 +39,41 @@ struct auth_match {
         const uint8_t *cut;           /* the delegated suffix of the name, or NULL */
 };
 
+void auth_name_split(struct auth_name *name, const uint8_t *wire);
+
+/** Whether a name is at or below @apex. */
+static inline bool auth_name_is_in(const struct auth_name *name, const struct dns_name *apex)
+{
+        unsigned up = 0;
+
+        if (name->length < apex->length ||
+            !svc_bytes_equal(name->wire + name->length - apex->length, apex->wire, apex->length))
+                return false;
+        while (name->length - name->at[up] > apex->length)
+                up++;
+        return name->length - name->at[up] == apex->length;
+}
+
+/** auth_zone_of(). @near  NULL, or a zone of that view in which the name may well be. */
+const struct auth_zone *auth_zone_around(const struct auth *auth, const struct auth_name *name,
+                                         const char *view, const struct auth_zone *near);
+
 /** @name  at or below the zone's apex. */
-struct auth_match auth_find(const struct auth_search *search, const uint8_t *name);
+struct auth_match auth_find(const struct auth_search *search, const struct auth_name *name);
 
-/** Begin a search for the client of @env. Its zone is NULL when the name is in none. */
-struct auth_search auth_search_for(const struct dns_env *env, const uint8_t *name, uint16_t type);
+/** Begin a search in a zone, which may be NULL, for the client of @env. */
+struct auth_search auth_search_in(const struct dns_env *env, const struct auth_zone *zone,
+                                  uint16_t type);
 
-/** Likewise for a name in record data, which may be in a domain of the catalog inside a zone. */
-struct auth_search auth_search_target(const struct dns_env *env, const uint8_t *name,
-                                      uint16_t type);
-bool auth_is_of_catalog(const struct dns_zone *catalog, const uint8_t *name);
+/** The zone of a name for the client of @env, or NULL. @near  as above. */
+const struct auth_zone *auth_zone_for(const struct dns_env *env, const struct auth_name *name,
+                                      const struct auth_zone *near);
+
+/** Begin a search for a name in record data, which may be in a domain of the catalog inside a zone.
+ */
+struct auth_search auth_search_target(const struct dns_env *env, const struct auth_name *name,
+                                      uint16_t type, const struct auth_zone *near);
+bool auth_is_of_catalog(const struct dns_zone *catalog, const struct auth_name *name);
 
 /** The entry of such a name, if the catalog may be answered from; or NULL. */
 const struct svc_entry *auth_catalog_entry(const struct dns_env *env, const uint8_t *name);
@@ -66,7 +92,7 @@ struct auth_target {
 
 struct auth_reply {
         struct dns_reply reply;
-        const struct dns_name *apex; /* that ends the question's name */
+        const struct auth_zone *zone; /* of the question's name */
         unsigned target_count;
         struct auth_target targets[AUTH_TARGETS_MAX];
 };

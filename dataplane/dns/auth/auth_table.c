@@ -65,10 +65,8 @@ static struct svc_key hashed(const uint8_t *key, size_t length)
 const struct svc_entry *auth_entry(const struct auth *auth, const uint8_t *key, size_t length)
 {
         const struct svc_key wanted = hashed(key, length);
-        const struct svc_entry *entry;
 
-        svc_table_lookup_burst(auth->table, &wanted, &entry, 1);
-        return entry;
+        return svc_lookup_probe(svc_lookup_begin(auth->table), &wanted);
 }
 
 bool auth_has(const struct auth *auth, const uint8_t *key, uint16_t key_length)
@@ -76,9 +74,10 @@ bool auth_has(const struct auth *auth, const uint8_t *key, uint16_t key_length)
         return auth_entry(auth, key, key_length) != NULL;
 }
 
-static size_t zone_key(uint8_t key[SVC_KEY_MAX], const uint8_t *apex, const char *view)
+static size_t zone_key(uint8_t key[SVC_KEY_MAX], const uint8_t *apex, size_t apex_length,
+                       const char *view)
 {
-        size_t length = auth_key(key, ZONE_LAYER, apex, auth_name_length(apex) - 1);
+        size_t length = auth_key(key, ZONE_LAYER, apex, apex_length - 1);
 
         while (*view != '\0')
                 key[length++] = (uint8_t)*view++;
@@ -88,7 +87,8 @@ static size_t zone_key(uint8_t key[SVC_KEY_MAX], const uint8_t *apex, const char
 int auth_add_zone(struct auth *auth, const struct auth_zone *zone, const char *view)
 {
         uint8_t bytes[SVC_KEY_MAX];
-        const struct svc_key key = hashed(bytes, zone_key(bytes, zone->apex.wire, view));
+        const struct svc_key key =
+            hashed(bytes, zone_key(bytes, zone->apex.wire, zone->apex.length, view));
         struct svc_entry *entry;
         const int ret = svc_table_new_entry(auth->table, &key, sizeof(*zone), &entry);
 
@@ -99,21 +99,51 @@ int auth_add_zone(struct auth *auth, const struct auth_zone *zone, const char *v
         return svc_table_put(auth->table, entry);
 }
 
-const struct auth_zone *auth_zone_of(const struct auth *auth, const uint8_t *name, const char *view)
+void auth_name_split(struct auth_name *name, const uint8_t *wire)
 {
-        for (unsigned depth = auth_name_depth(name); depth > 0; depth--, name += *name + 1u) {
+        size_t depth = 0, at = 0;
+
+        for (; wire[at] != 0; at += wire[at] + 1u)
+                name->at[depth++] = (uint8_t)at;
+        name->at[depth] = (uint8_t)at;
+        name->wire = wire;
+        name->length = (uint8_t)(at + 1);
+        name->depth = (uint8_t)depth;
+}
+
+const struct auth_zone *auth_zone_around(const struct auth *auth, const struct auth_name *name,
+                                         const char *view, const struct auth_zone *near)
+{
+        const uint64_t apex_depths = auth->apex_depths;
+
+        for (unsigned depth = name->depth; depth > 0; depth--) {
+                const uint8_t *apex;
                 const struct svc_entry *entry;
                 uint8_t key[SVC_KEY_MAX];
+                size_t length;
 
-                if ((auth->apex_depths & auth_depth_bit(depth)) == 0)
+                if ((apex_depths & auth_depth_bit(depth)) == 0)
                         continue;
-                entry = auth_entry(auth, key, zone_key(key, name, view));
+                apex = name->wire + name->at[name->depth - depth];
+                length = (size_t)(name->wire + name->length - apex);
+                if (near != NULL && near->apex.length == length &&
+                    svc_bytes_equal(near->apex.wire, apex, length))
+                        return near;
+                entry = auth_entry(auth, key, zone_key(key, apex, length, view));
                 if (entry == NULL && *view != '\0')
-                        entry = auth_entry(auth, key, zone_key(key, name, ""));
+                        entry = auth_entry(auth, key, zone_key(key, apex, length, ""));
                 if (entry != NULL)
                         return (const struct auth_zone *)svc_entry_payload(entry);
         }
         return NULL;
+}
+
+const struct auth_zone *auth_zone_of(const struct auth *auth, const uint8_t *name, const char *view)
+{
+        struct auth_name split;
+
+        auth_name_split(&split, name);
+        return auth_zone_around(auth, &split, view, NULL);
 }
 
 static size_t padded(size_t size)

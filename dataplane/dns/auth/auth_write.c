@@ -5,7 +5,7 @@
 #define RECORD_FIELDS         10u // type, class, TTL, length
 #define CATALOG_ADDRESSES_MAX 32u
 
-static bool put(struct dns_reply *reply, const uint8_t *bytes, size_t length)
+static inline bool put(struct dns_reply *reply, const uint8_t *bytes, size_t length)
 {
         if (dns_reply_room(reply) < length)
                 return false;
@@ -14,7 +14,7 @@ static bool put(struct dns_reply *reply, const uint8_t *bytes, size_t length)
         return true;
 }
 
-static bool put_pointer(struct dns_reply *reply, uint32_t at)
+static inline bool put_pointer(struct dns_reply *reply, uint32_t at)
 {
         uint8_t pointer[2];
 
@@ -26,15 +26,16 @@ static bool put_pointer(struct dns_reply *reply, uint32_t at)
 static bool put_name(struct auth_reply *r, const uint8_t *name)
 {
         struct dns_reply *reply = &r->reply;
-        const int below = reply->full_owners ? -1 : auth_name_below(name, r->apex);
+        const int below = reply->full_owners ? -1 : auth_name_below(name, &r->zone->apex);
 
         if (below < 0)
                 return put(reply, name, auth_name_length(name));
         return put(reply, name, (size_t)below) &&
-               put_pointer(reply, DNS_HEADER_LENGTH + reply->query->name_length - r->apex->length);
+               put_pointer(reply,
+                           DNS_HEADER_LENGTH + reply->query->name_length - r->zone->apex.length);
 }
 
-static bool put_owner(struct auth_reply *r, struct auth_owner *owner)
+static inline bool put_owner(struct auth_reply *r, struct auth_owner *owner)
 {
         if (owner->at != 0 && owner->at < DNS_POINTER_REACH && !r->reply.full_owners)
                 return put_pointer(&r->reply, owner->at);
@@ -42,15 +43,15 @@ static bool put_owner(struct auth_reply *r, struct auth_owner *owner)
         return put_name(r, owner->name);
 }
 
-// Note the name at @offset of record data that is about to be written.
-static void note_target(struct auth_reply *r, const uint8_t *data, unsigned offset, uint16_t type)
+// Note the name from @offset to the end of record data that is about to be written.
+static void note_target(struct auth_reply *r, const uint8_t *data, size_t data_length,
+                        unsigned offset, uint16_t type)
 {
         const uint8_t *name = data + offset;
-        uint16_t length;
+        const uint16_t length = (uint16_t)(data_length - offset);
 
         if (*name == 0 || r->target_count == AUTH_TARGETS_MAX)
                 return;
-        length = (uint16_t)auth_name_length(name);
         for (const struct auth_target *t = r->targets; t < r->targets + r->target_count; t++)
                 if (t->length == length && t->type == type &&
                     memcmp(t->owner.name, name, length) == 0)
@@ -60,7 +61,7 @@ static void note_target(struct auth_reply *r, const uint8_t *data, unsigned offs
 }
 
 // RFC 3958: the flag says what the replacement is asked for.
-static void note_replacement(struct auth_reply *r, const uint8_t *data)
+static void note_replacement(struct auth_reply *r, const uint8_t *data, size_t length)
 {
         const uint8_t *flags = data + 4;
         unsigned at = 4;
@@ -68,11 +69,11 @@ static void note_replacement(struct auth_reply *r, const uint8_t *data)
         for (unsigned texts = 0; texts < 3; texts++)
                 at += data[at] + 1u;
         if (flags[0] == 0)
-                note_target(r, data, at, DNS_TYPE_NAPTR);
+                note_target(r, data, length, at, DNS_TYPE_NAPTR);
         else if ((flags[1] | 0x20) == 's')
-                note_target(r, data, at, DNS_TYPE_SRV);
+                note_target(r, data, length, at, DNS_TYPE_SRV);
         else if ((flags[1] | 0x20) == 'a')
-                note_target(r, data, at, DNS_TYPE_A);
+                note_target(r, data, length, at, DNS_TYPE_A);
 }
 
 // Only names in the types of RFC 1035 may be compressed (RFC 3597 section 4).
@@ -80,22 +81,22 @@ static bool put_data(struct auth_reply *r, uint16_t type, const uint8_t *data, s
 {
         switch (type) {
         case DNS_TYPE_NS:
-                note_target(r, data, 0, DNS_TYPE_A);
+                note_target(r, data, length, 0, DNS_TYPE_A);
                 return put_name(r, data);
         case DNS_TYPE_CNAME:
         case DNS_TYPE_PTR:
                 return put_name(r, data);
         case DNS_TYPE_MX:
-                note_target(r, data, 2, DNS_TYPE_A);
+                note_target(r, data, length, 2, DNS_TYPE_A);
                 return put(&r->reply, data, 2) && put_name(r, data + 2);
         case DNS_TYPE_SOA:
                 return put_name(r, data) && put_name(r, data + auth_name_length(data)) &&
                        put(&r->reply, data + length - 20, 20);
         case DNS_TYPE_SRV:
-                note_target(r, data, 6, DNS_TYPE_A);
+                note_target(r, data, length, 6, DNS_TYPE_A);
                 break;
         case DNS_TYPE_NAPTR:
-                note_replacement(r, data);
+                note_replacement(r, data, length);
                 break;
         default:
                 break;
@@ -122,8 +123,9 @@ static bool put_record(struct auth_reply *r, struct auth_owner *owner,
         return true;
 }
 
-bool auth_write_rrset(struct auth_reply *r, enum dns_section section, struct auth_owner owner,
-                      const struct auth_rrset *rrset, uint32_t ttl_s)
+__attribute__((flatten)) bool auth_write_rrset(struct auth_reply *r, enum dns_section section,
+                                               struct auth_owner owner,
+                                               const struct auth_rrset *rrset, uint32_t ttl_s)
 {
         struct dns_reply *reply = &r->reply;
         const uint32_t start = reply->at, target_count = r->target_count;
@@ -200,12 +202,14 @@ static bool add_rrset(struct auth_reply *r, struct auth_owner owner, const struc
 static bool add_target(struct auth_reply *r, const struct auth_target *target, bool for_glue)
 {
         struct dns_reply *reply = &r->reply;
-        struct auth_search search =
-            auth_search_target(reply->env, target->owner.name, target->type);
         const uint16_t count = reply->counts[DNS_ADDITIONAL];
         const uint32_t start = reply->at;
+        struct auth_search search;
         struct auth_match match;
+        struct auth_name name;
 
+        auth_name_split(&name, target->owner.name);
+        search = auth_search_target(reply->env, &name, target->type, r->zone);
         if (search.zone == NULL) {
                 if (target->type == DNS_TYPE_A) {
                         auth_write_catalog(r, DNS_ADDITIONAL, target->owner, DNS_TYPE_A);
@@ -214,7 +218,7 @@ static bool add_target(struct auth_reply *r, const struct auth_target *target, b
                 return true;
         }
         search.for_glue = for_glue;
-        match = auth_find(&search, target->owner.name);
+        match = auth_find(&search, &name);
         if (match.cut != NULL || (add_rrset(r, target->owner, match.node, target->type) &&
                                   (target->type != DNS_TYPE_A ||
                                    add_rrset(r, target->owner, match.node, DNS_TYPE_AAAA))))

@@ -301,6 +301,8 @@ void dns_build_glue_end(struct dns_build *build)
                 return;
         glue = build->records.data + build->glue;
         store_be16(glue + DNS_RECORD_DATA - 2, (uint16_t)(length - DNS_RECORD_DATA));
+        if (load_be16(glue + DNS_RECORD_TYPE) != DNS_TYPE_TXT)
+                block->address_length = (uint8_t)length;
         block->glue_count++;
         block->glue_length += (uint32_t)length;
         // The first glue record owned by the node spells its name, the others point there.

@@ -5,29 +5,21 @@
 // Messages are prefetched this many ahead of being parsed.
 #define PARSE_AHEAD 4u
 
-// Entries are prefetched this many ahead of being read: about what a core can have under way.
-#define SORT_BEHIND 12u
-
-// Each bucket is prefetched while the next questions are parsed.
 // returns  the set of messages that are not short questions with the usual suffix.
 DNS_STAGE static uint32_t parse_short(struct fast_burst *restrict b, size_t n)
 {
         const struct dns_plain_suffix *suffix = &b->env->zone->plain_suffix;
         const struct dns_message *message = b->messages, *const end = message + n;
-        const struct svc_directory *directory = b->directory;
-        struct fast_question *q = b->questions;
+        const struct dns_message *const last_ahead = n > PARSE_AHEAD ? end - PARSE_AHEAD : message;
         uint32_t others = 0, with_edns = 0, bit = 1;
 
-        for (uint64_t *hash = b->hashes; message < end; message++, q++, hash++, bit += bit) {
-                if (end - message > PARSE_AHEAD)
+        for (struct fast_question *q = b->questions; message < end; message++, q++, bit += bit) {
+                if (message < last_ahead)
                         __builtin_prefetch(message[PARSE_AHEAD].data);
-                if (__builtin_expect(!dns_plain_parse_short(suffix, message, &q->plain), 0)) {
+                if (__builtin_expect(dns_plain_parse_short(suffix, message, &q->plain), 1))
+                        with_edns |= bit & -(uint32_t)(q->plain.end < message->length);
+                else
                         others |= bit;
-                        continue;
-                }
-                with_edns |= bit & -(uint32_t)(message->length != q->plain.end);
-                *hash = svc_short_key_hash(q->plain.key);
-                q->bucket = svc_lookup_bucket(directory, *hash);
         }
         b->with_edns = with_edns;
         return others;
@@ -46,7 +38,6 @@ DNS_STAGE static uint32_t parse_long(struct fast_burst *restrict b, uint32_t set
                         continue;
                 }
                 b->with_edns |= (uint32_t)(b->messages[i].length != plain->end) << i;
-                fast_begin_lookup(b, i);
         }
         return others;
 }
@@ -62,6 +53,25 @@ DNS_STAGE static uint32_t parse_edns(struct fast_burst *restrict b)
         return others;
 }
 
+/*
+ * Prefetches follow one another closely. In a large table each begins with a page walk, for which
+ * it stays in the core's window; with other work between them the walks no longer overlap.
+ */
+DNS_STAGE static void fetch_buckets(struct fast_burst *restrict b, uint32_t set)
+{
+        const struct svc_directory *directory = b->directory;
+        uint64_t *restrict hashes = b->hashes;
+
+        DNS_FOR_EACH(i, set) {
+                struct fast_question *q = &b->questions[i];
+
+                hashes[i] = __builtin_expect(q->plain.key_length <= SVC_SHORT_KEY, 1)
+                                ? svc_short_key_hash(q->plain.key)
+                                : svc_key_hash(q->plain.key, q->plain.key_length);
+                q->bucket = svc_lookup_bucket(directory, hashes[i]);
+        }
+}
+
 // The first line of an entry and, behind a longer key, the one with its first address.
 static inline void prefetch_entry(const struct fast_question *q)
 {
@@ -70,6 +80,37 @@ static inline void prefetch_entry(const struct fast_question *q)
 
         __builtin_prefetch(q->entry);
         __builtin_prefetch((const uint8_t *)q->entry + last);
+}
+
+// returns  the questions without a candidate.
+DNS_STAGE static uint32_t fetch_entries(struct fast_burst *restrict b, uint32_t set)
+{
+        const uint64_t *hashes = b->hashes;
+        uint32_t missing = 0, displaced = 0;
+
+        DNS_FOR_EACH(i, set) {
+                struct fast_question *q = &b->questions[i];
+                const struct svc_bucket *bucket = q->bucket;
+
+                q->entry = svc_lookup_at_home(bucket, hashes[i]);
+                if (__builtin_expect(q->entry != NULL, 1)) {
+                        prefetch_entry(q);
+                        continue;
+                }
+                missing |= 1u << i;
+                displaced |= (uint32_t)svc_lookup_goes_on(bucket) << i;
+        }
+        // By now the buckets behind their homes have arrived.
+        DNS_FOR_EACH(i, displaced) {
+                struct fast_question *q = &b->questions[i];
+
+                q->entry = svc_lookup_displaced(b->directory, hashes[i]);
+                if (q->entry == NULL)
+                        continue;
+                prefetch_entry(q);
+                missing ^= 1u << i;
+        }
+        return missing;
 }
 
 // One address without EDNS: so little to do that sorting would add a fifth.
@@ -90,86 +131,62 @@ static inline void write_at_once(struct dns_message *message, size_t end,
         message->rcode = DNS_NOERROR;
 }
 
-// For a question whose candidate has another key. returns  whether there is an entry.
-DNS_STAGE static bool look_further(struct fast_burst *b, size_t i)
+// returns  the questions whose candidate has another key.
+DNS_STAGE static uint32_t sort_by_shape(struct fast_burst *restrict b, uint32_t set)
 {
-        struct fast_question *q = &b->questions[i];
+        struct dns_message *restrict messages = b->messages;
+        const uint16_t answer_flags = b->answer_flags;
+        uint32_t mistaken = 0;
 
-        q->entry = svc_lookup_probe(
-            b->directory, &(struct svc_key){q->plain.key, q->plain.key_length, b->hashes[i]});
-        b->sets[DNS_SHAPE_NO_NAME] |= (uint32_t)(q->entry == NULL) << i;
-        return q->entry != NULL;
-}
+        DNS_FOR_EACH(i, set) {
+                struct fast_question *q = &b->questions[i];
+                const struct dns_payload *payload = dns_payload_of(q->entry);
+                unsigned shape;
 
-__attribute__((always_inline)) static inline void sort_one(struct fast_burst *b, size_t i)
-{
-        struct fast_question *q = &b->questions[i];
-        const struct dns_payload *payload;
-        unsigned shape;
-
-        if (__builtin_expect(!dns_plain_is_for(&q->plain, q->entry), 0) && !look_further(b, i))
-                return;
-        payload = dns_payload_of(q->entry);
-        shape = payload->shapes >> q->plain.ask * DNS_SHAPE_BITS & ((1u << DNS_SHAPE_BITS) - 1);
-        static_assert(DNS_OPT_LENGTH > DNS_SHAPE_ONE_A, "one branch tells shape and EDNS");
-        if ((shape | q->plain.edns_length) == DNS_SHAPE_ONE_A) {
-                write_at_once(&b->messages[i], q->plain.end, payload, b->answer_flags);
-                return;
+                if (__builtin_expect(!dns_plain_is_for(&q->plain, q->entry), 0)) {
+                        mistaken |= 1u << i;
+                        continue;
+                }
+                shape = dns_payload_shape(payload, q->plain.ask);
+                static_assert(DNS_OPT_LENGTH > DNS_SHAPE_ONE_A, "one branch tells shape and EDNS");
+                if ((shape | q->plain.edns_length) == DNS_SHAPE_ONE_A) {
+                        write_at_once(&messages[i], q->plain.end, payload, answer_flags);
+                        continue;
+                }
+                q->payload = payload;
+                b->sets[shape] |= 1u << i;
         }
-        q->payload = payload;
-        b->sets[shape] |= 1u << i;
+        return mistaken;
 }
 
-// For questions without a candidate in their home bucket. returns  those with one behind it.
-static inline uint32_t find_displaced(struct fast_burst *b, uint32_t set)
+// Find the entries of questions that shared a fingerprint. returns  those that have none.
+DNS_STAGE static uint32_t probe_entries(struct fast_burst *b, uint32_t set)
 {
-        uint32_t found = 0;
+        uint32_t missing = 0;
 
         DNS_FOR_EACH(i, set) {
                 struct fast_question *q = &b->questions[i];
 
-                q->entry = svc_lookup_displaced(b->directory, b->hashes[i]);
-                if (q->entry == NULL)
-                        continue;
-                prefetch_entry(q);
-                found |= 1u << i;
+                q->entry = svc_lookup_probe(
+                    b->directory,
+                    &(struct svc_key){q->plain.key, q->plain.key_length, b->hashes[i]});
+                missing |= (uint32_t)(q->entry == NULL) << i;
         }
-        b->sets[DNS_SHAPE_NO_NAME] |= set ^ found;
-        return found;
+        return missing;
 }
 
-// While the entries of later questions are fetched, the core has earlier ones to work on.
-DNS_STAGE void fast_sort(struct fast_burst *b, uint32_t set)
+void fast_sort(struct fast_burst *b, uint32_t set)
 {
-        uint32_t waiting = 0, displaced = 0;
-        unsigned lead = SORT_BEHIND;
+        uint32_t missing, mistaken;
 
-        DNS_FOR_EACH(i, set) {
-                struct fast_question *q = &b->questions[i];
-                const struct svc_bucket *bucket = q->bucket;
-
-                q->entry = svc_lookup_at_home(bucket, b->hashes[i]);
-                if (__builtin_expect(q->entry == NULL, 0)) {
-                        const uint32_t goes_on = svc_lookup_goes_on(bucket);
-
-                        displaced |= goes_on << i;
-                        b->sets[DNS_SHAPE_NO_NAME] |= (goes_on ^ 1) << i;
-                        continue;
-                }
-                prefetch_entry(q);
-                waiting |= 1u << i;
-                if (lead > 0) {
-                        lead--;
-                        continue;
-                }
-                sort_one(b, (unsigned)__builtin_ctz(waiting));
-                waiting &= waiting - 1;
+        fetch_buckets(b, set);
+        missing = fetch_entries(b, set);
+        mistaken = sort_by_shape(b, set ^ missing);
+        if (mistaken != 0) {
+                missing |= probe_entries(b, mistaken);
+                sort_by_shape(b, mistaken & ~missing);
         }
-        displaced = find_displaced(b, displaced);
-        DNS_FOR_EACH(i, waiting)
-                sort_one(b, i);
-        DNS_FOR_EACH(i, displaced)
-                sort_one(b, i);
+        b->sets[DNS_SHAPE_NO_NAME] |= missing;
 }
 
 // Those that need least memory go first, while that of the others is fetched.

@@ -24,7 +24,7 @@ static inline uint32_t dns_set_of_first(unsigned n)
 // NOLINTBEGIN(bugprone-macro-parentheses): i is a declarator
 #define DNS_FOR_EACH(i, set)                                                                       \
         for (size_t i##_left = (set), i;                                                           \
-             i##_left != 0 && (i = (unsigned)__builtin_ctzl(i##_left), true);                      \
+             i##_left != 0 && (i = (size_t)__builtin_ctzl(i##_left), true);                        \
              i##_left &= i##_left - 1)
 // NOLINTEND(bugprone-macro-parentheses)
 

@@ -94,6 +94,7 @@ __attribute__((always_inline)) static inline bool write_list(struct fast_burst *
         if (count > PICKS_MAX)
                 return false;
         fast_choose(b, i, list, count, picks);
+#pragma GCC unroll 4
         for (uint32_t k = 0; k < count; k++, to += list.length)
                 memcpy(to, dns_list_record(list.at, list.paged, picks[k], list.length),
                        list.length);

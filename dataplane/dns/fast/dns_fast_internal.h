@@ -34,18 +34,7 @@ struct fast_burst {
         struct fast_question questions[SVC_BURST_MAX];
 };
 
-/** Hash a question's key, and prefetch its bucket. */
-static inline void fast_begin_lookup(struct fast_burst *b, size_t i)
-{
-        struct fast_question *q = &b->questions[i];
-
-        b->hashes[i] = q->plain.key_length <= SVC_SHORT_KEY
-                           ? svc_short_key_hash(q->plain.key)
-                           : svc_key_hash(q->plain.key, q->plain.key_length);
-        q->bucket = svc_lookup_bucket(b->directory, b->hashes[i]);
-}
-
-/** End the lookups of a set, and add each question to the set of its shape, or answer it. */
+/** Look up a set of questions, and add each to the set of its shape, or answer it. */
 void fast_sort(struct fast_burst *b, uint32_t set);
 
 /** Likewise, but with the tags of each client's view. */

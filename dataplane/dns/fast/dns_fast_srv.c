@@ -8,6 +8,11 @@
 // No record is shorter: its target is at least N.node.D and the root.
 #define SMALLEST_RECORD (DNS_SRV_TARGET + (uint32_t)sizeof("\1n\4node\1d"))
 
+// Bytes of a record that are copied whatever its length: its address and the slack follow it.
+#define USUAL_RECORD 48u
+static_assert(USUAL_RECORD <= SMALLEST_RECORD + DNS_RECORD_A_LENGTH + DNS_PAYLOAD_SLACK,
+              "readable");
+
 // An entry is prefetched whole up to this size: some ten instances.
 #define PREFETCH_MAX 2048u
 
@@ -27,9 +32,11 @@ DNS_STAGE void fast_prefetch_srv(const struct fast_burst *b)
                 const struct svc_entry *entry = b->questions[i].entry;
                 const uint32_t size = entry->size;
 
-                for (uint32_t at = size - fast_least(size, PREFETCH_MAX) + LICTOR_CACHE_LINE;
-                     at < size + LICTOR_CACHE_LINE; at += LICTOR_CACHE_LINE)
-                        __builtin_prefetch((const uint8_t *)entry + fast_least(at, size - 1));
+                // A larger one has its blocks at the end.
+                for (uint32_t at =
+                         (size - fast_least(size, PREFETCH_MAX)) & ~(LICTOR_CACHE_LINE - 1u);
+                     at < size; at += LICTOR_CACHE_LINE)
+                        __builtin_prefetch((const uint8_t *)entry + at);
         }
 }
 
@@ -63,16 +70,11 @@ DNS_STAGE void fast_write_one_srv(struct fast_burst *restrict b)
 // The blocks of one answer.
 struct drawn {
         const struct dns_block *blocks[PICKS_MAX];
-        uint64_t bare; // bit k: an earlier block brings the same glue
         uint32_t count;
         bool is_lean; // without metadata
 };
 
-static const uint8_t *first_glue(const struct dns_block *block)
-{
-        return dns_block_wire(block) + block->record_length + block->node_length;
-}
-
+// Bit k: an earlier block brings the same glue.
 static uint64_t find_bare(const struct drawn *d)
 {
         uint64_t bare = 0;
@@ -84,82 +86,97 @@ static uint64_t find_bare(const struct drawn *d)
 }
 
 // Keep as many blocks as fit; metadata is left out before a record is. returns  their bytes.
-static uint32_t fit(struct drawn *d, uint32_t room)
+__attribute__((always_inline)) static inline size_t fit(struct drawn *d, uint64_t bare, size_t room)
 {
-        uint32_t size = 0;
+        size_t lean = 0, full = 0;
+        uint32_t k = 0;
 
-        for (uint32_t k = 0; k < d->count && !d->is_lean; k++)
-                size +=
-                    d->blocks[k]->record_length +
-                    ((d->bare >> k & 1) != 0 ? 0
-                                             : fast_least(d->blocks[k]->glue_length, UINT16_MAX));
-        if (!d->is_lean && size <= room)
-                return size;
-        d->is_lean = true;
-        size = 0;
-        for (uint32_t k = 0; k < d->count; k++) {
-                const uint32_t pair =
-                    d->blocks[k]->record_length +
-                    ((d->bare >> k & 1) != 0 ? 0 : dns_glue_length(first_glue(d->blocks[k])));
+        for (; k < d->count; k++, bare >>= 1) {
+                const struct dns_block *block = d->blocks[k];
+                const size_t pair =
+                    block->record_length + ((bare & 1) != 0 ? 0u : block->address_length);
 
-                if (size + pair > room)
-                        d->count = k;
-                else
-                        size += pair;
+                if (lean + pair > room)
+                        break;
+                __builtin_prefetch(dns_block_wire(block));
+                __builtin_prefetch(dns_block_wire(block) + pair - 1);
+                lean += pair;
+                full += (size_t)block->record_length + ((bare & 1) != 0 ? 0 : block->glue_length);
         }
-        return size;
+        d->is_lean |= k < d->count || full > room;
+        d->count = k;
+        return d->is_lean ? lean : full;
 }
 
-// Write a block's first @count records of glue. returns  the byte behind.
-static inline uint8_t *write_glue(uint8_t *data, uint8_t *to, const struct dns_block *block,
-                                  unsigned count, size_t owner_at)
+// Write @length bytes of glue that one name owns.
+static inline void write_owned(uint8_t *to, const uint8_t *glue, size_t length, size_t owner_at)
 {
-        const uint8_t *glue = first_glue(block);
-
-        for (unsigned g = 0; g < count; g++) {
-                const uint32_t length = dns_glue_length(glue);
-
-                // Behind the address comes the metadata, whose node may not be the target.
-                if (g == 1 && block->node_length != 0) {
-                        owner_at = (size_t)(to - data);
-                        fast_copy(to, dns_block_wire(block) + block->record_length,
-                                  block->node_length);
-                        to += block->node_length - 2;
-                        fast_copy(to + 2, glue + 2, length - 2);
-                } else {
-                        fast_copy(to, glue, length);
-                        store_be16(to, (uint16_t)(DNS_POINTER | owner_at));
-                }
-                to += length;
-                glue += length;
-        }
-        return to;
+        fast_copy(to, glue, length);
+        for (size_t at = 0; at < length; at += dns_glue_length(glue + at))
+                store_be16(to + at, (uint16_t)(DNS_POINTER | owner_at));
 }
 
-static inline void write_drawn(struct dns_message *message, const struct dns_plain *plain,
-                               const struct drawn *d, uint16_t flags)
+// Write the metadata that follows a block's address.
+static inline void write_metadata(const uint8_t *data, uint8_t *to, const struct dns_block *block,
+                                  size_t target_at)
 {
-        uint8_t *data = message->data, *to = data + plain->end;
+        const uint8_t *node = dns_block_wire(block) + block->record_length;
+        const size_t node_length = block->node_length;
+        const uint8_t *glue = node + node_length + block->address_length;
+        const size_t length = block->glue_length - block->address_length;
+
+        if (node_length == 0) {
+                write_owned(to, glue, length, target_at);
+                return;
+        }
+        // The node is not the target: the first record spells its name in place of the pointer.
+        write_owned(to + node_length - 2, glue, length - (node_length - 2), (size_t)(to - data));
+        memcpy(to, node, node_length);
+}
+
+__attribute__((always_inline)) static inline void write_drawn(struct dns_message *message,
+                                                              const struct dns_plain *plain,
+                                                              const struct drawn *d, uint64_t bare,
+                                                              uint16_t flags)
+{
+        uint8_t *const data = message->data, *to = data + plain->end;
         struct fast_header header = {flags, .answers = d->count};
         size_t target_at = plain->end + DNS_SRV_TARGET;
+        const bool is_lean = d->is_lean;
 
         for (uint32_t k = 0; k < header.answers; k++) {
-                fast_copy(to, dns_block_wire(d->blocks[k]), d->blocks[k]->record_length);
-                to += d->blocks[k]->record_length;
-        }
-        for (uint32_t k = 0; k < header.answers; target_at += d->blocks[k++]->record_length) {
-                const unsigned count = d->is_lean ? 1 : d->blocks[k]->glue_count;
+                const uint8_t *record = dns_block_wire(d->blocks[k]);
+                const size_t length = d->blocks[k]->record_length;
 
-                if ((d->bare >> k & 1) != 0)
-                        continue;
-                to = write_glue(data, to, d->blocks[k], count, target_at);
-                header.additional += count;
+                memcpy(to, record, USUAL_RECORD);
+                if (length > USUAL_RECORD)
+                        fast_copy(to + USUAL_RECORD, record + USUAL_RECORD, length - USUAL_RECORD);
+                to += length;
+        }
+        for (uint32_t k = 0; k < header.answers; k++, bare >>= 1) {
+                const struct dns_block block = *d->blocks[k];
+
+                if ((bare & 1) == 0) {
+                        fast_copy(to,
+                                  dns_block_wire(d->blocks[k]) + block.record_length +
+                                      block.node_length,
+                                  block.address_length);
+                        store_be16(to, (uint16_t)(DNS_POINTER | target_at));
+                        if (!is_lean && block.glue_count > 1)
+                                write_metadata(data, to + block.address_length, d->blocks[k],
+                                               target_at);
+                        to += is_lean ? block.address_length : block.glue_length;
+                        header.additional += is_lean ? 1 : block.glue_count;
+                }
+                target_at += block.record_length;
         }
         fast_close(message, plain, to, header);
 }
 
+// Compiled for blocks with and without shared glue.
 // returns  false when the answer is left to the general path.
-static inline bool write_srv(struct fast_burst *b, size_t i)
+__attribute__((always_inline)) static inline bool write_srv(struct fast_burst *b, size_t i,
+                                                            bool is_shared)
 {
         const struct dns_payload *payload = b->questions[i].payload;
         const struct dns_plain *plain = &b->questions[i].plain;
@@ -170,8 +187,9 @@ static inline bool write_srv(struct fast_burst *b, size_t i)
         struct dns_message *message = &b->messages[i];
         const uint32_t room = fast_room(message, plain), wanted = fast_seen(b, i, list.count);
         const uint32_t allowed = fast_least(wanted, fast_answer_max(b->env->zone, plain));
-        const bool is_shared = (payload->flags & DNS_PAYLOAD_SHARED_GLUE) != 0;
-        uint32_t picks[PICKS_MAX], size;
+        uint32_t picks[PICKS_MAX];
+        uint64_t bare;
+        size_t size;
         struct drawn d;
 
         d.count = fast_least(allowed, is_shared ? room / SMALLEST_RECORD
@@ -183,13 +201,13 @@ static inline bool write_srv(struct fast_burst *b, size_t i)
         for (uint32_t k = 0; k < d.count; k++)
                 d.blocks[k] = (const void *)dns_list_record(list.at, list.paged, picks[k],
                                                             sizeof(struct dns_block));
-        d.bare = is_shared ? find_bare(&d) : 0;
-        size = fit(&d, room);
+        bare = is_shared ? find_bare(&d) : 0;
+        size = fit(&d, bare, room);
         // A record alone goes with as much of its glue as fits.
         if ((d.is_lean && d.count <= 1) || plain->end + size + DNS_PAYLOAD_SLACK >
                                                fast_least(message->capacity, DNS_POINTER_REACH))
                 return false;
-        write_drawn(message, plain, &d,
+        write_drawn(message, plain, &d, bare,
                     b->answer_flags | fast_truncation(b->env->zone, d.count < wanted));
         return true;
 }
@@ -197,6 +215,8 @@ static inline bool write_srv(struct fast_burst *b, size_t i)
 DNS_STAGE void fast_write_srv(struct fast_burst *b)
 {
         DNS_FOR_EACH(i, b->sets[DNS_SHAPE_SRV])
-                if (!write_srv(b, i))
+                if ((b->questions[i].payload->flags & DNS_PAYLOAD_SHARED_GLUE) != 0
+                        ? !write_srv(b, i, true)
+                        : !write_srv(b, i, false))
                         b->sets[DNS_SHAPE_GENERAL] |= 1u << i;
 }

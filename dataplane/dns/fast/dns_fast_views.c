@@ -59,9 +59,6 @@ DNS_STAGE static uint32_t put_tags(struct fast_burst *restrict b, uint32_t set, 
                 dns_plain_copy_lower(plain->key + 1 + tag_length, name, name_length);
                 plain->key_length = (uint8_t)(1 + tag_length + name_length);
         }
-        // Apart, where a hash does not wait for the stores that make its key.
-        DNS_FOR_EACH(i, set ^ others)
-                fast_begin_lookup(b, i);
         return others;
 }
 
