@@ -66,51 +66,16 @@ static void respond(struct bench *b)
         }
 }
 
-static void parse(struct bench *b)
-{
-        static struct dns_query queries[SVC_BURST_MAX];
-
-        for (size_t i = 0; i < BUFFERS; i++)
-                dns_parse(b->zone, &b->messages[i], &queries[i % SVC_BURST_MAX]);
-}
-
-// Lookups alone, with hashing; within an answer part of this overlaps with other work.
-static void look_up(struct bench *b)
-{
-        static struct dns_query queries[BUFFERS];
-        const struct svc_entry *entries[SVC_BURST_MAX];
-        struct svc_key keys[SVC_BURST_MAX];
-        uint64_t start;
-
-        for (size_t i = 0; i < BUFFERS; i++)
-                dns_parse(b->zone, &b->messages[i], &queries[i]);
-        start = cycles_now();
-        for (size_t i = 0; i < BUFFERS; i += SVC_BURST_MAX) {
-                for (size_t k = 0; k < SVC_BURST_MAX; k++) {
-                        const struct dns_query *q = &queries[i + k];
-                        const uint8_t *key = dns_query_key(q);
-
-                        keys[k] =
-                            (struct svc_key){key, q->key_length, svc_key_hash(key, q->key_length)};
-                }
-                svc_table_lookup_burst(b->table, keys, entries, SVC_BURST_MAX);
-                svc_reader_quiescent();
-        }
-        slices_add(&slices, cycles_now() - start);
-}
-
 // Cycles a question, the questions' arrival left out.
-static struct cycles measure(struct bench *b, void (*job)(struct bench *b))
+static struct cycles measure(struct bench *b)
 {
         for (size_t i = 0; i < QUESTIONS; i += BUFFERS) {
                 uint64_t start;
 
                 receive(b);
                 start = cycles_now();
-                job(b);
-                // Looking up needs parsed questions, so it times itself.
-                if (job != look_up)
-                        slices_add(&slices, cycles_now() - start);
+                respond(b);
+                slices_add(&slices, cycles_now() - start);
         }
         return slices_result(&slices, BUFFERS);
 }
@@ -159,21 +124,12 @@ static void print_case(const struct bench *b, const char *name, const char *stag
 static void measure_case(struct bench *b, const char *name, struct asked asked)
 {
         const bool hit = asked.first < b->names;
-        struct cycles total, parsing, looking_up, writing;
 
         b->asked = asked;
         b->draw = 88172645463325252u;
 
         check_answers(b, hit);
-        total = measure(b, respond);
-        parsing = measure(b, parse);
-        looking_up = measure(b, look_up);
-        writing.median = total.median - parsing.median - looking_up.median;
-        writing.p05 = total.p05 - parsing.p05 - looking_up.p05;
-        print_case(b, name, "answer", total);
-        print_case(b, name, "answer_parse", parsing);
-        print_case(b, name, "answer_lookup", looking_up);
-        print_case(b, name, "answer_write", writing);
+        print_case(b, name, "answer", measure(b));
         fflush(stdout);
 }
 

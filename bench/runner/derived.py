@@ -20,6 +20,12 @@ def micro(results: Results) -> Iterator[Figure]:
         names = row.get("names", 0)
         size = f"{count_text(names)} names"
         match row.get("bench"), row.get("case"):
+            case "kinds", what:
+                yield Figure(str(what), row["cycles"], "cycles", "lower")
+                if what == "the everyday mix":
+                    yield Figure("answers of the everyday mix", row["per_second"] / 1e6, "M/s", "higher")
+                if what in ("the everyday mix", "the easiest question, 1 M names"):
+                    yield Figure(f"memory a name, {what}", row["table_bytes_per_name"], "bytes", "lower")
             case "answer", "hit":
                 yield Figure(f"answers, {size}", row["per_second"] / 1e6, "M/s", "higher",
                              {100000: "≥ 15 M/s", 10000000: "≥ 7.5 M/s"}.get(names, ""))

@@ -24,7 +24,7 @@ TURN_ARGUMENTS: dict[str, list[str]] = {
     "web": ["--loads", "3"],
     "gossip": ["sizes", "1000"]}
 NAMES = list(TURN_ARGUMENTS)
-MICRO_SIZES = (1000, 100000, 10000000)
+MICRO_SIZES = (1000, 100000, 1000000, 10000000)
 
 # A turn pauses by yielding, so that the other build can take the same step.
 Turn = Generator[None, None, Results]
@@ -61,30 +61,36 @@ def pinned(*command: str) -> list[str]:
     return ["setpriv", "--pdeathsig", "KILL", "taskset", "-c", str(max(os.sched_getaffinity(0))), *command]
 
 
+def kinds_command(build: Build, names_max: int) -> list[str]:
+    """This checkout's program measures either build's library, so that the questions are the same."""
+    own = Build(BENCH.parent / "build", build.agent)
+    libraries = [build.folder / f"dataplane/liblictor-{name}.so" for name in ("answer", "dataplane")]
+    if (library := next((path for path in libraries if path.is_file()), None)) is None:
+        raise FileNotFoundError(f"no {libraries[0]}: ninja -C {build.folder}")
+    return [own.program("micro/kinds"), "-n", str(names_max), str(library)]
+
+
 def micro_turn(build: Build, names_max: int) -> Turn:
-    """Filling a table takes far longer than measuring it. So `answer` is suspended before and after
-    each compared case, which puts the two builds' cases about a second apart, and ended after the last."""
-    rows = rows_of(*pinned(build.program("micro/frames")))
-    yield
-    with subprocess.Popen(pinned(build.program("micro/answer"), str(names_max)), text=True,
+    """`kinds` is suspended after each row, which puts the two builds' rows seconds apart."""
+    rows: list[Results] = []
+    for name in ("frames", "clients", "zones"):
+        rows += rows_of(*pinned(build.program(f"micro/{name}")))
+        yield
+    with subprocess.Popen(pinned(*kinds_command(build, names_max)), text=True,
                           stdout=subprocess.PIPE, stderr=subprocess.STDOUT) as process:
         line = ""
         try:
             for line in process.stdout or ():
-                row = json.loads(line) if line.startswith("{") else {}
-                is_measured = (row.get("bench"), row.get("case")) == ("answer", "hit")
-                if (is_measured or row.get("bench") == "answer_memory") and row["names"] in MICRO_SIZES:
-                    rows.append(row)
-                if is_measured and row["names"] == names_max:
-                    return {"rows": rows}
-                # Standard output is buffered; only standard error tells in time that the table is filled.
-                if is_measured or "bytes each" in line:
+                if line.startswith("{"):
+                    rows.append(json.loads(line))
                     process.send_signal(signal.SIGSTOP)
                     yield
                     process.send_signal(signal.SIGCONT)
+            if process.wait() == 0:
+                return {"rows": rows}
         finally:
             process.kill()
-    raise ChildProcessError(f"{build.program('micro/answer')} ended early: {line.strip()}")
+    raise ChildProcessError(f"micro/kinds ended early: {line.strip()}")
 
 
 @dataclasses.dataclass(frozen=True)
@@ -97,7 +103,8 @@ class Part:
         with tempfile.TemporaryDirectory(dir=self.scratch) as folder:
             match self.name:
                 case "micro":
-                    return {"rows": rows_of(build.program("micro/table"), str(self.names_max))
+                    return {"rows": rows_of(*kinds_command(build, self.names_max))
+                            + rows_of(build.program("micro/table"), str(self.names_max))
                             + rows_of(build.program("micro/answer"), str(self.names_max))
                             + rows_of(build.program("micro/clients")) + rows_of(build.program("micro/zones"))
                             + rows_of(build.program("micro/frames")) + rows_of(build.program("store/changes"))}

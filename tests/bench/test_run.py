@@ -22,12 +22,11 @@ HTTP = """rate=$(cat "$LICTOR_BINARY") && echo $rate "$@" >>calls
 echo '{"figures": [{"what": "kv", "value": '$rate', "unit": "k/s", "better": "higher"}]}' >"$LICTOR_RESULTS/http.json"
 """
 # Never ends by itself.
-ANSWER = """for names in 1000 100000 1000000 10000000; do
-echo "200 bytes each" >&2
-echo '{"bench": "answer_memory", "names": '$names', "bytes_per_name": 200}'
-for case in hit miss; do echo '{"bench": "answer", "names": '$names', "case": "'$case'", "per_second": %d}'; done
-done
-exec sleep infinity"""
+# The library is the last argument; here it holds the cycles.
+KINDS = """for case in "the everyday mix" "A of 3"; do
+echo '{"bench": "kinds", "case": "'$case'", "cycles": '$(cat $3)', "per_second": 1, "table_bytes_per_name": 200}'
+echo "$case" >&2
+done"""
 FRAMES = """echo '{"bench": "frames", "names": 100000, "stage": "all", "cycles": %d}'"""
 
 
@@ -80,8 +79,12 @@ class Program(unittest.TestCase):
         for name in ("run", "common.py"):
             shutil.copy(BENCH / name, self.root / "bench")
         self.script("bench/http", HTTP)
+        self.script("build/bench/micro/kinds", KINDS)
         for build, rate in (("build", 30), ("old/build", 20)):
-            self.script(f"{build}/bench/micro/answer", ANSWER % (rate * 1000000))
+            for name in ("answer", "clients", "zones"):
+                self.script(f"{build}/bench/micro/{name}", "")
+            (self.root / build / "dataplane").mkdir()
+            (self.root / build / "dataplane/liblictor-dataplane.so").write_text(str(6000 // rate))
             self.script(f"{build}/bench/micro/frames", FRAMES % (3000 // rate))
             (self.root / build / "lictor").write_text(str(rate))
 
@@ -114,14 +117,14 @@ class Program(unittest.TestCase):
         self.assertEqual(self.table().splitlines()[4],
                          "| 1.50 | 1.50 to 1.50 in 5 turns | better | http: kv | 30 k/s | 20 k/s |")
 
-    def test_micro_runs_each_builds_programs_no_further_than_is_compared(self):
+    def test_micro_measures_each_builds_library_and_runs_its_programs(self):
         text = self.bench("micro --against old/build --turns 1")
-        self.assertRegex(text, r"1\.50 .* answers, 10 M names")
+        self.assertRegex(text, r"0\.67 .* the everyday mix")
         self.assertRegex(text, r"0\.67 .* frame to frame")
-        self.assertNotRegex(text, " 1 M names|unknown names")
+        self.assertRegex(text, r"0\.67 .* A of 3")
 
     def test_a_failed_part_and_unusable_results_spoil_no_other(self):
-        self.script("build/bench/micro/answer", "echo no memory >&2; exit 1")
+        self.script("build/bench/micro/kinds", "echo no memory >&2; exit 1")
         self.script("bench/results/wal.json", "no JSON")
         (self.root / "bench/results/wire.json").write_text('{"cpu": "any"}')
         self.assertIn("ended early: no memory", self.bench("micro http --against old --turns 1", status=1))
