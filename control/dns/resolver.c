@@ -25,7 +25,7 @@ static bool is_refused(const struct dns_job *job)
                publisher_refuses(publisher, job->identity, &name);
 }
 
-static struct dns_env make_env(const struct dns_job *job, bool answer_all)
+struct dns_env dns_job_env(const struct dns_job *job, bool answer_all)
 {
         const struct lictor_dataplane *dataplane = job->resolver->config.dataplane;
         struct dns_env env = {
@@ -51,7 +51,7 @@ static struct dns_env make_env(const struct dns_job *job, bool answer_all)
 // Answer from the tables; with answer_all there is an answer to everything.
 static void respond(struct dns_job *job, bool answer_all)
 {
-        struct dns_env env = make_env(job, answer_all);
+        struct dns_env env = dns_job_env(job, answer_all);
 
         env.key_hashes = &job->key_hash;
         dns_respond(&env, &job->message, &job->query);
@@ -60,7 +60,7 @@ static void respond(struct dns_job *job, bool answer_all)
 // Answer from an entry outside the table. returns  false without one.
 static bool respond_with(struct dns_job *job, struct svc_entry *take_entry, bool for_wan)
 {
-        struct dns_env env = make_env(job, true);
+        struct dns_env env = dns_job_env(job, true);
 
         if (take_entry == NULL)
                 return false;
@@ -74,7 +74,7 @@ static bool respond_with(struct dns_job *job, struct svc_entry *take_entry, bool
 
 static bool is_for_further_zone(const struct dns_job *job)
 {
-        const struct dns_env env = make_env(job, false);
+        const struct dns_env env = dns_job_env(job, false);
 
         return auth_covers(&env, &job->message, &job->query);
 }
@@ -150,7 +150,7 @@ static void finish_alone(struct dns_job *job)
 
 static void finish_refused(struct dns_job *job)
 {
-        const struct dns_env env = make_env(job, true);
+        const struct dns_env env = dns_job_env(job, true);
 
         dns_answer_failed(&env, &job->message, &job->query);
         dns_job_finish(job);
@@ -202,8 +202,8 @@ static void on_failover(void *arg, const struct json_t *answer)
         if (answer != NULL && dns_question_name(&job->query, &name))
                 entry =
                     publisher_compile_answer(job->resolver->config.publisher, name.name, answer);
-        if (respond_with(job, entry, false))
-                dns_job_chase_hosts(job);
+        if (entry != NULL)
+                dns_job_finish_query(job, name.name, entry, PUBLISHER_REMOTE);
         else
                 finish_alone(job);
 }
@@ -213,10 +213,11 @@ static void resolve_query(struct dns_job *job, const struct publisher_name *name
 {
         const struct dns_failover *failover = &job->resolver->config.failover;
         struct publisher *publisher = job->resolver->config.publisher;
+        struct svc_entry *entry =
+            publisher == NULL ? NULL : publisher_compile_as(publisher, job->identity, name, false);
 
-        if (publisher != NULL &&
-            respond_with(job, publisher_compile_as(publisher, job->identity, name, false), false)) {
-                dns_job_chase_hosts(job);
+        if (entry != NULL) {
+                dns_job_finish_query(job, name->name, entry, PUBLISHER_LOCAL);
                 return;
         }
         if (publisher != NULL && publisher_query_failed(publisher)) {
@@ -245,7 +246,7 @@ static void on_elsewhere(void *arg, const uint8_t *answer, size_t len)
 static void on_virtual_ip(void *arg, const struct json_t *answer)
 {
         struct dns_job *job = arg;
-        const struct dns_env env = make_env(job, true);
+        const struct dns_env env = dns_job_env(job, true);
         uint8_t address[4];
 
         job->virtual_ip = NULL;
@@ -422,6 +423,8 @@ int dns_resolver_start(uv_loop_t *loop, const struct dns_resolver_config *config
                 free(resolver);
                 return ret;
         }
+        uv_timer_init(loop, &resolver->expiry);
+        resolver->expiry.data = resolver;
         *out = resolver;
         return 0;
 }
@@ -467,6 +470,11 @@ bool dns_resolver_is_idle(const struct dns_resolver *resolver)
         return resolver->jobs == NULL;
 }
 
+static void on_closed(uv_handle_t *expiry)
+{
+        free(expiry->data);
+}
+
 void dns_resolver_stop(struct dns_resolver *resolver)
 {
         if (resolver == NULL)
@@ -482,5 +490,5 @@ void dns_resolver_stop(struct dns_resolver *resolver)
                 dns_job_finish(job);
         }
         recursor_destroy(resolver->recursor);
-        free(resolver);
+        uv_close((uv_handle_t *)&resolver->expiry, on_closed);
 }

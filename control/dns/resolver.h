@@ -101,7 +101,8 @@ int dns_resolver_configure(struct dns_resolver *resolver, const struct recursor_
 /** Counters of questions to recursors since the start. */
 void dns_resolver_stats(const struct dns_resolver *resolver, struct recursor_stats *out);
 
-/** End every job without an answer, then the resolver. NULL is allowed and does nothing. */
+/** End every job without an answer, then the resolver; the loop's next turn frees it. NULL is
+ * allowed. */
 void dns_resolver_stop(struct dns_resolver *take_resolver);
 
 /** Parse a new job's message. */

@@ -29,6 +29,27 @@ static uint32_t name_length_at(const uint8_t *name)
         return length + 1;
 }
 
+bool dns_alias_may_leave(const struct dns_env *env, const struct dns_block *block)
+{
+        for (unsigned names = 0; names < NAMES_MAX && (block->flags & DNS_BLOCK_ALIAS) != 0;
+             names++) {
+                const struct svc_entry *entry = NULL;
+                struct dns_query target;
+
+                if (dns_parse_target(env->zone, dns_block_wire(block) + block->target,
+                                     (size_t)block->record_length - block->target, &target) &&
+                    target.action == DNS_LOOK_UP)
+                        entry = dns_find(env, &target);
+                if (entry == NULL || dns_payload_cname_count(dns_payload_of(entry)) == 0)
+                        return false;
+                // Which of several would be drawn is not known.
+                if (dns_payload_cname_count(dns_payload_of(entry)) > 1)
+                        return true;
+                block = dns_payload_cname(dns_payload_of(entry), 0);
+        }
+        return (block->flags & DNS_BLOCK_FOREIGN) != 0;
+}
+
 // Emit a record owned by the name at owner_at. Returns its offset, or 0 when it is left out.
 static uint32_t emit_below(struct dns_reply *reply, struct dns_alias *alias, uint32_t owner_at,
                            const uint8_t *record, uint32_t length)
@@ -78,8 +99,11 @@ static void emit_all_addresses(struct dns_reply *reply, struct dns_alias *alias,
         uint32_t limit = reply->env->zone->a_record_limit;
         uint32_t count = total < limit ? total : limit;
 
-        if (count > DNS_CHOICE_WINDOW)
-                count = DNS_CHOICE_WINDOW;
+        // One more than fits, which marks the answer as truncated.
+        if (count > dns_reply_room(reply) / DNS_RECORD_A_LENGTH + 1)
+                count = dns_reply_room(reply) / DNS_RECORD_A_LENGTH + 1;
+        static_assert(DNS_UDP_MAX / DNS_RECORD_A_LENGTH < DNS_CHOICE_WINDOW,
+                      "so many can be drawn");
         dns_choose_addresses(reply->env, addresses, count, picks);
         for (uint32_t i = 0; i < count; i++) {
                 uint32_t length;

@@ -4,6 +4,9 @@
 
 #include "dataplane/dns/auth/auth.h"
 
+// Of a service with host names, before a worker answers SRV.
+#define TARGETS_EXAMINED_MAX 32u
+
 static uint32_t least(uint32_t a, uint32_t b)
 {
         return a < b ? a : b;
@@ -63,7 +66,7 @@ static bool emit_cname(struct dns_reply *reply, const struct dns_payload *payloa
         const uint8_t *wire = dns_block_wire(block);
         uint32_t at;
 
-        if (!env->follow_aliases && ((block->flags & DNS_BLOCK_ALIAS) != 0 || env->zone->recursion))
+        if (!env->follow_aliases && env->zone->recursion && dns_alias_may_leave(env, block))
                 return false;
         if (reply->answer_max == 0 ||
             dns_reply_room(reply) < dns_reply_size(reply, block->record_length)) {
@@ -80,12 +83,20 @@ static bool emit_cname(struct dns_reply *reply, const struct dns_payload *payloa
         return true;
 }
 
+// Whether recursors may have to be asked for an SRV target.
 static bool needs_slow_path(const struct dns_env *env, const struct dns_payload *payload)
 {
-        if (env->follow_aliases)
+        const uint32_t count = dns_payload_lists(payload)->block_count;
+
+        if (env->follow_aliases || !env->zone->recursion ||
+            (payload->flags & (DNS_PAYLOAD_SRV_ALIAS | DNS_PAYLOAD_SRV_FOREIGN)) == 0)
                 return false;
-        return (payload->flags & DNS_PAYLOAD_SRV_ALIAS) != 0 ||
-               (env->zone->recursion && (payload->flags & DNS_PAYLOAD_SRV_FOREIGN) != 0);
+        if (count > TARGETS_EXAMINED_MAX)
+                return true;
+        for (uint32_t i = 0; i < count; i++)
+                if (dns_alias_may_leave(env, dns_payload_block(payload, i)))
+                        return true;
+        return false;
 }
 
 static inline void answer_service(const struct dns_env *env, struct dns_message *message,
@@ -95,7 +106,7 @@ static inline void answer_service(const struct dns_env *env, struct dns_message 
 
         dns_reply_open(&reply, env, message, query);
         if (query->type == DNS_TYPE_SRV && dns_payload_lists(payload)->block_count > 0) {
-                if (payload->flags != 0 && needs_slow_path(env, payload)) {
+                if (needs_slow_path(env, payload)) {
                         message->verdict = DNS_PUNT;
                         return;
                 }

@@ -132,6 +132,9 @@ struct dns_alias {
         uint32_t records_left;
 };
 
+/** Whether a block's target is a host name outside the zone, or a name with such a CNAME. */
+bool dns_alias_may_leave(const struct dns_env *env, const struct dns_block *block);
+
 /** @ttl_s  of the record that holds the name. */
 struct dns_alias dns_alias_begin(const struct dns_reply *reply, const struct dns_payload *first,
                                  enum dns_section section, uint32_t ttl_s);

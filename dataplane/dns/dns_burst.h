@@ -76,10 +76,11 @@ struct dns_env {
         struct dns_random *random;
         uint32_t now_s; /* Unix time: the SOA serial */
         enum dns_transport transport;
-        bool follow_aliases;  /* true on the slow path: resolve names inside the zone here */
-        bool answer_all;      /* nobody else can be asked: answer what would be punted */
-        bool unreached;       /* the other datacenter was asked and did not answer */
-        bool mesh_names;      /* the slow path knows connect and virtual names */
+        bool
+            follow_aliases; /* true on the slow path: the caller asks recursors for outside hosts */
+        bool answer_all;    /* nobody else can be asked: answer what would be punted */
+        bool unreached;     /* the other datacenter was asked and did not answer */
+        bool mesh_names;    /* the slow path knows connect and virtual names */
         uint64_t *key_hashes; /* NULL, or gets each name's hash; 0 unless dns_has_records() */
         enum dns_when_stale when_stale;
         const struct dns_policy *policy;    /* or NULL; borrowed as the zone */
@@ -100,14 +101,13 @@ struct dns_env {
  * Answer up to SVC_BURST_MAX messages.
  *
  * A UDP answer never exceeds min(capacity, what the query's EDNS size or 512 allows). Punted are,
- * with recursion, foreign names and unknown addresses; and unless follow_aliases is set, answers
- * that hold a host name inside the zone, or with recursion any host name: with follow_aliases names
- * inside the zone are resolved here, and the others stand alone for the caller to add to. With
- * query_templates unknown prepared queries are punted, with datacenters the names of others
- * that are not among the peers.
- * answer_all is for what nobody could answer: foreign names and unknown addresses get SERVFAIL,
- * unknown queries NXDOMAIN. While the zone is unready, and when unreached, a name that is not found
- * gets SERVFAIL. In a stale zone all that needs the table is punted, answered all the same, or gets
+ * with recursion, foreign names and unknown addresses, and unless follow_aliases is set, answers
+ * that may lead to a host name outside the zone: with it such names stand alone, for the caller to
+ * add to. Host names inside the zone are resolved here. With query_templates unknown prepared
+ * queries are punted, with datacenters the names of others that are not among the peers. answer_all
+ * is for what nobody could answer: foreign names and unknown addresses get SERVFAIL, unknown
+ * queries NXDOMAIN. While the zone is unready, and when unreached, a name that is not found gets
+ * SERVFAIL. In a stale zone all that needs the table is punted, answered all the same, or gets
  * SERVFAIL, as when_stale says.
  *
  * context  registered reader.

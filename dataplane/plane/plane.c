@@ -294,6 +294,17 @@ void plane_discard(struct lictor_dataplane *dp, struct svc_entry *take_entry)
         svc_table_discard(dp->table, take_entry);
 }
 
+int plane_add_entry(struct lictor_dataplane *dp, struct svc_entry *take_entry)
+{
+        const struct svc_key key = {take_entry->key, take_entry->key_length, take_entry->hash};
+        const struct svc_entry *present;
+
+        if (svc_table_lookup_burst(dp->table, &key, &present, 1) == 0)
+                return svc_table_put(dp->table, take_entry);
+        svc_table_discard(dp->table, take_entry);
+        return -EEXIST;
+}
+
 int plane_paged_entry_create(struct lictor_dataplane *dp, const struct lictor_service *service,
                              struct dns_paged_entry **out)
 {

@@ -32,6 +32,8 @@ struct svc_entry *plane_compile_service(struct lictor_dataplane *dp,
                                         const struct lictor_service *service);
 struct svc_entry *plane_compile_node(struct lictor_dataplane *dp, const struct lictor_node *node);
 void plane_discard(struct lictor_dataplane *dp, struct svc_entry *take_entry);
+/** Publish such an entry after all. returns  0; -EEXIST when its key has one; -ENOMEM. */
+int plane_add_entry(struct lictor_dataplane *dp, struct svc_entry *take_entry);
 
 /**
  * The entry of a large service, changed one instance at a time; as the functions of

@@ -13,6 +13,7 @@ lictor_core(ct_publisher
     publisher_load.c
     publisher_names.c
     publisher_observer.c
+    publisher_repeated.c
     publisher_replace.c
     publisher_services.c
   DEPENDS PkgConfig::JANSSON)

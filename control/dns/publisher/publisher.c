@@ -2,6 +2,7 @@
 #include "control/base/bytes/ascii.h"
 #include "control/base/bytes/memory.h"
 #include "control/dns/publisher/publisher_internal.h"
+#include "control/dns/publisher/publisher_repeated.h"
 #include "lictor/bytes.h"
 #include <stdlib.h>
 
@@ -20,6 +21,7 @@ void publisher_remove_names(struct publisher *p, const struct query_record *form
 {
         const struct catalog_query *old = &former->query;
 
+        repeated_withdraw_all(p);
         if (!answers(store_query_find(p->store, old->name)))
                 publisher_remove_query(p, old->name);
         if (!answers(store_query_get(p->store, old->id)))
@@ -47,6 +49,7 @@ void publisher_publish_dirty(struct publisher *p)
         const char *const *queries;
 
         dirty_finish(&p->dirty);
+        repeated_withdraw_dirty(p);
         publisher_tell_observer(p);
         nodes = p->dirty.nodes.items;
         for (size_t i = 0; i < p->dirty.nodes.count; i++)
@@ -96,6 +99,8 @@ int publisher_set_zone(const struct publisher *p, const struct lictor_zone *conf
 {
         struct lictor_zone zone = *configured;
 
+        // Settings or rights are about to differ.
+        repeated_withdraw_all(p);
         zone.query_templates |= has_open_queries(p) || p->rights.lacks_queries;
         zone.unready |= p->rights.identity == acl_nobody();
         return plane_set_zone(p->dp, &zone);
@@ -272,6 +277,8 @@ void publisher_destroy(struct publisher *p)
         acl_identity_release(p->rights.identity);
         large_fini(&p->large);
         publisher_config_fini(&p->config);
+        repeated_withdraw_all(p);
+        free(p->repeated);
         free(p);
 }
 

@@ -90,9 +90,10 @@ struct publisher {
         struct publisher_acl rights;
         struct publisher_observer observer;
         struct publisher_stats stats;
-        size_t open_count;  /* templates and queries that fail over */
-        size_t token_count; /* queries with a token */
-        bool held;          /* between publisher_hold and publisher_release */
+        struct repeated *repeated; /* NULL until publisher_offer() */
+        size_t open_count;         /* templates and queries that fail over */
+        size_t token_count;        /* queries with a token */
+        bool held;                 /* between publisher_hold and publisher_release */
         struct takeover takeover;
         struct dirty dirty;
         struct large large;

@@ -258,12 +258,12 @@ Test(dns_alias, the_fast_path_punts_only_what_needs_it)
                 const char *name, *type;
                 bool punt, punt_with_recursion;
         } cases[] = {
-            {"alias.service.consul", "A", true, true},
-            {"alias.service.consul", "SRV", true, true},
-            {"alias.service.consul", "MX", true, true},
-            {"dangling.service.consul", "A", true, true},
-            {"hosted.node.consul", "A", true, true},
-            {"hosted.node.consul", "ANY", true, true},
+            {"alias.service.consul", "A", false, false},
+            {"alias.service.consul", "SRV", false, false},
+            {"alias.service.consul", "MX", false, false},
+            {"dangling.service.consul", "A", false, false},
+            {"hosted.node.consul", "A", false, false},
+            {"hosted.node.consul", "ANY", false, false},
             {"hosted.node.consul", "TXT", false, false},
             {"hosted.node.consul", "SRV", false, false},
             {"search.service.consul", "A", false, true},

@@ -143,12 +143,11 @@ class WireTests(BasicWireTests):
 
     def test_what_only_the_control_thread_can_answer_comes_back_by_the_port(self):
         self.agent.register("web", Address="192.0.2.7", Port=8080)
-        self.agent.register("alias", Address="web.service.consul", Port=8080)
+        self.agent.request("POST", "/v1/query", {
+            "Name": "web-", "Template": {"Type": "name_prefix_match"}, "Service": {"Service": "web"}})
         before = self.agent.counters("punted")[""]
-        self.assertTrue(eventually(lambda: self.dig("alias.service.consul").data ==
-                                   ["192.0.2.7", "web.service.consul."]))
-        answer = self.dig("alias.service.consul", server=AGENT_IP6)
-        self.assertEqual(answer.data, ["192.0.2.7", "web.service.consul."])
+        self.assertTrue(eventually(lambda: self.dig("web-4.query.consul").data == ["192.0.2.7"]))
+        self.assertEqual(self.dig("web-6.query.consul", server=AGENT_IP6).data, ["192.0.2.7"])
         self.assertGreaterEqual(self.agent.counters("punted")[""], before + 2)
 
     def test_http_passes_through_the_port(self):
