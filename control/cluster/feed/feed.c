@@ -91,6 +91,11 @@ void feed_notice_restore(struct feed *feed)
         if (feed->restores == store_restore_count(feed->options.store))
                 return;
         feed->restores = store_restore_count(feed->options.store);
+        feed_start_over(feed);
+}
+
+void feed_start_over(struct feed *feed)
+{
         // The next command, if this is its listener, is part of the snapshots that follow.
         kept_changes_restart(&feed->kept, store_applied_index(feed->options.store));
         for (struct subscriber *s = TAILQ_FIRST(&feed->all), *next; s != NULL; s = next) {

@@ -91,6 +91,8 @@ void subscriber_queue(struct subscriber *subscriber, struct subscribers *queue);
 void subscriber_drop(struct subscriber *take_subscriber);
 // Start over if the store's state has been replaced. Followers may be dropped by it.
 void feed_notice_restore(struct feed *feed);
+/** Forget the kept changes, and give every follower a new copy. */
+void feed_start_over(struct feed *feed);
 
 // --- feed_rounds.c
 

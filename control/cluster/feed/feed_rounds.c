@@ -185,6 +185,8 @@ void feed_on_changes(void *arg, uint64_t index, const struct store_change change
 
         feed->told_index = index;
         feed_notice_restore(feed);
+        if (count > STORE_CHANGES_FEW)
+                feed_start_over(feed);
         // Followers get a restored state whole.
         if (store_is_settling(feed->options.store) || index <= feed->kept.base_index)
                 return;

@@ -227,6 +227,10 @@ static void on_changes(void *arg, uint64_t index, const struct store_change chan
         // While the store settles it tells of rows that new snapshots contain already.
         if (subscriptions->count == 0 || store_is_settling(subscriptions->store))
                 return;
+        if (count > STORE_CHANGES_FEW) {
+                begin_anew(subscriptions);
+                return;
+        }
         // A mesh snapshot has the index of whole tables, so any change makes it old.
         forget_connect_snapshots(subscriptions);
         touched_collect(subscriptions, changes, count);

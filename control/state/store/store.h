@@ -271,6 +271,9 @@ struct store_change {
 typedef void (*store_listener_fn)(void *arg, uint64_t index, const struct store_change changes[],
                                   size_t change_count);
 
+/* More changes than this take a listener a long turn: it had better begin anew from a snapshot. */
+#define STORE_CHANGES_FEW 8192u
+
 #define STORE_LISTENER_MAX 24
 
 /** returns 0, or -ENOSPC beyond STORE_LISTENER_MAX. */

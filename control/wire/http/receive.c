@@ -5,11 +5,49 @@
 
 #include "control/wire/http/http_internal.h"
 #include "control/wire/http/precheck.h"
+#include "lictor/units.h"
 
 #define HEAD_ROOM 2048u
 #define BODY_ROOM 65536u
 // As Go does, heads may be a little longer than the limit says.
 #define HEAD_SLOP 4096u
+// A head has this part of the idle time to arrive. So has a body, and a millisecond for so many of
+// its bytes.
+#define DEADLINE_DIVISOR  4u
+#define BODY_BYTES_PER_MS 4u
+
+static const struct http_refusal too_slow = {408, "408 Request Timeout"};
+
+static uint64_t deadline_ms(const struct http_connection *connection)
+{
+        return (uint64_t)connection->server->config.idle_timeout_s * 1000 / DEADLINE_DIVISOR;
+}
+
+// Of a head only the first bytes are a sign of life, so that active_ms tells when it began.
+static bool is_sign_of_life(const struct http_connection *connection, size_t len)
+{
+        if (connection->phase != HTTP_READS_HEAD)
+                return connection->phase != HTTP_DROPS;
+        return connection->in_len == len &&
+               (len > 2 || (connection->in[0] != '\r' && connection->in[0] != '\n'));
+}
+
+static bool is_head_late(const struct http_connection *connection)
+{
+        // Signs of life are noted once a second.
+        return !connection->may_read && uv_now(connection->server->loop) - connection->active_ms >
+                                            deadline_ms(connection) + 1000;
+}
+
+static bool is_body_late(const struct http_connection *connection)
+{
+        const struct http_request *request = connection->request;
+
+        return !connection->may_read &&
+               (uv_hrtime() - request->begun_ns) / NS_PER_MS >
+                   deadline_ms(connection) +
+                       (request->body_len + connection->dropped) / BODY_BYTES_PER_MS;
+}
 
 // Makes room behind what is there. returns  false without memory.
 static bool reserve(struct http_connection *connection)
@@ -63,7 +101,8 @@ static bool receive(struct http_connection *connection)
         connection->in_len += (size_t)len;
         connection->may_read =
             connection->tls != NULL ? tls_session_has_input(connection->tls) : (size_t)len == room;
-        http_connection_touch(connection);
+        if (is_sign_of_life(connection, (size_t)len))
+                http_connection_touch(connection);
         return true;
 }
 
@@ -151,6 +190,8 @@ bool http_receive_head(struct http_connection *connection)
         end = http_head_end(text, len, &connection->scanned);
         if (end > limit || (end == 0 && len > limit))
                 return refuse_long_head(connection, text, limit);
+        if (end == 0 && is_head_late(connection))
+                return refuse(connection, too_slow);
         return end > 0 ? begin_request(connection, text, end) : receive(connection);
 }
 
@@ -253,6 +294,13 @@ static long take_piece(struct http_connection *connection, const char *data, siz
         return used;
 }
 
+static bool refuse_body(struct http_connection *connection, struct http_refusal refusal)
+{
+        http_request_destroy(connection->request);
+        connection->request = NULL;
+        return refuse(connection, refusal);
+}
+
 bool http_receive_body(struct http_connection *connection)
 {
         static const struct http_refusal malformed = {400, "400 Bad Request: malformed chunk"};
@@ -270,14 +318,12 @@ bool http_receive_body(struct http_connection *connection)
                 return true;
         }
         if (connection->in_at == connection->in_len)
-                return receive(connection);
+                return is_body_late(connection) ? refuse_body(connection, too_slow)
+                                                : receive(connection);
         used = take_piece(connection, connection->in + connection->in_at,
                           connection->in_len - connection->in_at);
-        if (used < 0) {
-                http_request_destroy(connection->request);
-                connection->request = NULL;
-                return refuse(connection, malformed);
-        }
+        if (used < 0)
+                return refuse_body(connection, malformed);
         connection->in_at += (size_t)used;
         if (connection->dropped > HTTP_DRAIN_MAX) {
                 // A refused body that may have no end: its client gets the answer now.

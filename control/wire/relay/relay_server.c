@@ -13,6 +13,8 @@
 #define CALL_MAX 65536u
 /* Bytes of answers queued for a connection, beyond which it is not read. */
 #define BACKLOG_MAX ((size_t)16 << 20)
+/* Between two looks for requests that trickle in. */
+#define SWEEP_MS 30000u
 
 struct relay_peer;
 
@@ -47,6 +49,7 @@ struct relay_server {
         struct log_limit complaints;
         unsigned per_source_max;
         uint64_t accepted;
+        uv_timer_t sweep;
 };
 
 static void remove_incoming(struct relay_incoming *take_incoming)
@@ -351,6 +354,22 @@ void relay_server_stats(const struct relay_server *server, struct relay_server_s
         *out = server->stats;
 }
 
+static void on_sweep(uv_timer_t *timer)
+{
+        const struct relay_server *server = timer->data;
+
+        for (struct relay_peer *peer = server->connections, *next; peer != NULL; peer = next) {
+                next = peer->next;
+                if (relay_stream_is_trickling(peer->stream))
+                        on_ended(peer, "a request that does not end");
+        }
+}
+
+static void free_server(uv_handle_t *sweep)
+{
+        free(sweep->data);
+}
+
 struct relay_server *relay_server_create(const struct relay_server_options *options)
 {
         struct relay_server *server = calloc(1, sizeof(*server));
@@ -360,6 +379,10 @@ struct relay_server *relay_server_create(const struct relay_server_options *opti
         server->options = *options;
         if (options->framing == NULL)
                 server->options.framing = &relay_own_framing;
+        uv_timer_init(options->loop, &server->sweep);
+        server->sweep.data = server;
+        uv_timer_start(&server->sweep, on_sweep, SWEEP_MS, SWEEP_MS);
+        uv_unref((uv_handle_t *)&server->sweep);
         return server;
 }
 
@@ -369,5 +392,5 @@ void relay_server_destroy(struct relay_server *take_server)
                 return;
         while (take_server->connections != NULL)
                 drop_connection(take_server->connections); // NOLINT(clang-analyzer-unix.Malloc)
-        free(take_server);
+        uv_close((uv_handle_t *)&take_server->sweep, free_server);
 }

@@ -37,6 +37,7 @@ struct relay_stream {
         struct byte_buffer batch;
         size_t queued;
         uint64_t highest_id; /* ever queued: a higher one need not be looked for */
+        size_t awaited;      /* bytes to come before relay_stream_is_trickling() is asked again */
         bool closing, ended, paused, parsing;
 };
 
@@ -55,6 +56,7 @@ static void on_whole(void *arg, const struct relay_head *head, const uint8_t *by
 {
         struct relay_stream *stream = arg;
 
+        stream->awaited = 0;
         stream->events.message(stream->events.arg, (enum relay_kind)head->kind, head->id, bytes,
                                len);
 }
@@ -128,8 +130,18 @@ static void on_received(void *arg, const uint8_t *bytes, size_t len)
 {
         struct relay_stream *stream = arg;
 
+        stream->awaited -= len < stream->awaited ? len : stream->awaited;
         byte_buffer_append(&stream->input, bytes, len);
         parse(stream);
+}
+
+bool relay_stream_is_trickling(struct relay_stream *stream)
+{
+        const bool is_late = stream->awaited > 0 && !stream->paused;
+        const bool is_partial = stream->input.len > 0 || stream->assembly.len > 0;
+
+        stream->awaited = is_partial && !stream->paused ? RELAY_PIECE_MAX : 0;
+        return is_late;
 }
 
 static void on_ended(void *arg, int error, const char *text)

@@ -80,6 +80,12 @@ bool relay_stream_withdraw(struct relay_stream *stream, uint64_t id);
 /** Stop or resume reading. */
 void relay_stream_pause(struct relay_stream *stream, bool paused);
 
+/**
+ * Whether a message has been incomplete since the last call, while no other ended and less than a
+ * piece arrived.
+ */
+bool relay_stream_is_trickling(struct relay_stream *stream);
+
 /** Bytes queued and not taken by the kernel yet. */
 size_t relay_stream_backlog(const struct relay_stream *stream);
 

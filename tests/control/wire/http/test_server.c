@@ -430,6 +430,34 @@ static void connect_to(const struct fixture *f, int *fd, const char *bytes)
         cr_assert_eq(send(*fd, bytes, strlen(bytes), 0), (ssize_t)strlen(bytes));
 }
 
+Test(http_server, a_request_that_trickles_in_is_ended)
+{
+        static const char *const beginnings[] = {
+            "GET /hello HTTP/1.1\r\nHost: t\r\nX: ",
+            "GET /hello HTTP/1.1\r\nHost: t\r\nContent-Length: 100000\r\n\r\n"};
+        struct http_server_config config = {.idle_timeout_s = 2};
+        struct fixture f;
+
+        start(&f, &config);
+        for (size_t i = 0; i < ARRAY_LEN(beginnings); i++) {
+                char text[64] = "";
+                ssize_t len = -1;
+                int fd;
+
+                connect_to(&f, &fd, beginnings[i]);
+                for (unsigned sent = 0; sent < 500 && len < 0; sent++) {
+                        (void)send(fd, "x", 1, MSG_NOSIGNAL);
+                        usleep(20000);
+                        uv_run(&f.loop, UV_RUN_NOWAIT);
+                        len = recv(fd, text, sizeof(text) - 1, MSG_DONTWAIT);
+                }
+                // On a busy machine the idle time may end it first.
+                cr_expect(len == 0 || strstr(text, " 408 ") != NULL, "%zu: %s", i, text);
+                close(fd);
+        }
+        stop(&f);
+}
+
 Test(http_server, stopping_cancels_those_who_wait)
 {
         struct http_server_config config = {0};
