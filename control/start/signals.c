@@ -10,6 +10,7 @@
 #include "control/start/reports/drop_report.h"
 #include "control/start/start_internal.h"
 #include "control/start/upgrade/upgrade.h"
+#include "dataplane/port/ethdev/eal.h"
 #include "lictor/bytes.h"
 
 // Signals, and messages to the operator and the service manager.
@@ -72,6 +73,7 @@ static void on_report(uv_timer_t *timer)
 {
         struct agent *agent = timer->data;
 
+        eal_run_timers();
         drop_report_run(agent->drop_report, agent->runtime, agent->log, uv_now(&agent->loop));
         descriptor_report_run(agent->descriptor_report, agent, uv_now(&agent->loop));
 }

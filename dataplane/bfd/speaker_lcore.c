@@ -156,6 +156,8 @@ void bfd_lcores_start(struct bfd_speaker *speaker, struct runtime *rt)
                 lane->send = send_packet;
                 worker_add_handler(lane->worker, &lane->handler);
         }
+        if (speaker->lane_count > 0)
+                runtime_add_udp_port(rt, BFD_PORT);
 }
 
 bool bfd_lcores_assign(struct bfd_speaker *speaker, struct bfd_peer *peer)

@@ -139,7 +139,7 @@ uint16_t frame_finish_answer(const struct frame_host *host, uint8_t *data,
                              const struct frame_info *info, uint16_t message_length, bool offload);
 
 #define FRAME_ANNOUNCEMENT_MAX  (4 * FRAME_ADDRESS_MAX)
-#define FRAME_ANNOUNCEMENT_SIZE 90u /* a tagged advertisement with its option */
+#define FRAME_ANNOUNCEMENT_SIZE 94u /* a tagged MLD report */
 
 struct frame_announcement {
         uint16_t length;

@@ -2,7 +2,7 @@ add_subdirectory(handover)
 
 lictor_shell(dp_port
   SOURCES net_address.c port_error.c rx_interrupt.c
-          ethdev/device_backing.c ethdev/exception_path.c ethdev/taps.c ethdev/xdp_queues.c
+          ethdev/device/cards.c ethdev/device_backing.c ethdev/exception_path.c ethdev/taps.c ethdev/xdp_queues.c
           kernel/interface_monitor.c kernel/interface_watch.c kernel/kernel_interface.c
           kernel/kernel_network.c kernel/netlink.c kernel/packet_guard.c kernel/hugepages.c
           memif/memif_device.c memif/memif_queue.c memif/port_memif.c
@@ -21,9 +21,11 @@ endif()
 # Only these files and the embeddable responder see DPDK's headers and flags.
 if(LICTOR_DPDK)
   lictor_shell(dp_ethdev
-    SOURCES ethdev/bond.c ethdev/eal.c ethdev/ethdev_device.c ethdev/ethdev_handover.c
-            ethdev/ethdev_interrupt.c ethdev/ethdev_mtu.c ethdev/ethdev_probe.c ethdev/ethdev_queue.c
-            ethdev/ethdev_rss.c ethdev/ethdev_vlan.c ethdev/port_ethdev.c ethdev/with_dpdk.c
+    SOURCES ethdev/bond.c ethdev/eal.c ethdev/eal_log.c ethdev/ethdev_device.c ethdev/ethdev_handover.c
+            ethdev/ethdev_interrupt.c ethdev/ethdev_queue.c ethdev/ethdev_rss.c ethdev/port_ethdev.c ethdev/with_dpdk.c
+            ethdev/device/ethdev_events.c ethdev/device/ethdev_filters.c ethdev/device/ethdev_health.c
+            ethdev/device/ethdev_mtu.c ethdev/device/ethdev_pools.c ethdev/device/ethdev_probe.c
+            ethdev/device/ethdev_vlan.c
     DEPENDS PkgConfig::URCU)
   target_link_libraries(dp_ethdev PRIVATE PkgConfig::DPDK)
 else()

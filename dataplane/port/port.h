@@ -93,12 +93,13 @@ struct port_operations {
 struct port_queue {
         _Alignas(LICTOR_CACHE_LINE) const struct port_operations *operations;
         const uint64_t *receive_dropped; /* packets that could not be taken; NULL: not counted */
-        struct rx_interrupt *interrupt;  /* NULL: an idle worker has to look by timer */
-        uint64_t oversized;              /* frames that its buffers did not hold */
-        bool carries_frames;             /* else bare UDP payloads */
-        bool fills_checksums;            /* on sending, given l2_length, l3_length and ip_version */
-        bool blocks;                     /* receive sleeps: the worker goes RCU-offline around it */
-        bool replies_from_anyone;        /* send_retained may be called by any thread */
+        const uint64_t *lost; /* by the whole device, by enum port_loss; NULL: not counted here */
+        struct rx_interrupt *interrupt; /* NULL: an idle worker has to look by timer */
+        uint64_t oversized;             /* frames that its buffers did not hold */
+        bool carries_frames;            /* else bare UDP payloads */
+        bool fills_checksums;           /* on sending, given l2_length, l3_length and ip_version */
+        bool blocks;                    /* receive sleeps: the worker goes RCU-offline around it */
+        bool replies_from_anyone;       /* send_retained may be called by any thread */
 };
 
 static inline struct flat_address port_frame_source(const uint8_t *frame,

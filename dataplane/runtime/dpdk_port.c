@@ -20,6 +20,7 @@ static int open_ethdev(struct dpdk_port *p, const struct runtime_port_config *co
             .mac = mac,
             .mtu = config->mtu,
             .bond = config->bond,
+            .tuning = config->tuning,
             .has_vlans = config->vlan != 0 || config->vlans != NULL,
             .queue_count = config->queue_count,
             .queue_max = queue_max,
@@ -35,6 +36,7 @@ static int open_ethdev(struct dpdk_port *p, const struct runtime_port_config *co
         memcpy(p->host.mac, ethdev_port_mac(p->wire), sizeof(p->host.mac));
         p->host.mtu = ethdev_port_mtu(p->wire);
         p->queue_count = ethdev_port_queue_count(p->wire);
+        ethdev_port_status(p->wire, &p->status.device);
         return 0;
 }
 
@@ -224,6 +226,8 @@ int dpdk_port_open(const struct runtime_config *all, size_t index, unsigned queu
                 dpdk_port_close(p);
                 return ret;
         }
+        memcpy(p->status.mac, p->host.mac, sizeof(p->status.mac));
+        p->status.mtu = p->host.mtu;
         *out = p;
         return 0;
 }
@@ -238,6 +242,7 @@ void dpdk_port_close(struct dpdk_port *take_port)
         ethdev_port_close(take_port->wire);
         vhost_port_close(take_port->vhost);
         memif_port_close(take_port->memif);
+        free(take_port->destinations);
         free(take_port);
 }
 
@@ -273,5 +278,6 @@ void dpdk_port_change(struct dpdk_port *port, struct network_set *take_set)
         port->must_guard |= memcmp(&own, &take_set->states[0].network, sizeof(own)) != 0;
         port->kernel_presence.reopen_ms = 0;
         port->unannounced = 0;
+        port->has_destinations = false;
         announce_timer_renew(&port->announce_timer);
 }

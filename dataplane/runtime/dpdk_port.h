@@ -16,6 +16,7 @@
 #include "dataplane/port/memif/port_memif.h"
 #include "dataplane/port/net_address.h"
 #include "dataplane/port/vhost/port_vhost.h"
+#include "dataplane/runtime/networks/multicast.h"
 #include "dataplane/runtime/networks/port_guards.h"
 #include "dataplane/runtime/runtime.h"
 
@@ -41,7 +42,17 @@ struct dpdk_port {
         bool must_guard;      /* anew, for other addresses or members */
         bool is_kernel_incomplete;
         unsigned failures; /* to open a device, one after the other */
-        struct runtime_port_status status;
+        struct ethdev_destination *destinations;
+        size_t destination_count;
+        bool has_destinations; /* those of its networks, and of this generation of the runtime's */
+        unsigned generation;
+        struct multicast_reporter multicast;
+        uint64_t heard, silent_ms; /* frames received, and when that counts as long ago */
+        uint64_t statistics_ms;    /* of the next reading */
+
+        struct runtime_port_status status; /* this and the rest is read under the thread's lock */
+        unsigned statistic_count;
+        struct ethdev_statistic statistics[ETHDEV_STATISTIC_MAX];
 };
 
 /**

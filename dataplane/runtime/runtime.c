@@ -106,6 +106,7 @@ static void destroy_workers(struct runtime *rt)
                 socket_queue_destroy(rw->socket);
                 sem_destroy(&rw->ready);
                 worker_idle_fini(&rw->worker->idle);
+                free(rw->listener);
                 free(rw->worker->guard);
                 free(rw->worker);
         }
@@ -132,6 +133,7 @@ void runtime_stop(struct runtime *take_rt)
         if (!fd_store_is_shared())
                 runtime_restore_cpus(rt);
         close(rt->slow_fd);
+        free(rt->port_recovery.bound);
         free(rt->guard_rules);
         free(rt->guard);
         free(rt);

@@ -16,7 +16,7 @@
 
 #include "dataplane/dns/dns_burst.h"
 #include "dataplane/packet/frame.h"
-#include "dataplane/port/ethdev/bond.h"
+#include "dataplane/port/ethdev/port_ethdev.h"
 #include "dataplane/worker/slow_path.h"
 #include "dataplane/worker/worker_counters.h"
 #include "lictor/dataplane.h"
@@ -59,6 +59,7 @@ struct runtime_port_config {
         const struct runtime_vlan_config *vlans; /* NULL, and no vlan: any tags are answered */
         size_t vlan_count;
         struct bond_config bond;
+        struct ethdev_tuning tuning;
 };
 
 struct runtime_config {
@@ -151,10 +152,32 @@ struct runtime_port_status {
         unsigned active_members;  /* a bit for each that has traffic */
         char claim[96];           /* the latest: "address=10.99.0.2 mac=02:00:00:00:00:09" */
         char problem[512];        /* why a device cannot be opened anew; "" */
+        char filter_problem[256]; /* why some of its frames may not reach it; "" */
+        uint8_t mac[6];
+        uint16_t mtu;
+        uint64_t solicited;          /* frames for solicited-node groups that it did not answer */
+        struct ethdev_status device; /* all zero with Lictor's own drivers */
 };
 
 /** @index  of the configuration. returns  false from the number of ports on. */
 bool runtime_port_status(struct runtime *rt, size_t index, struct runtime_port_status *out);
+
+/** Its driver's extended statistics, a few seconds old. returns  how many. */
+unsigned runtime_port_statistics(struct runtime *rt, size_t index,
+                                 struct ethdev_statistic out[ETHDEV_STATISTIC_MAX]);
+
+/*
+ * What handlers serve has to be made known, so that cards and switches deliver it.
+ */
+
+#define RUNTIME_UDP_PORT_MAX 4u
+
+/** Replace the addresses that ports have beside their own. returns  0 or -ENOMEM. */
+int runtime_set_bound_addresses(struct runtime *rt, const struct ethdev_destination addresses[],
+                                size_t count);
+
+/** Add a UDP port beside that of DNS, one of at most RUNTIME_UDP_PORT_MAX. */
+void runtime_add_udp_port(struct runtime *rt, uint16_t udp_port);
 
 /** The worker of an lcore, to be given handlers. returns  NULL from the number of lcores on. */
 struct worker *runtime_lcore(const struct runtime *rt, size_t index);

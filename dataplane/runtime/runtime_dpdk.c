@@ -1,3 +1,5 @@
+#include <assert.h>
+#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -70,13 +72,30 @@ static void give_queue(struct runtime_worker *rw, const struct dpdk_port *p, uns
         };
 }
 
+static int start_eal(const struct runtime_config *config, const struct port_error *error)
+{
+        const char *devices[EAL_DEVICE_MAX];
+        size_t count = 0;
+
+        static_assert(RUNTIME_PORT_MAX * (1 + BOND_MEMBER_MAX) <= EAL_DEVICE_MAX, "all are listed");
+        for (size_t i = 0; i < config->port_count; i++) {
+                const struct runtime_port_config *port = &config->ports[i];
+
+                devices[count++] = port->device;
+                for (size_t m = 0; m < port->bond.member_count; m++)
+                        devices[count++] = port->bond.members[m];
+        }
+        return eal_start_for(config->eal_arguments, config->eal_argument_count, devices, count,
+                             error);
+}
+
 int runtime_dpdk_open(struct runtime *rt, const struct runtime_config *config,
                       const struct port_error *error)
 {
         struct queue_spread spread = placement_spread(&rt->placement, config);
         struct runtime_worker *lcores = &rt->workers[rt->worker_count];
         size_t buffer_size = 0;
-        int ret = eal_start(config->eal_arguments, config->eal_argument_count, error);
+        int ret = start_eal(config, error);
 
         // EAL pins this thread again and starts others: move them off the polling CPUs.
         if (rt->has_moved)
@@ -93,6 +112,10 @@ int runtime_dpdk_open(struct runtime *rt, const struct runtime_config *config,
                 struct runtime_worker *rw;
 
                 ret = runtime_worker_add(rt, config, buffer_size, &rw);
+                if (ret == 0) {
+                        rw->listener = multicast_listener_create(rw->worker);
+                        ret = rw->listener != NULL ? 0 : -ENOMEM;
+                }
                 if (ret < 0)
                         return port_fail(error, ret, "dataplane: no memory for lcore %u",
                                          config->lcores[i]);

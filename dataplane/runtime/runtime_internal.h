@@ -34,6 +34,7 @@ struct runtime_worker {
         pthread_t thread;
         int entered; /* 0 or the error of entering EAL; valid after ready */
         sem_t ready;
+        struct multicast_listener *listener; /* of an lcore */
 };
 
 struct dpdk_port;
@@ -45,6 +46,10 @@ struct runtime_port_recovery {
         pthread_mutex_t lock; /* of what follows and of the ports' status */
         pthread_cond_t wake;
         struct network_change *changes; /* that wait, the oldest first */
+        struct ethdev_destination *bound;
+        size_t bound_count;
+        uint16_t udp_ports[RUNTIME_UDP_PORT_MAX]; /* 0: unused */
+        unsigned generation;                      /* of these three */
         bool must_stop;
         bool has_ended;
 };
@@ -109,6 +114,12 @@ int runtime_port_recovery_start(struct runtime *rt, const struct port_error *err
 
 /** returns  false when a driver does not return from a port, which then must be left alone. */
 bool runtime_port_recovery_stop(struct runtime *rt);
+
+/**
+ * Bring a port's filters and multicast groups up to date. context  the recovery thread.
+ * @may_retry  what has failed before.
+ */
+void runtime_keep_destinations(struct runtime *rt, struct dpdk_port *p, bool may_retry);
 
 /** Leave open captures to their owners. context  no worker runs. */
 void runtime_captures_detach(struct runtime *rt);

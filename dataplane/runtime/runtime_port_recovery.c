@@ -1,6 +1,7 @@
 #include <arpa/inet.h>
 #include <errno.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
@@ -12,6 +13,11 @@
 #define LOOK_INTERVAL_MS    100u
 #define ANNOUNCE_PAUSE_MS   2u // between the networks of a port
 #define FAILURES_UNTIL_TOLD 3u
+#define STATISTICS_MS       2000u
+// A VF cannot be opened while its PF is down, and is to answer within a second of the link.
+#define CARD_RETRY_MS 400u
+// Queues that have stopped show only when there is something to send.
+#define SILENCE_MS 30000u
 // A driver may wait for a peer that hangs.
 #define STOP_TIMEOUT_MS 3000
 
@@ -43,16 +49,59 @@ static void note_claim(struct runtime *rt, const struct worker_claim *claim)
         }
 }
 
-static void announce(struct runtime *rt, struct dpdk_port *p)
+static struct worker *worker_of(const struct runtime *rt, const struct port_queue *queue)
 {
-        struct port_queue *queue = dpdk_port_queue(p, 0);
-        const struct frame_host *hosts = p->networks.set->trunk.hosts;
-
-        for (unsigned w = 0; w < rt->worker_count && p->unannounced > 0; w++)
+        for (unsigned w = 0; w < rt->worker_count; w++)
                 for (unsigned u = 0; u < rt->workers[w].worker->unit_count; u++)
                         if (rt->workers[w].worker->units[u].queue == queue)
-                                p->unannounced -= worker_announce(rt->workers[w].worker, queue,
-                                                                  &hosts[p->unannounced - 1]);
+                                return rt->workers[w].worker;
+        abort();
+}
+
+// Groups come first: a switch that snoops would withhold the answers to the announcements.
+// returns  whether more may be waiting.
+static bool announce(const struct runtime *rt, struct dpdk_port *p)
+{
+        struct port_queue *queue = dpdk_port_queue(p, 0);
+        struct worker *w = worker_of(rt, queue);
+        struct frame_announcement reports[FRAME_ANNOUNCEMENT_MAX];
+        unsigned count;
+
+        if (p->announce_timer.link != ANNOUNCE_TIMER_UP ||
+            (p->wire != NULL && !ethdev_port_has_neighbours(p->wire)))
+                return false;
+        if (worker_has_errand(w))
+                return true;
+        count = multicast_write_reports(&p->multicast, monotonic_ms(), reports);
+        if (count > 0)
+                worker_give_errand(w, queue, reports, count);
+        else if (p->unannounced > 0)
+                p->unannounced -=
+                    worker_announce(w, queue, &p->networks.set->trunk.hosts[p->unannounced - 1]);
+        return count > 0 || p->unannounced > 0;
+}
+
+static void hear_multicast(struct runtime *rt)
+{
+        uint64_t solicited[RUNTIME_PORT_MAX] = {0};
+        struct multicast_query query;
+
+        for (unsigned w = 0; w < rt->worker_count; w++) {
+                struct multicast_listener *listener = rt->workers[w].listener;
+
+                if (listener == NULL)
+                        continue;
+                for (unsigned n = 0;
+                     n < MULTICAST_QUERY_MAX && multicast_listener_take(listener, &query); n++)
+                        multicast_ask(&rt->ports[query.port_index]->multicast, &query,
+                                      monotonic_ms(), (uint32_t)worker_cycles());
+                for (unsigned i = 0; i < rt->port_count; i++)
+                        solicited[i] += counter_read(&listener->solicited[i]);
+        }
+        pthread_mutex_lock(&rt->port_recovery.lock);
+        for (unsigned i = 0; i < rt->port_count; i++)
+                rt->ports[i]->status.solicited = solicited[i];
+        pthread_mutex_unlock(&rt->port_recovery.lock);
 }
 
 // To wait for a device is no failure, and one that is being taken away may fail once or twice.
@@ -69,17 +118,48 @@ static void note_reopening(struct runtime *rt, struct dpdk_port *p, int code, co
         pthread_mutex_unlock(&rt->port_recovery.lock);
 }
 
-// Switches have to learn by which member the port is reached now.
-static void keep_members(struct runtime *rt, struct dpdk_port *p)
+static void break_silence(struct dpdk_port *p, const struct ethdev_status *device, uint64_t now_ms)
 {
-        const unsigned active = p->wire != NULL ? ethdev_port_keep(p->wire) : 0;
+        uint64_t heard = 0;
 
-        if (active == p->status.active_members)
+        for (unsigned i = 0; i < device->queue_count; i++)
+                heard += device->received[i];
+        if (heard == p->heard && now_ms < p->silent_ms)
                 return;
-        announce_timer_renew(&p->announce_timer);
-        p->must_guard = true;
+        if (heard == p->heard && device->is_card)
+                announce_timer_renew(&p->announce_timer);
+        p->heard = heard;
+        p->silent_ms = now_ms + SILENCE_MS;
+}
+
+static void keep_device(struct runtime *rt, struct dpdk_port *p, uint64_t now_ms)
+{
+        const unsigned active = ethdev_port_keep(p->wire, now_ms);
+        struct ethdev_status device;
+
+        // Switches have to learn by which member the port is reached now.
+        if (active != p->status.active_members) {
+                announce_timer_renew(&p->announce_timer);
+                p->must_guard = true;
+                p->has_destinations = false;
+        }
+        ethdev_port_status(p->wire, &device);
+        break_silence(p, &device, now_ms);
         pthread_mutex_lock(&rt->port_recovery.lock);
         p->status.active_members = active;
+        p->status.device = device;
+        pthread_mutex_unlock(&rt->port_recovery.lock);
+}
+
+static void read_statistics(struct runtime *rt, struct dpdk_port *p, uint64_t now_ms)
+{
+        struct ethdev_statistic statistics[ETHDEV_STATISTIC_MAX];
+        const unsigned count = ethdev_port_statistics(p->wire, statistics);
+
+        p->statistics_ms = now_ms + STATISTICS_MS;
+        pthread_mutex_lock(&rt->port_recovery.lock);
+        memcpy(p->statistics, statistics, count * sizeof(*statistics));
+        p->statistic_count = count;
         pthread_mutex_unlock(&rt->port_recovery.lock);
 }
 
@@ -87,6 +167,7 @@ static void keep_wire(struct runtime *rt, struct dpdk_port *p)
 {
         char text[sizeof(p->status.problem)] = "";
         const struct port_error error = {.text = text, .size = sizeof(text)};
+        const bool was_up = p->announce_timer.link == ANNOUNCE_TIMER_UP;
         uint64_t now_ms = monotonic_ms();
         int ret;
 
@@ -97,7 +178,9 @@ static void keep_wire(struct runtime *rt, struct dpdk_port *p)
                 break;
         case ANNOUNCE_TIMER_REOPEN:
                 ret = dpdk_port_reopen(p, &error);
-                if (ret < 0 && ret != -EAGAIN)
+                if (ret < 0 && p->status.device.is_card)
+                        p->announce_timer.reopen_ms = monotonic_ms() + CARD_RETRY_MS;
+                else if (ret < 0 && ret != -EAGAIN)
                         announce_timer_postpone(&p->announce_timer, monotonic_ms());
                 note_reopening(rt, p, ret, text, &p->status.reopened);
                 break;
@@ -105,6 +188,9 @@ static void keep_wire(struct runtime *rt, struct dpdk_port *p)
                 break;
         }
         p->is_claimed = false;
+        // A switch forgets the groups of a link that goes down.
+        if (!was_up && p->announce_timer.link == ANNOUNCE_TIMER_UP)
+                p->has_destinations = false;
         pthread_mutex_lock(&rt->port_recovery.lock);
         p->status.is_up = p->announce_timer.link == ANNOUNCE_TIMER_UP;
         p->status.is_contested = announce_timer_is_contested(&p->announce_timer, now_ms);
@@ -149,6 +235,20 @@ static void keep_networks(struct runtime *rt, struct dpdk_port *p)
         note_reopening(rt, p, ret, text, &p->status.kernel_reopened);
 }
 
+static void keep_port(struct runtime *rt, struct dpdk_port *p)
+{
+        const uint64_t now_ms = monotonic_ms();
+        const bool reads_statistics = p->wire != NULL && now_ms >= p->statistics_ms;
+
+        if (p->wire != NULL)
+                keep_device(rt, p, now_ms);
+        keep_wire(rt, p);
+        keep_networks(rt, p);
+        runtime_keep_destinations(rt, p, reads_statistics);
+        if (reads_statistics)
+                read_statistics(rt, p, now_ms);
+}
+
 // returns  the milliseconds until the next look.
 static long look(struct runtime *rt)
 {
@@ -159,14 +259,12 @@ static long look(struct runtime *rt)
         for (unsigned i = 0; i < rt->worker_count; i++)
                 if (worker_take_claim(rt->workers[i].worker, &claim))
                         note_claim(rt, &claim);
-        for (unsigned i = 0; i < rt->port_count; i++) {
-                keep_members(rt, rt->ports[i]);
-                keep_wire(rt, rt->ports[i]);
-                keep_networks(rt, rt->ports[i]);
-                announce(rt, rt->ports[i]);
-                if (rt->ports[i]->unannounced > 0)
+        for (unsigned i = 0; i < rt->port_count; i++)
+                keep_port(rt, rt->ports[i]);
+        hear_multicast(rt);
+        for (unsigned i = 0; i < rt->port_count; i++)
+                if (announce(rt, rt->ports[i]))
                         pause_ms = ANNOUNCE_PAUSE_MS;
-        }
         return pause_ms;
 }
 
@@ -247,4 +345,18 @@ bool runtime_port_status(struct runtime *rt, size_t index, struct runtime_port_s
         *out = rt->ports[index]->status;
         pthread_mutex_unlock(&rt->port_recovery.lock);
         return true;
+}
+
+unsigned runtime_port_statistics(struct runtime *rt, size_t index,
+                                 struct ethdev_statistic out[ETHDEV_STATISTIC_MAX])
+{
+        unsigned count;
+
+        if (index >= rt->port_count || !rt->port_recovery.is_running)
+                return 0;
+        pthread_mutex_lock(&rt->port_recovery.lock);
+        count = rt->ports[index]->statistic_count;
+        memcpy(out, rt->ports[index]->statistics, count * sizeof(*out));
+        pthread_mutex_unlock(&rt->port_recovery.lock);
+        return count;
 }

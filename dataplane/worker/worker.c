@@ -365,19 +365,6 @@ bool worker_take_claim(struct worker *w, struct worker_claim *out)
         return true;
 }
 
-bool worker_announce(struct worker *w, struct port_queue *queue, const struct frame_host *host)
-{
-        struct worker_errand *errand = &w->errand;
-
-        if ((atomic_load_explicit(&w->orders, memory_order_acquire) & WORKER_ANNOUNCE) != 0)
-                return false;
-        errand->queue = queue;
-        errand->frame_count = frame_announce(host, errand->frames);
-        atomic_fetch_or_explicit(&w->orders, WORKER_ANNOUNCE, memory_order_release);
-        worker_wake(w);
-        return true;
-}
-
 static void run_errand(struct worker *w)
 {
         const struct worker_errand *errand = &w->errand;

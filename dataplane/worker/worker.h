@@ -113,6 +113,11 @@ void worker_stop(struct worker *w);
  */
 bool worker_announce(struct worker *w, struct port_queue *queue, const struct frame_host *host);
 
+/** Have it send up to FRAME_ANNOUNCEMENT_MAX frames, when it has no errand. context  likewise. */
+void worker_give_errand(struct worker *w, struct port_queue *queue,
+                        const struct frame_announcement frames[], unsigned count);
+bool worker_has_errand(const struct worker *w);
+
 /**
  * Take note of a station that claims an address of a port's, unless there is none.
  * context  one thread beside the worker.

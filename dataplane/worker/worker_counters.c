@@ -28,6 +28,8 @@ void worker_counters_read(const struct worker *w, struct runtime_counters *out)
                 out->frames[FRAME_DROP_OVERSIZED] += counter_read(&w->units[i].queue->oversized);
                 if (w->units[i].queue->receive_dropped != NULL)
                         out->receive_dropped += counter_read(w->units[i].queue->receive_dropped);
+                for (unsigned k = 0; k < PORT_LOSS_COUNT && w->units[i].queue->lost != NULL; k++)
+                        out->card_dropped[k] += counter_read(&w->units[i].queue->lost[k]);
         }
         out->punt_dropped_full += dropped.full;
         out->punt_dropped_late += dropped.late;

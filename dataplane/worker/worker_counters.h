@@ -7,6 +7,7 @@
 
 #include "dataplane/dns/dns_burst.h"
 #include "dataplane/packet/frame.h"
+#include "dataplane/port/port_loss.h"
 
 /* Written by one worker, read by the control thread; monotonic since start. */
 /* The types of question that are counted apart. */
@@ -34,6 +35,7 @@ struct runtime_counters {
         uint64_t punt_dropped_late;
         uint64_t receive_dropped; /* by the ports */
         uint64_t send_dropped;
+        uint64_t card_dropped[PORT_LOSS_COUNT]; /* by the devices whose first queue it polls */
         uint64_t exception_to_kernel;
         uint64_t exception_from_kernel;
         uint64_t exception_dropped;

@@ -57,6 +57,13 @@ groups:
           summary: "Port {{ $labels.port }} at {{ $labels.instance }} has no link or peer"
           description: The port recovers by itself when they return.
 
+      - alert: LictorCardFailing
+        expr: increase(lictor_dataplane_port_faults[15m]) > 2
+        labels: {severity: warning}
+        annotations:
+          summary: "The card of port {{ $labels.port }} at {{ $labels.instance }} keeps being reset"
+          description: The log names the fault and has the driver's messages.
+
       - alert: LictorAddressConflict
         expr: increase(lictor_dataplane_address_conflicts[5m]) > 0
         labels: {severity: warning}
@@ -69,7 +76,11 @@ groups:
           sum by (job, instance) (
             rate(lictor_dataplane_receive_dropped[5m]) + rate(lictor_dataplane_send_dropped[5m])
             + rate(lictor_dataplane_punt_dropped_full[5m]) + rate(lictor_dataplane_punt_dropped_late[5m])
-          ) / sum by (job, instance) (rate(lictor_dataplane_received[5m])) > 0.01
+            or rate(lictor_dataplane_card_dropped[5m])
+          ) / sum by (job, instance) (
+            rate(lictor_dataplane_received[5m])
+            or rate(lictor_dataplane_card_dropped{reason!="card_send_error"}[5m])
+          ) > 0.01
         for: 5m
         labels: {severity: warning}
         annotations:

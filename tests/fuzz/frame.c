@@ -9,6 +9,7 @@
 
 #include "dataplane/packet/checksum.h"
 #include "dataplane/packet/frame_internal.h"
+#include "dataplane/packet/mld.h"
 #include "dataplane/packet/trunk.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
@@ -167,6 +168,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         memcpy(frame, data + 1, length);
         memcpy(before, data + 1, length);
 
+        if (mld_parse_query(frame, length, &(struct mld_query){0}))
+                require(frame[trunk_is_tagged(frame, length) ? 25 : 21] == 1); // the hop limit
         verdict = frame_classify(&us, frame, length, capacity, told, &info);
         check_agreement(&us, data + 1, length, capacity, told, verdict, &info);
         require(verdict < FRAME_VERDICT_COUNT && frame_verdict_name(verdict) != NULL);

@@ -77,6 +77,23 @@ void bound_addresses_start(struct bound_addresses *bound, struct agent *agent,
         source->arg = bound;
 }
 
+static int tell_ports(struct runtime *runtime, const struct config_reflect *config)
+{
+        struct ethdev_destination *addresses =
+            memory_get_zeroed(config->count + 1, sizeof(*addresses));
+        int ret;
+
+        for (size_t i = 0; i < config->count; i++) {
+                memcpy(addresses[i].address, config->bindings[i].address,
+                       sizeof(addresses->address));
+                addresses[i].is_ipv4 = config->bindings[i].ip_version == 4;
+                addresses[i].vlan = config->bindings[i].vlan;
+        }
+        ret = runtime_set_bound_addresses(runtime, addresses, config->count);
+        free(addresses);
+        return ret;
+}
+
 // The new table has its health before the lcores see it: a reload fails no probe.
 static int replace_table(struct bound_addresses *bound, const struct health_source *source,
                          const struct config_reflect *config)
@@ -108,7 +125,7 @@ static int replace_table(struct bound_addresses *bound, const struct health_sour
         bound->count = config->count;
         // As if the links had just come up, so that new addresses are announced.
         memset(bound->presences, 0, sizeof(bound->presences));
-        return 0;
+        return tell_ports(bound->agent->runtime, config);
 }
 
 int bound_addresses_configure(struct bound_addresses *bound, const struct health_source *source)

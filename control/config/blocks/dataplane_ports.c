@@ -185,6 +185,28 @@ static int set_bond(const struct entry *e, struct bond_config *bond)
         return ret;
 }
 
+// Vector paths need a power of two, and so do the rings of ENA, mlx5 and virtio.
+static int read_ring(const struct entry *e, const char *key, uint16_t *out)
+{
+        const int ret = read_number(e, key, ETHDEV_RING_MIN, ETHDEV_RING_MAX, out);
+
+        if (ret < 0 || (*out & (*out - 1)) == 0)
+                return ret;
+        return lines_add(e->errors, "%s.%s cannot be %u. Must be a power of two", e->path, key,
+                         *out);
+}
+
+static int set_tuning(const struct entry *e, struct ethdev_tuning *tuning)
+{
+        const int ret = read_ring(e, "rx_ring", &tuning->rx_ring);
+
+        tuning->without_rx_checksum = !setting_bool(e->json, "offloads.rx_checksum", true);
+        tuning->with_tx_checksum = setting_bool(e->json, "offloads.tx_checksum", false);
+        tuning->without_fast_free = !setting_bool(e->json, "offloads.fast_free", true);
+        tuning->without_isolation = !setting_bool(e->json, "isolate", true);
+        return ret < 0 ? ret : read_ring(e, "tx_ring", &tuning->tx_ring);
+}
+
 static int set_port(struct build *build, size_t i, const json_t *json,
                     struct runtime_port_config *port)
 {
@@ -210,6 +232,8 @@ static int set_port(struct build *build, size_t i, const json_t *json,
                 ret = copy_optional(json, "device", &port->device);
         if (ret == 0)
                 ret = copy_optional(json, "mac", &port->mac);
+        if (ret == 0)
+                ret = set_tuning(&e, &port->tuning);
         if (ret == 0)
                 ret = set_vlans(&e, port);
         return ret < 0 ? ret : set_bond(&e, &port->bond);

@@ -66,6 +66,17 @@ static const struct schema_field bond_fields[] = {
     END,
 };
 
+static const struct schema_field offload_fields[] = {
+    // The card checks the checksums of questions. Default: `true`.
+    FLAG("rx_checksum"),
+    // The card makes the checksums of answers. That takes Intel's and Broadcom's drivers off their
+    // fastest path.
+    FLAG("tx_checksum"),
+    // The driver frees sent buffers in bulk. Default: `true`.
+    FLAG("fast_free"),
+    END,
+};
+
 static const struct schema_field dataplane_port_fields[] = {
     // A PCI address, or the arguments of a virtual device, such as `net_tap0,iface=lictor0`.
     TEXT("device"),
@@ -83,6 +94,17 @@ static const struct schema_field dataplane_port_fields[] = {
     TEXT("gateway6"),
     // The MTU, from 576 to 9216. Default: the device's.
     NUMBER("mtu"),
+    // The descriptors of each receive queue: a power of two from 64 to 16384, which the driver may
+    // bring within its limits. Default: `1024`.
+    NUMBER("rx_ring"),
+    // The same for sending. Default: `1024`.
+    NUMBER("tx_ring"),
+    // What is left to the [card](../cards.md#settings), where it offers that.
+    OBJECT("offloads", offload_fields),
+    // On a card that the kernel shares, such as [mlx5](../cards/mlx5.md), the port takes only its
+    // own
+    // addresses and UDP ports. With `false` it takes all frames. Default: `true`.
+    FLAG("isolate"),
     // Tags the port's own `addresses` with this VLAN. Reload: yes.
     NUMBER("vlan"),
     // Up to 63 [VLANs](../ports.md#vlans) of the port. Reload: yes.

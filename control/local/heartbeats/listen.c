@@ -85,6 +85,8 @@ static int start_lanes(struct heartbeats *heartbeats)
         ret = beat_sockets_serve(heartbeats->sockets, beat_table_lane(heartbeats->table, lcores));
         for (unsigned i = 0; ret == 0 && i < lcores; i++)
                 worker_add_handler(runtime_lcore(heartbeats->runtime, i), heartbeats->handlers[i]);
+        if (lcores > 0)
+                runtime_add_udp_port(heartbeats->runtime, heartbeats->port);
         return ret;
 }
 

@@ -138,6 +138,10 @@ static void add_worker_reasons(struct metric_list *list, const struct runtime_wo
                 add_reason(list, "lictor.dataplane.frame_dropped", "Frames dropped, by reason.",
                            worker, "reason", frame_verdict_name((enum frame_verdict)i),
                            c->frames[i]);
+        for (unsigned i = 0; i < PORT_LOSS_COUNT; i++)
+                add_reason(list, "lictor.dataplane.card_dropped",
+                           "Frames that a port's device lost, by reason.", worker, "reason",
+                           port_loss_name(i), c->card_dropped[i]);
 }
 
 static void add_workers(struct metric_list *list, const struct runtime *runtime)
@@ -172,6 +176,23 @@ static void add_members(struct metric_list *list, const struct runtime_port_stat
         }
 }
 
+static void add_statistics(struct metric_list *list, struct runtime *runtime, size_t index,
+                           const char *port)
+{
+        struct ethdev_statistic statistics[ETHDEV_STATISTIC_MAX];
+        const unsigned count = runtime_port_statistics(runtime, index, statistics);
+
+        for (unsigned i = 0; i < count; i++) {
+                struct metric *metric = metric_add(
+                    list, METRIC_COUNTER, "lictor.dataplane.port_statistic",
+                    "The extended statistics of a port's driver that are not zero, by name.",
+                    statistics[i].value);
+
+                metric_label(metric, "port", port);
+                metric_label(metric, "name", statistics[i].name);
+        }
+}
+
 static void add_ports(struct metric_list *list, struct runtime *runtime)
 {
         struct runtime_port_status port;
@@ -187,7 +208,12 @@ static void add_ports(struct metric_list *list, struct runtime *runtime)
                                         "Devices opened in place of one that was gone.",
                                         port.reopened),
                              "port", port.name);
+                metric_label(metric_add(list, METRIC_COUNTER, "lictor.dataplane.port_faults",
+                                        "Times the port's device was reset, removed or stalled.",
+                                        port.device.faults),
+                             "port", port.name);
                 add_members(list, &port);
+                add_statistics(list, runtime, i, port.name);
         }
 }
 

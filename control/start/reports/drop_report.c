@@ -10,13 +10,15 @@
 
 #define LINE_INTERVAL_MS 60000u
 
-enum { DLOPEN = FRAME_VERDICT_COUNT, FULL, UNSENT, KERNEL, REASON_COUNT };
+enum { DLOPEN = FRAME_VERDICT_COUNT, FULL, UNSENT, KERNEL, CARD };
+enum { REASON_COUNT = CARD + PORT_LOSS_COUNT };
 
 struct drop_report {
         struct log_limit limit;
         uint64_t told[REASON_COUNT];
         struct runtime_worker_info workers[RUNTIME_WORKER_MAX];
         struct port_told ports[RUNTIME_PORT_MAX];
+        struct dpdk_told dpdk;
 };
 
 struct drop_report *drop_report_create(void)
@@ -33,6 +35,8 @@ static const char *reason_name(unsigned reason)
         static const char *const others[] = {"slow_path_late", "slow_path_full", "not_sent",
                                              "kernel_interface_full"};
 
+        if (reason >= CARD)
+                return port_loss_name(reason - CARD);
         return reason < FRAME_VERDICT_COUNT ? frame_verdict_name((enum frame_verdict)reason)
                                             : others[reason - FRAME_VERDICT_COUNT];
 }
@@ -51,6 +55,8 @@ static void sum_up(struct drop_report *report, const struct runtime *runtime,
                 sums[FULL] += c->punt_dropped_full;
                 sums[UNSENT] += c->send_dropped;
                 sums[KERNEL] += c->exception_dropped;
+                for (unsigned i = 0; i < PORT_LOSS_COUNT; i++)
+                        sums[CARD + i] += c->card_dropped[i];
         }
         // Frames for other hosts and VLANs are ordinary on a shared wire.
         sums[FRAME_DROP_NOT_FOR_US] = 0;
@@ -68,6 +74,7 @@ void drop_report_run(struct drop_report *report, struct runtime *runtime, const 
 
         if (runtime == NULL)
                 return;
+        port_report_dpdk(&report->dpdk, log, now_ms);
         for (size_t i = 0; runtime_port_status(runtime, i, &status); i++)
                 port_report(&report->ports[i], &status, log, now_ms);
         if (placement_follow(runtime))

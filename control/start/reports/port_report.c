@@ -2,10 +2,12 @@
 
 #include <string.h>
 
+#include "dataplane/port/ethdev/eal.h"
 #include "lictor/units.h"
 
-#define MODULE         "agent.dataplane"
-#define LINES_A_MINUTE 8u
+#define MODULE              "agent.dataplane"
+#define LINES_A_MINUTE      8u
+#define DPDK_LINES_A_MINUTE 30u
 
 static unsigned tell_link(const struct runtime_port_status *told,
                           const struct runtime_port_status *now, const struct log *log)
@@ -23,6 +25,18 @@ static unsigned tell_device(const struct runtime_port_status *told,
 {
         unsigned lines = 0;
 
+        if (now->device.faults != told->device.faults) {
+                log_warn(log, MODULE,
+                         "Port's device has failed and is opened anew: port=%s fault=%s", now->name,
+                         ethdev_fault_name(now->device.last_fault));
+                lines++;
+        }
+        if (now->filter_problem[0] != '\0' &&
+            strcmp(now->filter_problem, told->filter_problem) != 0) {
+                log_error(log, MODULE, "Port may not get all its frames: port=%s error=\"%s\"",
+                          now->name, now->filter_problem);
+                lines++;
+        }
         if (now->reopened != told->reopened) {
                 log_info(log, MODULE, "Opened port anew, as its device was gone: port=%s",
                          now->name);
@@ -83,6 +97,29 @@ void port_report(struct port_told *told, const struct runtime_port_status *now,
         told->lines += tell_link(&told->status, now, log) + tell_device(&told->status, now, log) +
                        tell_members(&told->status, now, log) + tell_claim(&told->status, now, log);
         told->status = *now;
+}
+
+void port_report_dpdk(struct dpdk_told *told, const struct log *log, uint64_t now_ms)
+{
+        struct eal_line line;
+
+        if (now_ms - told->minute_ms >= MS_PER_MINUTE) {
+                if (told->left_out > 0)
+                        log_warn(log, MODULE ".dpdk", "Left out lines of DPDK's log: count=%u",
+                                 told->left_out);
+                *told = (struct dpdk_told){.minute_ms = now_ms};
+        }
+        for (unsigned n = 0; n < 2 * DPDK_LINES_A_MINUTE && eal_take_line(&line); n++) {
+                told->left_out += line.lost;
+                if (told->lines == DPDK_LINES_A_MINUTE || strcmp(line.text, told->last) == 0) {
+                        told->left_out++;
+                        continue;
+                }
+                log_write(log, line.is_error ? LOG_LEVEL_ERROR : LOG_LEVEL_WARN, MODULE ".dpdk",
+                          "%s", line.text);
+                memcpy(told->last, line.text, sizeof(told->last));
+                told->lines++;
+        }
 }
 
 void port_report_choices(const struct runtime *runtime, const struct log *log)

@@ -22,6 +22,16 @@ struct port_told {
 void port_report(struct port_told *told, const struct runtime_port_status *now,
                  const struct log *log, uint64_t now_ms);
 
+/* What has been passed on of DPDK's log. All zero at first. */
+struct dpdk_told {
+        uint64_t minute_ms;
+        unsigned lines, left_out;
+        char last[256];
+};
+
+/** Pass on DPDK's warnings and errors: none twice in a row, and a limited number a minute. */
+void port_report_dpdk(struct dpdk_told *told, const struct log *log, uint64_t now_ms);
+
 /** Write a line for each choice of the driver "auto": AF_XDP, or sockets and why. */
 void port_report_choices(const struct runtime *runtime, const struct log *log);
 

@@ -45,4 +45,7 @@ unsigned bond_keep(struct bond *bond);
 /** As of the last bond_keep. */
 enum announce_link bond_link(const struct bond *bond);
 
+/** DPDK's IDs of the members that are cards and can be configured now. returns  how many. */
+size_t bond_cards(const struct bond *bond, uint16_t ids[BOND_MEMBER_MAX]);
+
 #endif

@@ -1,5 +1,6 @@
 #include "dataplane/port/ethdev/device_backing.h"
 
+#include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -130,4 +131,48 @@ bool device_is_same(const char *a, const char *b)
         const size_t length = strcspn(a, ",");
 
         return length == strcspn(b, ",") && strncmp(a, b, length) == 0;
+}
+
+// @form  'x' stands for a hexadecimal digit.
+static bool has_form(const char *name, const char *form)
+{
+        for (; *form != '\0'; name++, form++)
+                if (*form == 'x' ? !isxdigit((unsigned char)*name) : *name != *form)
+                        return false;
+        return *name == '\0' || *name == ',';
+}
+
+static const char *without_bus(const char *device)
+{
+        static const char *const buses[] = {"pci:", "vdev:", "vmbus:"};
+
+        for (size_t i = 0; i < ARRAY_LEN(buses); i++)
+                if (strncmp(device, buses[i], strlen(buses[i])) == 0)
+                        return device + strlen(buses[i]);
+        return device;
+}
+
+enum device_bus device_bus(const char *device)
+{
+        const char *name = without_bus(device);
+
+        if (has_form(name, "xx:xx.x") || has_form(name, "xxxx:xx:xx.x") ||
+            has_form(name, "xxxxx:xx:xx.x"))
+                return DEVICE_BUS_PCI;
+        if (has_form(name, "xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx"))
+                return DEVICE_BUS_VMBUS;
+        return strncmp(name, "net_", 4) == 0 || strncmp(name, "eth_", 4) == 0 ? DEVICE_BUS_VIRTUAL
+                                                                              : DEVICE_BUS_OTHER;
+}
+
+const char *device_bus_name(const char *device, char out[DEVICE_NAME_MAX])
+{
+        const char *name = without_bus(device);
+        const enum device_bus bus = device_bus(device);
+
+        snprintf(out, DEVICE_NAME_MAX, "%s%.*s", has_form(name, "xx:xx.x") ? "0000:" : "",
+                 (int)strcspn(name, ","), name);
+        for (char *c = out; *c != '\0' && (bus == DEVICE_BUS_PCI || bus == DEVICE_BUS_VMBUS); c++)
+                *c = (char)tolower((unsigned char)*c);
+        return out;
 }

@@ -42,4 +42,14 @@ bool device_has_driver(const char *device, const char *name);
 /** Whether two devargs name one device. */
 bool device_is_same(const char *a, const char *b);
 
+enum device_bus { DEVICE_BUS_VIRTUAL, DEVICE_BUS_PCI, DEVICE_BUS_VMBUS, DEVICE_BUS_OTHER };
+
+#define DEVICE_NAME_MAX 64u
+
+/** The bus of a device, by the form of its name. */
+enum device_bus device_bus(const char *device);
+
+/** Its name on that bus, as sysfs has it: "0000:3b:00.0" for "pci:3B:00.0,key=value". */
+const char *device_bus_name(const char *device, char out[DEVICE_NAME_MAX]);
+
 #endif

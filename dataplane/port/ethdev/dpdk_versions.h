@@ -28,7 +28,7 @@
 #define DPDK_BOND_LACP_INFO     rte_eth_bond_8023ad_slave_info
 #endif
 
-/* Compilers warn of what is experimental: these names in 23.11, rte_devargs_reset() in 22.11. */
+/* Compilers warn of what is experimental: these names in 23.11, two functions below in 22.11. */
 #pragma GCC diagnostic push
 #pragma GCC diagnostic ignored "-Wdeprecated-declarations"
 typedef typeof(DPDK_BOND_MEMBER_ADD) dpdk_bond_member_change;
@@ -61,6 +61,12 @@ static inline int dpdk_probe(const char *device)
         (void)rte_bus_scan();
         (void)rte_bus_probe();
         return 0;
+}
+
+/** Hear of the removal of any device. returns  0 or a negative errno. */
+static inline int dpdk_watch_devices(rte_dev_event_cb_fn callback)
+{
+        return rte_dev_event_callback_register(NULL, callback, NULL);
 }
 #pragma GCC diagnostic pop
 

@@ -6,7 +6,7 @@
 #include <rte_eal.h>
 #include <rte_errno.h>
 #include <rte_lcore.h>
-#include <rte_log.h>
+#include <rte_timer.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -14,45 +14,22 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
+#include "dataplane/port/ethdev/device_backing.h"
+#include "dataplane/port/ethdev/eal_log.h"
 #include "dataplane/port/kernel/hugepages.h"
 
 #define ARGUMENT_MAX 64u
+// An empty list would allow all devices.
+#define ALLOW_NONE "--allow=ffff:ff:1f.7"
 
 enum eal_state { EAL_UNTRIED, EAL_UP, EAL_FAILED };
 
 // EAL itself is process-wide state; this only mirrors it.
 static struct {
         enum eal_state state;
-        bool is_verbose; // the operator asked for EAL's log
-        FILE *log;
+        bool is_verbose;         // the operator asked for EAL's log
         struct silence *silence; // while EAL starts
-        char first_error[256];
 } eal;
-
-static ssize_t log_write(void *cookie, const char *text, size_t length)
-{
-        size_t n = length;
-
-        (void)cookie;
-        if (eal.is_verbose)
-                fwrite(text, 1, length, stderr);
-        while (n > 0 && strchr("\n .", text[n - 1]) != NULL)
-                n--;
-        // The first complaint names the cause, those after it what failed in its wake.
-        if (n > 0 && eal.first_error[0] == '\0')
-                snprintf(eal.first_error, sizeof(eal.first_error), "%.*s", (int)n, text);
-        return (ssize_t)length;
-}
-
-const char *eal_first_error(const char *fallback)
-{
-        return eal.first_error[0] != '\0' ? eal.first_error : fallback;
-}
-
-void eal_forget_error(void)
-{
-        eal.first_error[0] = '\0';
-}
 
 static bool is_given(const char *const arguments[], size_t count, const char *const names[])
 {
@@ -137,7 +114,7 @@ static size_t complete_arguments(const char *const given[], size_t count, char *
         }
         eal.is_verbose = is_given(given, count, logging);
         if (!eal.is_verbose)
-                out[n++] = "--log-level=*:error";
+                out[n++] = "--log-level=*:warning";
         out[n] = NULL;
         return n;
 }
@@ -158,12 +135,14 @@ static void silence_begin(struct silence *s)
                 if (s->file >= 0 && s->saved[fd - 1] >= 0)
                         (void)dup2(s->file, fd);
         }
+        eal_log_set_error_fd(s->saved[1]);
 }
 
 static void silence_end(struct silence *s, char *text, size_t size)
 {
         ssize_t length = 0;
 
+        eal_log_set_error_fd(STDERR_FILENO);
         fflush(stdout);
         fflush(stderr);
         for (int fd = 1; fd <= 2; fd++) {
@@ -195,8 +174,13 @@ static unsigned long pages_to_reserve(const char *const arguments[], size_t coun
 // @pages  0: memory is not the cause.
 static void find_cure(const char *complaint, unsigned long pages, char *out, size_t size)
 {
-        if (pages > 0 &&
-            (strstr(complaint, "hugepage") != NULL || strstr(complaint, "mem") != NULL))
+        if (strstr(complaint, "IOVA") != NULL || strcasestr(complaint, "vfio") != NULL ||
+            strstr(complaint, "uio") != NULL || strstr(complaint, "Requested device") != NULL)
+                snprintf(out, size,
+                         "lictor doctor, given the same settings and rights, tells what the card "
+                         "needs");
+        else if (pages > 0 &&
+                 (strstr(complaint, "hugepage") != NULL || strstr(complaint, "mem") != NULL))
                 snprintf(out, size,
                          "reserve hugepages: echo %lu > /proc/sys/vm/nr_hugepages, ask for less "
                          "with \"-m\", or do without: \"eal\": [\"--no-huge\", \"-m\", \"256\"]",
@@ -245,10 +229,9 @@ static void report_exit(void)
         _exit(EXIT_FAILURE);
 }
 
-int eal_start(const char *const arguments[], size_t count, const struct port_error *error)
+static int start(const char *const arguments[], size_t count, const struct port_error *error)
 {
-        static const cookie_io_functions_t log_functions = {.write = log_write};
-        const char *argv[ARGUMENT_MAX + 8];
+        const char *argv[ARGUMENT_MAX + 2 * EAL_DEVICE_MAX + 8];
         char lcores[1024], printed[4096];
         struct silence silence = {.file = -1, .saved = {-1, -1}};
         size_t argument_count;
@@ -263,17 +246,9 @@ int eal_start(const char *const arguments[], size_t count, const struct port_err
         if (eal.state == EAL_FAILED)
                 return port_fail(error, -EALREADY,
                                  "dataplane: EAL failed before in this process; restart it");
-        if (count > ARGUMENT_MAX)
-                return port_fail(error, -E2BIG, "dataplane: \"eal\" holds more than %u arguments",
-                                 ARGUMENT_MAX);
         floating_lcore(lcores, sizeof(lcores));
         argument_count = complete_arguments(arguments, count, lcores, argv);
-        if (eal.log == NULL)
-                eal.log = fopencookie(NULL, "w", log_functions);
-        if (eal.log != NULL) {
-                setvbuf(eal.log, NULL, _IOLBF, 1024);
-                rte_openlog_stream(eal.log);
-        }
+        eal_log_open(eal.is_verbose);
         if (!eal.is_verbose) {
                 silence_begin(&silence);
                 eal.silence = &silence;
@@ -294,14 +269,92 @@ int eal_start(const char *const arguments[], size_t count, const struct port_err
         return 0;
 }
 
+static int check_count(size_t count, const struct port_error *error)
+{
+        return count <= ARGUMENT_MAX
+                   ? 0
+                   : port_fail(error, -E2BIG, "dataplane: \"eal\" holds more than %u arguments",
+                               ARGUMENT_MAX);
+}
+
+int eal_start(const char *const arguments[], size_t count, const struct port_error *error)
+{
+        return check_count(count, error) < 0 ? -E2BIG : start(arguments, count, error);
+}
+
+// Whether a device, or an argument of EAL's, names others that EAL has to find by itself.
+static bool names_members(const char *text)
+{
+        return strstr(text, "slave=") != NULL || strstr(text, "member=") != NULL;
+}
+
+// EAL refuses a block list beside an allow list, which makes it needless.
+static size_t copy_without_block_list(const char *const arguments[], size_t count,
+                                      const char *out[])
+{
+        static const char *const block[] = {"-b", "--block", NULL};
+        size_t n = 0;
+
+        for (size_t i = 0; i < count; i++) {
+                if (!is_given(&arguments[i], 1, block))
+                        out[n++] = arguments[i];
+                else if (strchr(arguments[i], ':') == NULL)
+                        i++;
+        }
+        return n;
+}
+
+// Cards are listed at the start, and not probed later, since EAL chooses its IOVA mode by them.
+int eal_start_for(const char *const arguments[], size_t count, const char *const devices[],
+                  size_t device_count, const struct port_error *error)
+{
+        const char *all[ARGUMENT_MAX + 2 * EAL_DEVICE_MAX + 1];
+        bool lists_all = true, has_netvsc = false;
+        size_t n = 0;
+
+        if (check_count(count, error) < 0)
+                return -E2BIG;
+        for (size_t i = 0; i < count; i++)
+                lists_all &= !names_members(arguments[i]) && strcmp(arguments[i], "--no-pci") != 0;
+        for (size_t i = 0; i < device_count; i++) {
+                lists_all &=
+                    device_bus(devices[i]) != DEVICE_BUS_OTHER && !names_members(devices[i]);
+                has_netvsc |= device_bus(devices[i]) == DEVICE_BUS_VMBUS;
+        }
+        if (!lists_all)
+                return start(arguments, count, error);
+        // Of two entries for one device the first counts: the port's, if that has arguments.
+        for (int has_arguments = 1; has_arguments >= 0; has_arguments--) {
+                for (size_t i = 0; i < device_count; i++) {
+                        if (device_bus(devices[i]) == DEVICE_BUS_VIRTUAL ||
+                            (strchr(devices[i], ',') != NULL) != has_arguments)
+                                continue;
+                        all[n++] = "--allow";
+                        all[n++] = devices[i];
+                }
+                if (has_arguments)
+                        n += copy_without_block_list(arguments, count, all + n);
+        }
+        // netvsc looks for its VF among the PCI devices that are probed.
+        if (!has_netvsc)
+                all[n++] = ALLOW_NONE;
+        return start(all, n, error);
+}
+
+// ENA's watchdog is a timer, which falls to the main lcore whichever thread starts the device.
+void eal_run_timers(void)
+{
+        if (eal.state == EAL_UP && rte_lcore_id() != LCORE_ID_ANY)
+                (void)rte_timer_manage();
+}
+
 int eal_start_beside(const char *const arguments[], size_t count, const char *iova_mode,
                      const struct port_error *error)
 {
         static const char *const lists[] = {"-a", "--allow", "-b", "--block", NULL};
         static const char *const owned[] = {"--vdev", NULL};
         static const char *const iova[] = {"--iova-mode", NULL};
-        // An empty list would allow all devices.
-        const char *kept[ARGUMENT_MAX + 3] = {"--allow=ffff:ff:1f.7", "--iova-mode", iova_mode};
+        const char *kept[ARGUMENT_MAX + 3] = {ALLOW_NONE, "--iova-mode", iova_mode};
         // EAL may refuse an option that is given twice.
         size_t n = *iova_mode != '\0' && !is_given(arguments, count, iova) ? 3 : 1;
 

@@ -3,13 +3,16 @@
 
 /**
  * DPDK's environment layer, which a process can have once. What it prints is kept from the
- * terminal; what it first complains of goes into our own error lines. context  control thread.
+ * terminal; its warnings and errors wait for eal_take_line(). context  control thread.
  */
 
 #include <sched.h>
+#include <stdbool.h>
 #include <stddef.h>
 
 #include "dataplane/port/port_error.h"
+
+#define EAL_DEVICE_MAX 144u
 
 /** returns  NULL, or in a build without DPDK constant text that says so. context  any thread. */
 const char *eal_why_absent(void);
@@ -24,11 +27,36 @@ const char *eal_iova_mode(void);
  */
 int eal_start(const char *const arguments[], size_t count, const struct port_error *error);
 
+/**
+ * As eal_start(), but EAL probes no cards other than these and those that the arguments allow.
+ * @devices  devargs of all ports and members of bonds, at most EAL_DEVICE_MAX.
+ */
+int eal_start_for(const char *const arguments[], size_t count, const char *const devices[],
+                  size_t device_count, const struct port_error *error);
+
+/** Run the drivers' timers that are due; about once a second. */
+void eal_run_timers(void);
+
+/** As "DPDK 22.11.11". */
+const char *eal_version(void);
+
+/** Whether the driver librte_net_NAME is installed, as far as can be told. context  any thread. */
+bool eal_has_driver(const char *name);
+
+struct eal_line {
+        char text[256];
+        bool is_error; /* else a warning */
+        unsigned lost; /* lines that found no room since the last one was taken */
+};
+
+/** Take the oldest line of DPDK's log. returns  false when there is none. */
+bool eal_take_line(struct eal_line *out);
+
 /** Register the calling thread with EAL, for memory pool caches. returns 0 or negative errno. */
 int eal_enter_thread(void);
 void eal_leave_thread(void);
 
-/** The first complaint since eal_forget_error, without its line feed, or fallback. */
+/** This thread's first complaint since eal_forget_error, without its line feed, or fallback. */
 const char *eal_first_error(const char *fallback);
 void eal_forget_error(void);
 

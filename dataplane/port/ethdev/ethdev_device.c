@@ -1,24 +1,18 @@
 #include <errno.h>
 #include <net/if.h>
 #include <rte_dev.h>
-#include <rte_errno.h>
 #include <rte_ethdev.h>
-#include <rte_mbuf.h>
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
 
+#include "dataplane/port/ethdev/device/ethdev_events.h"
 #include "dataplane/port/ethdev/eal.h"
 #include "dataplane/port/ethdev/ethdev_internal.h"
 #include "dataplane/port/kernel/kernel_interface.h"
 #include "dataplane/port/shm/socket_path.h"
 #include "dataplane/port/vhost/port_vhost.h"
-
-#define DESCRIPTOR_COUNT 1024u
-#define POOL_CACHE       256u
-#define KERNEL_BUFFERS   (2u * DESCRIPTOR_COUNT) // the exception interface's queue: net_tap fills it
-#define AF_XDP_BUFFERS   4096u                   // its fill and completion rings, whatever we ask
 
 // How long a device may take to connect to its peer; doubled while that does not do.
 #define PATIENCE_FIRST_MS 250u
@@ -31,8 +25,6 @@ struct ethdev_setup {
         struct ethdev_port *port;
         struct rte_eth_dev_info info;
         struct rte_eth_conf conf;
-        uint16_t rx_descriptors;
-        uint16_t tx_descriptors;
 };
 
 static bool has_driver(const struct ethdev_setup *s, const char *name)
@@ -87,15 +79,18 @@ static bool is_jumbo_tap(const struct ethdev_port *p)
 static void choose_configuration(struct ethdev_setup *s)
 {
         struct ethdev_port *p = s->port;
+        const struct ethdev_tuning *tuning = &p->config.tuning;
 
         s->conf.rxmode.mtu = ethdev_mtu_of_driver(p);
-        s->conf.rxmode.offloads = s->info.rx_offload_capa & RX_CHECKSUMS;
+        s->conf.rxmode.offloads =
+            tuning->without_rx_checksum ? 0 : s->info.rx_offload_capa & RX_CHECKSUMS;
         p->joins_vlans = p->config.has_vlans && ethdev_must_join_vlans(&s->info);
         if (p->joins_vlans)
                 s->conf.rxmode.offloads |= RTE_ETH_RX_OFFLOAD_VLAN_FILTER;
         // net_tap sums in software, into a second mbuf, which it leaks if the write fails.
         if (p->openings == 0)
-                p->fills_checksums = (s->info.tx_offload_capa & TX_CHECKSUMS) == TX_CHECKSUMS &&
+                p->fills_checksums = tuning->with_tx_checksum &&
+                                     (s->info.tx_offload_capa & TX_CHECKSUMS) == TX_CHECKSUMS &&
                                      !p->config.forwards && p->backing.kind != BACKING_TAP;
         // All packets of a queue come from its own pool and are never shared.
         if (!p->config.forwards)
@@ -105,7 +100,7 @@ static void choose_configuration(struct ethdev_setup *s)
         else
                 s->conf.txmode.offloads = s->info.tx_offload_capa & RTE_ETH_TX_OFFLOAD_MULTI_SEGS;
         // LACP's frames come from a pool of the driver's.
-        if (p->bond != NULL)
+        if (p->bond != NULL || tuning->without_fast_free)
                 s->conf.txmode.offloads &= ~RTE_ETH_TX_OFFLOAD_MBUF_FAST_FREE;
         if (p->queue_count > 1 && ethdev_rss_fields(s->info.flow_type_rss_offloads) != 0) {
                 s->conf.rxmode.mq_mode = RTE_ETH_MQ_RX_RSS;
@@ -116,91 +111,14 @@ static void choose_configuration(struct ethdev_setup *s)
         // Its driver connects to a peer that was away only when it is interrupted.
         s->conf.intr_conf.lsc =
             has_driver(s, "net_virtio_user") && (*s->info.dev_flags & RTE_ETH_DEV_INTR_LSC) != 0;
+        s->conf.intr_conf.rmv = (*s->info.dev_flags & RTE_ETH_DEV_INTR_RMV) != 0;
+        p->status.has_rx_checksum = (s->conf.rxmode.offloads & RX_CHECKSUMS) != 0;
+        p->status.has_tx_checksum = p->fills_checksums;
+        p->status.has_fast_free =
+            (s->conf.txmode.offloads & RTE_ETH_TX_OFFLOAD_MBUF_FAST_FREE) != 0;
 }
 
-static unsigned pool_size(const struct ethdev_setup *s)
-{
-        const unsigned devices =
-            s->port->bond != NULL ? (unsigned)s->port->config.bond.member_count : 1;
-
-        return devices * (s->rx_descriptors + s->tx_descriptors) + KERNEL_BUFFERS + 2 * POOL_CACHE +
-               PORT_BURST_MAX + s->port->config.spare_buffers +
-               (has_driver(s, "net_af_xdp") ? AF_XDP_BUFFERS : 0);
-}
-
-static void pool_name(const struct ethdev_port *p, uint16_t queue, uint16_t generation,
-                      char name[RTE_MEMPOOL_NAMESIZE])
-{
-        snprintf(name, RTE_MEMPOOL_NAMESIZE, "lictor_%u_%u_%u", p->pool_id, queue, generation);
-}
-
-// @node  becomes SOCKET_ID_ANY when it has no memory left: remote buffers are better than none.
-static struct rte_mempool *make_pool(const struct ethdev_setup *s, const char *name, uint16_t room,
-                                     int *node)
-{
-        struct rte_mempool *pool =
-            rte_pktmbuf_pool_create(name, pool_size(s), POOL_CACHE, 0, room, *node);
-
-        if (pool != NULL || *node == SOCKET_ID_ANY)
-                return pool;
-        if (s->port->openings == 0)
-                s->port->starved_node = *node;
-        *node = SOCKET_ID_ANY;
-        return rte_pktmbuf_pool_create(name, pool_size(s), POOL_CACHE, 0, room, *node);
-}
-
-// All queues get one, or none does: the port keeps what it had until then.
-static int make_pools(struct ethdev_port *p, const struct ethdev_setup *s)
-{
-        struct rte_mempool *pools[ETHDEV_QUEUE_MAX];
-        const unsigned room = ethdev_mtu_buffer_bytes(p);
-
-        if (p->pool_generations == 0)
-                p->pool_id = p->id;
-        for (uint16_t i = 0; i < p->queue_count; i++) {
-                char name[RTE_MEMPOOL_NAMESIZE];
-
-                pool_name(p, i, p->pool_generations, name);
-                pools[i] =
-                    make_pool(s, name, (uint16_t)(room + RTE_PKTMBUF_HEADROOM), &p->nodes[i]);
-                if (pools[i] == NULL) {
-                        const int ret = -rte_errno;
-
-                        while (i > 0)
-                                rte_mempool_free(pools[--i]);
-                        return ret;
-                }
-        }
-        memcpy(p->pools, pools, p->queue_count * sizeof(pools[0]));
-        p->pool_generations++;
-        return 0;
-}
-
-// net_af_xdp keeps the buffers of a device that went away: when they are missed there are new ones.
-// The old stay until the port is closed, as the slow path and the kernel interface may hold some.
-static int provide_pools(struct ethdev_port *p, const struct ethdev_setup *s)
-{
-        if (p->config.pools != NULL) {
-                memcpy(p->pools, p->config.pools->pools, sizeof(p->pools));
-                return 0;
-        }
-        if (p->pools[0] != NULL && rte_mempool_avail_count(p->pools[0]) >= pool_size(s) / 2)
-                return 0;
-        return make_pools(p, s);
-}
-
-void ethdev_device_free_pools(struct ethdev_port *p)
-{
-        for (uint16_t g = 0; g < p->pool_generations; g++)
-                for (uint16_t i = 0; i < p->queue_count; i++) {
-                        char name[RTE_MEMPOOL_NAMESIZE];
-
-                        pool_name(p, i, g, name);
-                        rte_mempool_free(rte_mempool_lookup(name));
-                }
-}
-
-static int set_up_queues(struct ethdev_port *p, const struct ethdev_setup *s)
+static int set_up_queues(struct ethdev_port *p)
 {
         int ret = 0;
 
@@ -208,11 +126,16 @@ static int set_up_queues(struct ethdev_port *p, const struct ethdev_setup *s)
                 const unsigned socket = (unsigned)p->nodes[i];
 
                 ret =
-                    rte_eth_rx_queue_setup(p->id, i, s->rx_descriptors, socket, NULL, p->pools[i]);
+                    rte_eth_rx_queue_setup(p->id, i, p->status.rx_ring, socket, NULL, p->pools[i]);
                 if (ret == 0)
-                        ret = rte_eth_tx_queue_setup(p->id, i, s->tx_descriptors, socket, NULL);
+                        ret = rte_eth_tx_queue_setup(p->id, i, p->status.tx_ring, socket, NULL);
         }
         return ret;
+}
+
+static uint16_t ring_size(uint16_t configured)
+{
+        return configured != 0 ? configured : ETHDEV_RING_DEFAULT;
 }
 
 static int configure(struct ethdev_setup *s, const struct port_error *error)
@@ -229,21 +152,21 @@ static int configure(struct ethdev_setup *s, const struct port_error *error)
         ret = rte_eth_dev_configure(p->id, p->queue_count, p->queue_count, &s->conf);
         if (ret < 0)
                 return fail(error, s, ret, "refuses its configuration");
-        s->rx_descriptors = DESCRIPTOR_COUNT;
-        s->tx_descriptors = DESCRIPTOR_COUNT;
-        ret = rte_eth_dev_adjust_nb_rx_tx_desc(p->id, &s->rx_descriptors, &s->tx_descriptors);
+        p->status.rx_ring = ring_size(p->config.tuning.rx_ring);
+        p->status.tx_ring = ring_size(p->config.tuning.tx_ring);
+        ret = rte_eth_dev_adjust_nb_rx_tx_desc(p->id, &p->status.rx_ring, &p->status.tx_ring);
         if (ret < 0)
                 return fail(error, s, ret, "refuses its queue sizes");
-        ret = provide_pools(p, s);
+        ret = ethdev_pools_provide(p);
         if (ret < 0)
                 return port_fail(error, ret,
                                  "dataplane: port %s: no memory for its packet buffers (%s); give "
                                  "EAL more with \"-m\" and reserve the hugepages for it",
                                  p->device, strerror(-ret));
-        ret = set_up_queues(p, s);
+        ret = set_up_queues(p);
         if (ret < 0)
                 return fail(error, s, ret, "cannot set up its queues");
-        return 0;
+        return ethdev_mtu_apply(p, error);
 }
 
 // A net_tap port has the MAC of the kernel interface at its other end, whose frames would look like
@@ -267,7 +190,9 @@ static int set_identity(const struct ethdev_setup *s)
                 if (p->config.mac == NULL && is_tap_wire(s))
                         p->mac[5] ^= 1;
         }
-        if (p->config.mac != NULL && !is_tap_wire(s) && p->bond == NULL) {
+        if (p->status.is_isolated)
+                return 0;
+        if (memcmp(mac.addr_bytes, p->mac, 6) != 0 && !is_tap_wire(s) && p->bond == NULL) {
                 memcpy(mac.addr_bytes, p->mac, 6);
                 // A device that keeps its own MAC must pass all frames, or it would drop ours.
                 if (rte_eth_dev_default_mac_addr_set(p->id, &mac) < 0)
@@ -293,8 +218,8 @@ static void attach_queues(struct ethdev_port *p)
                         ethdev_queue_bypass_tap(&p->queues[i], p->interface.tap);
                 if (p->openings == 0 && p->config.bond.is_lacp)
                         ethdev_queue_serve_lacp(&p->queues[i]);
-                if (p->openings == 0 && p->joins_vlans)
-                        ethdev_queue_restore_tags(&p->queues[i]);
+                if (p->openings == 0 && p->status.is_card)
+                        ethdev_queue_serve_card(&p->queues[i], p->joins_vlans);
         }
 }
 
@@ -351,9 +276,25 @@ static int start(struct ethdev_setup *s, const struct port_error *error)
 
         if (ret < 0)
                 return ret;
-        ret = rte_eth_dev_start(s->port->id);
+        ret = ethdev_events_watch(s->port->id);
+        if (ret == 0)
+                ret = rte_eth_dev_start(s->port->id);
         s->port->is_started = ret == 0;
         return ret < 0 ? fail(error, s, ret, "does not start") : 0;
+}
+
+static void identify(struct ethdev_port *p, const struct rte_eth_dev_info *info)
+{
+        struct ethdev_status *status = &p->status;
+
+        // The control thread reads the name without a lock.
+        if (p->openings == 0) {
+                snprintf(status->driver, sizeof(status->driver), "%s", info->driver_name);
+                p->card = card_of_driver(info->driver_name);
+                status->is_card = p->card != NULL || device_bus(p->device) == DEVICE_BUS_PCI;
+        }
+        if (rte_eth_dev_fw_version_get(p->id, status->firmware, sizeof(status->firmware)) != 0)
+                status->firmware[0] = '\0';
 }
 
 static int open_device(struct ethdev_port *p, const struct port_error *error)
@@ -370,6 +311,10 @@ static int open_device(struct ethdev_port *p, const struct port_error *error)
         ret = rte_eth_dev_info_get(p->id, &setup.info);
         if (ret < 0)
                 return fail(error, &setup, ret, "tells nothing about itself");
+        identify(p, &setup.info);
+        ret = ethdev_filters_isolate(p, error);
+        if (ret < 0)
+                return ret;
         ret = start(&setup, error);
         if (p->config.interrupts && p->openings == 0 &&
             (ret < 0 || ethdev_interrupts_are_stuck(p))) {
@@ -384,6 +329,7 @@ static int open_device(struct ethdev_port *p, const struct port_error *error)
                 return fail(error, &setup, ret, "has no MAC address");
         watch_interface(p, &setup);
         await_peer(p);
+        ethdev_health_begin(p);
         attach_queues(p);
         ethdev_interrupts_connect(p);
         p->openings++;
@@ -421,15 +367,28 @@ int ethdev_device_open(struct ethdev_port *p, const struct port_error *error)
         return ret;
 }
 
-void ethdev_device_close(struct ethdev_port *p)
+static void stop(struct ethdev_port *p)
 {
+        ethdev_filters_forget(p);
         if (p->is_started)
                 (void)rte_eth_dev_stop(p->id);
-        if (p->is_open)
+        memset(p->has_joined, 0, sizeof(p->has_joined));
+        p->is_started = false;
+}
+
+void ethdev_device_reset(struct ethdev_port *p)
+{
+        stop(p);
+        if (rte_eth_dev_reset(p->id) < 0)
+                ethdev_device_close(p);
+}
+
+void ethdev_device_close(struct ethdev_port *p)
+{
+        stop(p);
+        if (p->is_open && (p->card == NULL || !p->card->stays_probed))
                 ethdev_remove(p->id);
         if (p->bond != NULL)
                 bond_close_members(p->bond);
-        memset(p->has_joined, 0, sizeof(p->has_joined));
-        p->is_started = false;
         p->is_open = false;
 }

@@ -6,6 +6,7 @@
 #include <rte_spinlock.h>
 
 #include "dataplane/packet/trunk.h"
+#include "dataplane/port/ethdev/device/cards.h"
 #include "dataplane/port/ethdev/device_backing.h"
 #include "dataplane/port/ethdev/ethdev_queue.h"
 #include "dataplane/port/ethdev/port_ethdev.h"
@@ -20,13 +21,37 @@ struct ethdev_interrupt {
         rte_spinlock_t *lock; /* the port's */
 };
 
+/* The state of ethdev_health.c. */
+struct ethdev_health {
+        enum ethdev_fault fault; /* that has yet to be mended */
+        uint64_t sample_ms;      /* of the next sample */
+        /* As last read. */
+        uint64_t totals[PORT_LOSS_COUNT], departed;
+        struct ethdev_progress progress[ETHDEV_QUEUE_MAX];
+        bool was_down;          /* its link, on a card that resets with it */
+        bool counts_departures; /* as the device has been seen to */
+        /* Samples since there was progress. */
+        unsigned starved, unsent, blocked[ETHDEV_QUEUE_MAX];
+};
+
+struct ethdev_rule {
+        struct ethdev_destination destination;
+        struct rte_flow *flow; /* NULL: refused */
+};
+
 struct ethdev_port {
         struct ethdev_config config; /* device and mac are the port's own */
         char device[ETHDEV_DEVICE_MAX];
         struct device_backing backing;
         struct interface_watch interface; /* with BACKING_INTERFACE and BACKING_TAP */
         struct bond *bond;                /* NULL: a single device */
-        uint64_t receive_errors;          /* the device's, when last read */
+        const struct card *card;          /* NULL: a virtual device, or a card that is not known */
+        struct ethdev_status status;      /* but for what its queues count */
+        struct ethdev_health health;
+        struct ethdev_rule *rules;
+        size_t rule_count;
+        bool has_filters;
+        unsigned active_members; /* of a bond, when it was last kept */
         uint16_t id;
         uint16_t mtu;
         uint8_t mac[6];
@@ -60,8 +85,27 @@ int ethdev_device_open(struct ethdev_port *p, const struct port_error *error);
 /** Fine for one that is not open. No worker uses it any more. */
 void ethdev_device_close(struct ethdev_port *p);
 
+/** Stop it and have its driver reset it, or else close it; ethdev_device_open() follows. */
+void ethdev_device_reset(struct ethdev_port *p);
+
+/** Begin to watch a device that has just started, and look after it; this sets health.fault. */
+void ethdev_health_begin(struct ethdev_port *p);
+void ethdev_health_check(struct ethdev_port *p, uint64_t now_ms);
+
+/** Whether the device runs and may be configured. */
+bool ethdev_is_usable(const struct ethdev_port *p);
+
+/** Leave a bifurcated card's traffic to the kernel. Before the device is configured. */
+int ethdev_filters_isolate(struct ethdev_port *p, const struct port_error *error);
+
+/** Remove the flow rules, and have ethdev_port_lacks_filters() ask for new filters. */
+void ethdev_filters_forget(struct ethdev_port *p);
+
+/** Give each queue a pool, once the sizes of the rings are known. returns 0 or a negative errno. */
+int ethdev_pools_provide(struct ethdev_port *p);
+
 /** Free the buffers of all openings. */
-void ethdev_device_free_pools(struct ethdev_port *p);
+void ethdev_pools_free(struct ethdev_port *p);
 
 /** Whether a started device raises receive interrupts that cannot be switched off under load. */
 bool ethdev_interrupts_are_stuck(const struct ethdev_port *p);
@@ -77,7 +121,7 @@ int ethdev_probe(const char *device, uint16_t *id, const struct port_error *erro
 void ethdev_remove(uint16_t id);
 
 /** Asked before probing anew, as a driver that fails to open a device may keep some memory. */
-bool ethdev_backing_is_back(const struct device_backing *backing);
+bool ethdev_backing_is_back(const char *device, const struct device_backing *backing);
 
 struct rte_eth_dev_info;
 
@@ -88,6 +132,9 @@ struct rte_eth_dev_info;
 int ethdev_mtu_prepare(struct ethdev_port *p, const struct port_error *error);
 int ethdev_mtu_choose(struct ethdev_port *p, const struct rte_eth_dev_info *info,
                       const struct port_error *error);
+
+/** Tell a card whose queues are set up its MTU. returns  0, or a negative errno with the line. */
+int ethdev_mtu_apply(struct ethdev_port *p, const struct port_error *error);
 
 /** Whether a device receives only the VLANs in its filter. */
 bool ethdev_must_join_vlans(const struct rte_eth_dev_info *info);

@@ -14,9 +14,16 @@
 #include "dataplane/packet/checksum.h"
 #include "dataplane/port/ethdev/mbuf_packet.h"
 
+#define SHORTEST_FRAME (RTE_ETHER_MIN_LEN - RTE_ETHER_CRC_LEN)
+
 static struct ethdev_queue *queue_of(struct port_queue *q)
 {
         return (struct ethdev_queue *)q;
+}
+
+static void count(uint64_t *counter, unsigned n)
+{
+        __atomic_store_n(counter, *counter + n, __ATOMIC_RELAXED);
 }
 
 static unsigned ethdev_receive(struct port_queue *q, struct port_packet packets[], unsigned n)
@@ -25,6 +32,9 @@ static unsigned ethdev_receive(struct port_queue *q, struct port_packet packets[
         struct rte_mbuf *mbufs[PORT_BURST_MAX];
         unsigned received = rte_eth_rx_burst(e->port_id, e->queue_id, mbufs, (uint16_t)n);
 
+        if (received == 0)
+                return 0;
+        count(&e->progress.received, received);
         for (unsigned i = 0; i < received; i++)
                 rte_prefetch0(rte_pktmbuf_mtod(mbufs[i], void *));
         for (unsigned i = 0; i < received; i++) {
@@ -148,15 +158,14 @@ static unsigned copying_receive(struct port_queue *q, struct port_packet packets
         return received;
 }
 
-static unsigned copying_send(struct port_queue *q, const struct port_packet take_packets[],
-                             unsigned n)
+// returns  how many found a buffer.
+static unsigned copy_frames(const struct ethdev_queue *e, const struct port_packet frames[],
+                            unsigned n, struct rte_mbuf *out[])
 {
-        struct ethdev_queue *e = queue_of(q);
-        struct rte_mbuf *mbufs[PORT_BURST_MAX];
-        unsigned count = 0, sent;
+        unsigned copied = 0;
 
         for (unsigned i = 0; i < n; i++) {
-                const struct port_packet *p = &take_packets[i];
+                const struct port_packet *p = &frames[i];
                 struct rte_mbuf *m = rte_pktmbuf_alloc(e->pool);
                 uint8_t *data = m == NULL ? NULL : (void *)rte_pktmbuf_append(m, p->length);
 
@@ -165,10 +174,20 @@ static unsigned copying_send(struct port_queue *q, const struct port_packet take
                         continue;
                 }
                 memcpy(data, p->data, p->length);
-                mbufs[count++] = m;
+                out[copied++] = m;
         }
-        sent = rte_eth_tx_burst(e->port_id, e->queue_id, mbufs, (uint16_t)count);
-        rte_pktmbuf_free_bulk(&mbufs[sent], count - sent);
+        return copied;
+}
+
+static unsigned copying_send(struct port_queue *q, const struct port_packet take_packets[],
+                             unsigned n)
+{
+        struct ethdev_queue *e = queue_of(q);
+        struct rte_mbuf *mbufs[PORT_BURST_MAX];
+        const unsigned copied = copy_frames(e, take_packets, n, mbufs);
+        const unsigned sent = rte_eth_tx_burst(e->port_id, e->queue_id, mbufs, (uint16_t)copied);
+
+        rte_pktmbuf_free_bulk(&mbufs[sent], copied - sent);
         return sent;
 }
 
@@ -181,18 +200,94 @@ static unsigned lacp_receive(struct port_queue *q, struct port_packet packets[],
         return ethdev_receive(q, packets, n);
 }
 
-// The host's igb driver has the NIC strip the tags of a VF that joins a VLAN, unasked.
-static unsigned retagging_receive(struct port_queue *q, struct port_packet packets[], unsigned n)
+static unsigned card_receive(struct port_queue *q, struct port_packet packets[], unsigned n)
 {
+        struct ethdev_queue *e = queue_of(q);
         const unsigned received = ethdev_receive(q, packets, n);
 
+        count(&e->progress.polls, 1);
         for (unsigned i = 0; i < received; i++) {
                 struct rte_mbuf *m = packets[i].handle;
 
-                if ((m->ol_flags & RTE_MBUF_F_RX_VLAN_STRIPPED) != 0 && rte_vlan_insert(&m) == 0)
+                // The host's igb driver has the NIC strip the tags of a VF that joins a VLAN.
+                if (e->restores_tags && (m->ol_flags & RTE_MBUF_F_RX_VLAN_STRIPPED) != 0 &&
+                    rte_vlan_insert(&m) == 0)
                         mbuf_to_packet(m, &packets[i]);
+                // Some cards call a datagram without a checksum bad, the 82599 for one.
+                if (unlikely(packets[i].checksums.udp == FRAME_CHECKSUM_BAD))
+                        packets[i].checksums.udp = FRAME_CHECKSUM_UNKNOWN;
         }
         return received;
+}
+
+// Do in software what an answer's flags ask of the card. Its UDP checksum holds the
+// pseudo-header's.
+static void fill_checksums(struct rte_mbuf *m)
+{
+        uint8_t *ip = rte_pktmbuf_mtod_offset(m, uint8_t *, m->l2_len), *udp = ip + m->l3_len;
+        const uint16_t length = load_be16(udp + offsetof(struct rte_udp_hdr, dgram_len));
+        const uint16_t sum = (uint16_t)~checksum_fold(checksum_add(0, udp, length));
+
+        checksum_store(udp + offsetof(struct rte_udp_hdr, dgram_cksum), sum != 0 ? sum : 0xffff);
+        if ((m->ol_flags & RTE_MBUF_F_TX_IP_CKSUM) != 0)
+                checksum_store(ip + offsetof(struct rte_ipv4_hdr, hdr_checksum),
+                               (uint16_t)~checksum_fold(checksum_add(0, ip, m->l3_len)));
+        m->ol_flags &= MBUF_BUFFER_FLAGS;
+}
+
+// A driver may offer an offload and refuse it for some packets, as ENA's does for IPv6.
+static void prepare_offloads(const struct ethdev_queue *e, struct rte_mbuf *mbufs[], unsigned n)
+{
+        for (unsigned i = 0; i < n; i++) {
+                i += rte_eth_tx_prepare(e->port_id, e->queue_id, &mbufs[i], (uint16_t)(n - i));
+                if (i < n && (mbufs[i]->ol_flags & RTE_MBUF_F_TX_UDP_CKSUM) != 0)
+                        fill_checksums(mbufs[i]);
+        }
+}
+
+// bnxt's cards need frames of 52 bytes, and only its scalar path pads them.
+static void pad(struct rte_mbuf *m)
+{
+        const uint16_t missing = (uint16_t)(SHORTEST_FRAME - m->pkt_len);
+        char *end = rte_pktmbuf_append(m, missing);
+
+        if (end != NULL)
+                memset(end, 0, missing);
+}
+
+static unsigned card_transmit(struct ethdev_queue *e, struct rte_mbuf *take_mbufs[], unsigned n)
+{
+        unsigned sent;
+
+        for (unsigned i = 0; i < n; i++)
+                if (unlikely(take_mbufs[i]->pkt_len < SHORTEST_FRAME))
+                        pad(take_mbufs[i]);
+        if (e->base.fills_checksums)
+                prepare_offloads(e, take_mbufs, n);
+        sent = rte_eth_tx_burst(e->port_id, e->queue_id, take_mbufs, (uint16_t)n);
+        count(&e->progress.accepted, sent);
+        if (unlikely(sent < n)) {
+                count(&e->progress.refused, n - sent);
+                rte_pktmbuf_free_bulk(&take_mbufs[sent], n - sent);
+        }
+        return sent;
+}
+
+static unsigned card_send(struct port_queue *q, const struct port_packet take_packets[], unsigned n)
+{
+        struct rte_mbuf *mbufs[PORT_BURST_MAX];
+
+        for (unsigned i = 0; i < n; i++)
+                mbufs[i] = mbuf_from_packet(&take_packets[i]);
+        return card_transmit(queue_of(q), mbufs, n);
+}
+
+static unsigned card_send_copies(struct port_queue *q, const struct port_packet frames[],
+                                 unsigned n)
+{
+        struct rte_mbuf *mbufs[PORT_BURST_MAX];
+
+        return card_transmit(queue_of(q), mbufs, copy_frames(queue_of(q), frames, n, mbufs));
 }
 
 static unsigned tap_send_copies(struct port_queue *q, const struct port_packet frames[], unsigned n)
@@ -263,8 +358,8 @@ static const struct port_operations ethdev_operations =
     MBUF_OPERATIONS(ethdev_receive, ethdev_send, copying_send);
 static const struct port_operations lacp_operations =
     MBUF_OPERATIONS(lacp_receive, ethdev_send, copying_send);
-static const struct port_operations retagging_operations =
-    MBUF_OPERATIONS(retagging_receive, ethdev_send, copying_send);
+static const struct port_operations card_operations =
+    MBUF_OPERATIONS(card_receive, card_send, card_send_copies);
 static const struct port_operations tap_operations =
     MBUF_OPERATIONS(ethdev_receive, tap_send, tap_send_copies);
 
@@ -283,9 +378,10 @@ static const struct port_operations copying_operations = {
     .send = copying_send,
 };
 
-void ethdev_queue_restore_tags(struct ethdev_queue *q)
+void ethdev_queue_serve_card(struct ethdev_queue *q, bool restores_tags)
 {
-        q->base.operations = q->attached = &retagging_operations;
+        q->restores_tags = restores_tags;
+        q->base.operations = q->attached = &card_operations;
 }
 
 void ethdev_queue_bypass_tap(struct ethdev_queue *q, int tap_fd)

@@ -8,15 +8,23 @@
 struct rte_mbuf;
 struct rte_mempool;
 
+/* Written by the worker. All but received are counted for cards only. */
+struct ethdev_progress {
+        uint64_t received, polls;
+        uint64_t accepted, refused; /* frames to send */
+};
+
 struct ethdev_queue {
         struct port_queue base;
         const struct port_operations *attached; /* what the worker uses while there is a device */
         uint16_t port_id;
         uint16_t queue_id;
         bool forwards;
+        bool restores_tags;
         int tap_fd;          /* after ethdev_queue_bypass_tap */
         uint16_t lent_count; /* of a copying queue: mbufs of its last receive */
         struct rte_mempool *pool;
+        struct ethdev_progress progress;
         struct rte_mbuf *lent[PORT_BURST_MAX];
 };
 
@@ -40,8 +48,11 @@ void ethdev_queue_bypass_tap(struct ethdev_queue *q, int tap_fd);
 /** Have a new queue of a bond send LACP's frames even while there is nothing else to send. */
 void ethdev_queue_serve_lacp(struct ethdev_queue *q);
 
-/** Put VLAN tags that the device has stripped back into their frames. Before the first use. */
-void ethdev_queue_restore_tags(struct ethdev_queue *q);
+/**
+ * Have a new queue count its progress and make up for what cards get wrong.
+ * @restores_tags  put VLAN tags that the card has stripped back into their frames.
+ */
+void ethdev_queue_serve_card(struct ethdev_queue *q, bool restores_tags);
 
 /**
  * Take a queue from its device: nothing is received any more and what is sent is dropped. The

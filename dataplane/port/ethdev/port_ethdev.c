@@ -8,6 +8,7 @@
 #include <string.h>
 #include <urcu-qsbr.h>
 
+#include "dataplane/port/ethdev/device/ethdev_events.h"
 #include "dataplane/port/ethdev/ethdev_internal.h"
 #include "dataplane/port/ethdev/xdp_queues.h"
 #include "dataplane/port/port_memory.h"
@@ -46,6 +47,7 @@ int ethdev_port_open(const struct ethdev_config *config, struct ethdev_port **ou
                 return ret;
         }
         p->config.mac = p->mac;
+        p->queues[0].base.lost = p->status.lost;
         p->rss = ethdev_rss_check(p);
         *out = p;
         return 0;
@@ -59,7 +61,7 @@ void ethdev_port_close(struct ethdev_port *take_port)
         // net_tap would set the interface down.
         if (!fd_store_is_shared() || !ethdev_passes_tap(take_port))
                 ethdev_device_close(take_port);
-        ethdev_device_free_pools(take_port);
+        ethdev_pools_free(take_port);
         ethdev_interrupts_free(take_port);
         free(take_port->bond);
         free(take_port);
@@ -74,8 +76,10 @@ static bool has_driver_link(const struct ethdev_port *p)
 
 enum announce_link ethdev_port_link(const struct ethdev_port *port)
 {
-        if (!port->is_open)
+        if (!port->is_started || port->health.fault != ETHDEV_FAULT_NONE)
                 return ANNOUNCE_TIMER_GONE;
+        if (ethdev_events_is_recovering(port->id))
+                return ANNOUNCE_TIMER_DOWN;
         if (port->bond != NULL)
                 return bond_link(port->bond);
         if (port->backing.kind == BACKING_INTERFACE || port->backing.kind == BACKING_TAP)
@@ -85,26 +89,40 @@ enum announce_link ethdev_port_link(const struct ethdev_port *port)
         return port->backing.kind == BACKING_PEER ? ANNOUNCE_TIMER_GONE : ANNOUNCE_TIMER_DOWN;
 }
 
-void ethdev_port_release(struct ethdev_port *port)
+static void detach_queues(struct ethdev_port *port)
 {
-        if (!port->is_open)
-                return;
         for (unsigned i = 0; i < port->queue_count; i++) {
                 ethdev_queue_detach(&port->queues[i]);
                 rx_interrupt_disconnect(&port->interrupts[i].base);
         }
         synchronize_rcu();
         TSAN_ACQUIRE(SVC_READER_SYNC);
+}
+
+void ethdev_port_release(struct ethdev_port *port)
+{
+        if (!port->is_open)
+                return;
+        detach_queues(port);
         ethdev_device_close(port);
 }
 
 int ethdev_port_reopen(struct ethdev_port *port, const struct port_error *error)
 {
+        const enum ethdev_fault fault = port->is_started ? port->health.fault : ETHDEV_FAULT_NONE;
         int ret;
 
-        ethdev_port_release(port);
+        if (fault == ETHDEV_FAULT_NONE || fault >= ETHDEV_FAULT_REMOVED) {
+                ethdev_port_release(port);
+        } else {
+                detach_queues(port);
+                ethdev_device_reset(port);
+        }
+        // Whoever has asked for the device gets the time to take it.
+        if (fault == ETHDEV_FAULT_REMOVED)
+                return -EAGAIN;
         if (port->bond != NULL ? !bond_is_back(port->bond)
-                               : !ethdev_backing_is_back(&port->backing))
+                               : !ethdev_backing_is_back(port->device, &port->backing))
                 return -EAGAIN;
         ret = ethdev_device_open(port, error);
         return ret == 0 && ethdev_port_link(port) == ANNOUNCE_TIMER_GONE ? -EAGAIN : ret;
@@ -132,34 +150,35 @@ uint16_t ethdev_port_mtu(const struct ethdev_port *port)
 
 const char *ethdev_port_driver(const struct ethdev_port *port)
 {
-        struct rte_eth_dev_info info;
-
-        return rte_eth_dev_info_get(port->id, &info) == 0 ? info.driver_name : "unknown";
+        return port->status.driver;
 }
 
-// net_tap has one receive error: a frame that is longer than its buffer.
-static void count_oversized(struct ethdev_port *port)
+unsigned ethdev_port_keep(struct ethdev_port *port, uint64_t now_ms)
 {
-        struct rte_eth_stats stats;
+        unsigned active;
 
-        if (rte_eth_stats_get(port->id, &stats) < 0)
-                return;
-        if (stats.ierrors > port->receive_errors)
-                __atomic_fetch_add(&port->queues[0].base.oversized,
-                                   stats.ierrors - port->receive_errors, __ATOMIC_RELAXED);
-        port->receive_errors = stats.ierrors;
+        if (!port->is_started)
+                return 0;
+        ethdev_health_check(port, now_ms);
+        active = port->bond != NULL ? bond_keep(port->bond) : 0;
+        // A member that has joined has no filters yet.
+        port->has_filters &= active == port->active_members;
+        port->active_members = active;
+        return active;
 }
 
-unsigned ethdev_port_keep(struct ethdev_port *port)
+void ethdev_port_status(const struct ethdev_port *port, struct ethdev_status *out)
 {
-        if (port->is_open && port->backing.kind == BACKING_TAP)
-                count_oversized(port);
-        return port->is_open && port->bond != NULL ? bond_keep(port->bond) : 0;
+        *out = port->status;
+        out->queue_count = port->queue_count;
+        for (unsigned i = 0; i < port->queue_count; i++)
+                out->received[i] =
+                    __atomic_load_n(&port->queues[i].progress.received, __ATOMIC_RELAXED);
 }
 
 bool ethdev_port_has_neighbours(const struct ethdev_port *port)
 {
-        return port->backing.kind != BACKING_CAPTURE;
+        return port->backing.kind != BACKING_CAPTURE && !port->status.is_isolated;
 }
 
 enum ethdev_rss ethdev_port_rss(const struct ethdev_port *port)

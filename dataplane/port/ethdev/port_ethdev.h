@@ -9,10 +9,9 @@
 #include "dataplane/packet/announce_timer.h"
 #include "dataplane/port/ethdev/bond.h"
 #include "dataplane/port/ethdev/ethdev_rss.h"
+#include "dataplane/port/ethdev/ethdev_status.h"
 #include "dataplane/port/port.h"
 #include "dataplane/port/port_error.h"
-
-#define ETHDEV_QUEUE_MAX 64u
 
 struct ethdev_port;
 
@@ -26,6 +25,7 @@ struct ethdev_config {
         unsigned spare_buffers;          /* a queue's buffers held outside the device's rings */
         const struct ethdev_port *pools; /* NULL, or the port whose buffers are used */
         const int *nodes; /* NULL, or the NUMA node for each of ETHDEV_QUEUE_MAX queues */
+        struct ethdev_tuning tuning;
         bool has_vlans;
         bool interrupts;    /* on receiving, if the driver has them; net_tap's are always on */
         bool forwards;      /* packets are sent as they came, chains included */
@@ -48,10 +48,10 @@ void ethdev_port_close(struct ethdev_port *take_port);
 enum announce_link ethdev_port_link(const struct ethdev_port *port);
 
 /**
- * Close a device that is gone and open what has taken its place; identity, queues and their buffers
- * stay, and workers may go on polling. May wait for the device: not on the control thread.
- * returns  0; -EAGAIN while nothing has taken its place; or another negative errno with the error
- *          line written. It may be called again.
+ * Reset a device that has failed, or close one that is gone and open what has taken its place;
+ * identity, queues and their buffers stay, and workers may go on polling. May wait for the device:
+ * not on the control thread. returns  0; -EAGAIN while nothing has taken its place; or another
+ * negative errno with the error line written. It may be called again.
  */
 int ethdev_port_reopen(struct ethdev_port *port, const struct port_error *error);
 
@@ -71,12 +71,37 @@ uint16_t ethdev_port_mtu(const struct ethdev_port *port);
 const char *ethdev_port_driver(const struct ethdev_port *port);
 
 /**
- * Look after a bond's members, and count what the driver has dropped.
+ * Look after the device or a bond's members: take note of events, losses and stalled queues.
  * returns  a bit for each member that has traffic. context  the thread of reopen, regularly.
  */
-unsigned ethdev_port_keep(struct ethdev_port *port);
+unsigned ethdev_port_keep(struct ethdev_port *port, uint64_t now_ms);
 
-/** Whether other stations may be at its other end, which captures have none of. */
+/** context  of this and the next three: the thread of reopen. */
+void ethdev_port_status(const struct ethdev_port *port, struct ethdev_status *out);
+
+/** Read the extended statistics that are not zero. returns  how many. */
+unsigned ethdev_port_statistics(const struct ethdev_port *port,
+                                struct ethdev_statistic out[ETHDEV_STATISTIC_MAX]);
+
+/* Packets that a port wants. */
+struct ethdev_destination {
+        uint8_t address[16]; /* IPv4 in the first four bytes */
+        bool is_ipv4;
+        uint16_t vlan;     /* 0: untagged */
+        uint16_t udp_port; /* 0: all packets for the address */
+};
+
+/**
+ * Have a card deliver these and no others of a kernel that shares it, and the neighbour
+ * solicitations for them. returns  0, or a negative errno with the reason; the rest is in force.
+ */
+int ethdev_port_set_filters(struct ethdev_port *port, const struct ethdev_destination wanted[],
+                            size_t count, const struct port_error *error);
+
+/** Whether the device waits for that, being new or repaired. */
+bool ethdev_port_lacks_filters(const struct ethdev_port *port);
+
+/** Whether it has to make itself known: not to a capture, nor where the kernel does so. */
 bool ethdev_port_has_neighbours(const struct ethdev_port *port);
 
 /** How it spread packets over its queues when it was first opened. */

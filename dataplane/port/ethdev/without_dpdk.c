@@ -27,6 +27,31 @@ int eal_start_beside(const char *const arguments[], size_t count, const char *io
         return eal_start(arguments, count, error);
 }
 
+int eal_start_for(const char *const arguments[], size_t count, const char *const devices[],
+                  size_t device_count, const struct port_error *error)
+{
+        return eal_start(arguments, count, error);
+}
+
+void eal_run_timers(void)
+{
+}
+
+const char *eal_version(void)
+{
+        return "";
+}
+
+bool eal_has_driver(const char *name)
+{
+        return false;
+}
+
+bool eal_take_line(struct eal_line *out)
+{
+        return false;
+}
+
 int eal_enter_thread(void)
 {
         return -ENOTSUP;
@@ -86,7 +111,29 @@ const char *ethdev_port_driver(const struct ethdev_port *port)
         abort();
 }
 
-unsigned ethdev_port_keep(struct ethdev_port *port)
+void ethdev_port_status(const struct ethdev_port *port, struct ethdev_status *out)
+{
+        abort();
+}
+
+unsigned ethdev_port_statistics(const struct ethdev_port *port,
+                                struct ethdev_statistic out[ETHDEV_STATISTIC_MAX])
+{
+        abort();
+}
+
+bool ethdev_port_lacks_filters(const struct ethdev_port *port)
+{
+        abort();
+}
+
+int ethdev_port_set_filters(struct ethdev_port *port, const struct ethdev_destination wanted[],
+                            size_t count, const struct port_error *error)
+{
+        abort();
+}
+
+unsigned ethdev_port_keep(struct ethdev_port *port, uint64_t now_ms)
 {
         abort();
 }

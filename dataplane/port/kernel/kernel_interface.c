@@ -177,3 +177,19 @@ int kernel_rule_set(const struct net_address *source, uint32_t table, bool is_wa
         netlink_add(&r, FRA_TABLE, &table, sizeof(table));
         return netlink_exchange(&r);
 }
+
+bool kernel_has_address(const struct net_address *address)
+{
+        struct sockaddr_in v4 = {.sin_family = AF_INET};
+        struct sockaddr_in6 v6 = {.sin6_family = AF_INET6};
+        const bool is_v4 = address->family == 4;
+        int fd = socket(is_v4 ? AF_INET : AF_INET6, SOCK_DGRAM | SOCK_CLOEXEC, 0), ret;
+
+        memcpy(&v4.sin_addr, address->bytes, sizeof(v4.sin_addr));
+        memcpy(&v6.sin6_addr, address->bytes, sizeof(v6.sin6_addr));
+        ret = bind(fd, is_v4 ? (const struct sockaddr *)&v4 : (const struct sockaddr *)&v6,
+                   is_v4 ? sizeof(v4) : sizeof(v6));
+        if (fd >= 0)
+                close(fd);
+        return ret == 0;
+}

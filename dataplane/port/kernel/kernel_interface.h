@@ -29,6 +29,9 @@ int kernel_interface_remove_address(const char *name, const struct net_address *
 /** Whether it has that address, whatever the prefix. */
 bool kernel_interface_has_address(const char *name, const struct net_address *address);
 
+/** Whether any interface has it. Needs no rights. */
+bool kernel_has_address(const struct net_address *address);
+
 /*
  * The least metric of our default routes: above those of network managers, so that the route by
  * which the host is managed comes first.

@@ -222,7 +222,9 @@ const struct runtime_port_config *network_config_match(const struct runtime_port
                 // The port's own interface has another driver when it is tagged.
                 if (is_same_text(p->device, running->device) &&
                     is_same_text(p->mac, running->mac) && p->queue_count == running->queue_count &&
-                    p->mtu == running->mtu && is_same_bond(&p->bond, &running->bond) &&
+                    p->mtu == running->mtu &&
+                    memcmp(&p->tuning, &running->tuning, sizeof(p->tuning)) == 0 &&
+                    is_same_bond(&p->bond, &running->bond) &&
                     is_same_text(p->exception, running->exception) &&
                     (p->exception == NULL || (p->vlan == 0) == (running->vlan == 0)))
                         return p;

@@ -1,30 +1,14 @@
 #include "dataplane/runtime/networks/port_guards.h"
 
 #include <net/if.h>
-#include <string.h>
-#include <unistd.h>
+
+#include "dataplane/port/kernel/kernel_interface.h"
 
 void port_guards_init(struct port_guards *guards, const struct runtime_port_config *config)
 {
         device_backing_parse(config->device, &guards->backings[0]);
         for (size_t i = 0; i < config->bond.member_count; i++)
                 device_backing_parse(config->bond.members[i], &guards->backings[i]);
-}
-
-static bool is_the_kernels(const struct net_address *address)
-{
-        struct sockaddr_in v4 = {.sin_family = AF_INET};
-        struct sockaddr_in6 v6 = {.sin6_family = AF_INET6};
-        const bool is_v4 = address->family == 4;
-        int fd = socket(is_v4 ? AF_INET : AF_INET6, SOCK_DGRAM | SOCK_CLOEXEC, 0), ret;
-
-        memcpy(&v4.sin_addr, address->bytes, sizeof(v4.sin_addr));
-        memcpy(&v6.sin6_addr, address->bytes, sizeof(v6.sin6_addr));
-        ret = bind(fd, is_v4 ? (const struct sockaddr *)&v4 : (const struct sockaddr *)&v6,
-                   is_v4 ? sizeof(v4) : sizeof(v6));
-        if (fd >= 0)
-                close(fd);
-        return ret == 0;
 }
 
 int port_guards_open(struct port_guards *guards, const struct network_set *set,
@@ -40,7 +24,7 @@ int port_guards_open(struct port_guards *guards, const struct network_set *set,
                                                 own->addresses, own->address_count,
                                                 &guards->guards[i], error);
         for (size_t i = 0; i < own->address_count && ret < 0; i++)
-                if (is_the_kernels(&own->addresses[i]))
+                if (kernel_has_address(&own->addresses[i]))
                         return ret;
         return 0;
 }

@@ -138,6 +138,8 @@ static void put_drops(const struct window *window)
         put_if_counted(window, "slow_path_late", AT(punt_dropped_late));
         put_if_counted(window, "receive_failed", AT(receive_dropped));
         put_if_counted(window, "send_failed", AT(send_dropped));
+        for (unsigned i = 0; i < PORT_LOSS_COUNT; i++)
+                put_if_counted(window, port_loss_name(i), ITEM(card_dropped, i));
         put_if_counted(window, "kernel_interface_full", AT(exception_dropped));
         json_writer_end_object(window->w);
 }

@@ -5,26 +5,20 @@
 #include <rte_dev.h>
 #include <rte_ethdev.h>
 #include <stdio.h>
+#include <unistd.h>
 
 #include "dataplane/port/ethdev/dpdk_versions.h"
 #include "dataplane/port/ethdev/eal.h"
 #include "dataplane/port/ethdev/ethdev_internal.h"
 #include "dataplane/port/shm/socket_path.h"
 
-// "net_tap0,iface=x" and "vdev:net_tap0" both name the device "net_tap0".
-static void device_name(const char *device, char *name, size_t size)
-{
-        snprintf(name, size, "%.*s", (int)strcspn(device, ","), device);
-}
-
 static int find_port(const char *device, uint16_t *id)
 {
-        char name[RTE_ETH_NAME_MAX_LEN];
+        char name[DEVICE_NAME_MAX];
         struct rte_dev_iterator iterator;
         uint16_t candidate;
 
-        device_name(device, name, sizeof(name));
-        if (rte_eth_dev_get_port_by_name(name, id) == 0)
+        if (rte_eth_dev_get_port_by_name(device_bus_name(device, name), id) == 0)
                 return 0;
         RTE_ETH_FOREACH_MATCHING_DEV(candidate, name, &iterator)
         {
@@ -51,7 +45,7 @@ int ethdev_probe(const char *device, uint16_t *id, const struct port_error *erro
                     "dataplane: port %s: no such device or no right to it (%s); a virtual one is "
                     "named after its driver, as net_tap0,iface=tap0, and may need CAP_NET_ADMIN; a "
                     "PCI one must be bound to vfio-pci (dpdk-devbind.py --status) and --no-pci not "
-                    "be given",
+                    "be given: lictor doctor tells what it needs",
                     device, eal_first_error(strerror(-ret)));
         return 0;
 }
@@ -66,8 +60,15 @@ void ethdev_remove(uint16_t id)
                 (void)rte_dev_remove(device);
 }
 
-bool ethdev_backing_is_back(const struct device_backing *backing)
+bool ethdev_backing_is_back(const char *device, const struct device_backing *backing)
 {
+        char name[DEVICE_NAME_MAX], path[DEVICE_NAME_MAX + 32];
+
+        if (device_bus(device) == DEVICE_BUS_PCI) {
+                snprintf(path, sizeof(path), "/sys/bus/pci/devices/%s/driver",
+                         device_bus_name(device, name));
+                return access(path, F_OK) == 0;
+        }
         if (backing->kind == BACKING_INTERFACE)
                 return if_nametoindex(backing->name) != 0;
         // An abstract address has no file to look at.

@@ -19,7 +19,7 @@ int ethdev_port_join_vlans(struct ethdev_port *port, const struct trunk *trunk,
 {
         int failure = 0;
 
-        if (!port->is_open || !port->joins_vlans)
+        if (!port->joins_vlans || !ethdev_is_usable(port))
                 return 0;
         for (uint16_t id = 1; id <= TRUNK_ID_MAX; id++) {
                 const bool is_wanted = trunk->places[id] != 0;

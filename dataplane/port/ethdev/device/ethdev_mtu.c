@@ -2,11 +2,13 @@
 // but carry whatever their buffers hold: they are not told of it.
 
 #include <errno.h>
+#include <net/if.h>
 #include <rte_ethdev.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "dataplane/port/ethdev/eal.h"
 #include "dataplane/port/ethdev/ethdev_internal.h"
 #include "dataplane/port/kernel/kernel_interface.h"
 
@@ -14,6 +16,8 @@
 #define PACKET_RING_OVERHEAD 128u
 #define ETHERNET_OVERHEAD    64u // its header, VLAN tags and slack
 #define XDP_HEADROOM         256u
+// Cards round a buffer down, ixgbe and igb to this, and would split a frame that then does not fit.
+#define CARD_BUFFER_UNIT 1024u
 
 uint16_t ethdev_mtu_of_driver(const struct ethdev_port *p)
 {
@@ -31,6 +35,8 @@ unsigned ethdev_mtu_buffer_bytes(const struct ethdev_port *p)
 
         if (device_has_driver(p->device, "af_xdp"))
                 bytes += XDP_HEADROOM;
+        else
+                bytes = RTE_ALIGN_CEIL(bytes, CARD_BUFFER_UNIT);
         if (device_argument(p->device, "framesz", ring_frame, sizeof(ring_frame)))
                 bytes = (unsigned)strtoul(ring_frame, NULL, 10);
         return bytes > RTE_MBUF_DEFAULT_DATAROOM ? bytes : RTE_MBUF_DEFAULT_DATAROOM;
@@ -56,6 +62,15 @@ static int size_packet_ring(struct ethdev_port *p, const struct port_error *erro
         return 0;
 }
 
+static int refuse_interface(const struct ethdev_port *p, const char *name, int actual,
+                            const struct port_error *error)
+{
+        return port_fail(error, -EINVAL,
+                         "dataplane: port %s: its interface has the MTU %d; raise it: ip link set "
+                         "%s mtu %u",
+                         p->device, actual, name, p->config.mtu);
+}
+
 int ethdev_mtu_prepare(struct ethdev_port *p, const struct port_error *error)
 {
         const int mtu = p->config.mtu;
@@ -63,28 +78,65 @@ int ethdev_mtu_prepare(struct ethdev_port *p, const struct port_error *error)
             p->backing.kind == BACKING_INTERFACE ? kernel_interface_mtu(p->backing.name) : mtu;
 
         if (actual >= 0 && actual < mtu)
-                return port_fail(error, -EINVAL,
-                                 "dataplane: port %s: its interface has the MTU %d; raise it: ip "
-                                 "link set %s mtu %d",
-                                 p->device, actual, p->backing.name, mtu);
+                return refuse_interface(p, p->backing.name, actual, error);
         return mtu > RTE_ETHER_MTU && device_has_driver(p->device, "af_packet")
                    ? size_packet_ring(p, error)
                    : 0;
 }
 
+// As DPDK reckons it. A driver that sets no max_mtu is limited by its longest frame.
+static uint32_t largest_mtu(const struct rte_eth_dev_info *info)
+{
+        if (info->max_mtu != UINT16_MAX && info->max_rx_pktlen > info->max_mtu)
+                return info->max_mtu;
+        return RTE_MIN((uint32_t)info->max_mtu,
+                       info->max_rx_pktlen - RTE_ETHER_HDR_LEN - RTE_ETHER_CRC_LEN);
+}
+
 int ethdev_mtu_choose(struct ethdev_port *p, const struct rte_eth_dev_info *info,
                       const struct port_error *error)
 {
-        const uint32_t by_length = info->max_rx_pktlen - RTE_ETHER_HDR_LEN - RTE_ETHER_CRC_LEN;
-        const uint32_t largest = info->max_mtu < by_length ? info->max_mtu : by_length;
+        const uint32_t largest = largest_mtu(info);
+        char name[IF_NAMESIZE];
+        const int kernels = p->status.is_isolated && if_indextoname(info->if_index, name) != NULL
+                                ? kernel_interface_mtu(name)
+                                : -1;
 
         p->mtu = p->config.mtu;
-        if (p->config.mtu == 0 && rte_eth_dev_get_mtu(p->id, &p->mtu) < 0)
-                return port_fail(error, -ENODEV, "dataplane: port %s: cannot tell its MTU",
-                                 p->device);
-        if (p->config.mtu != 0 && ethdev_mtu_of_driver(p) > largest)
+        if (p->config.mtu == 0) {
+                if (rte_eth_dev_get_mtu(p->id, &p->mtu) < 0)
+                        return port_fail(error, -ENODEV, "dataplane: port %s: cannot tell its MTU",
+                                         p->device);
+                // That is DPDK's 1500 unless the driver has changed it, whatever the card allows.
+                p->mtu = (uint16_t)RTE_MIN((uint32_t)p->mtu, largest);
+                if (kernels >= 0 && kernels < p->mtu)
+                        p->mtu = (uint16_t)kernels;
+        }
+        if (ethdev_mtu_of_driver(p) > largest)
                 return port_fail(error, -EINVAL,
                                  "dataplane: port %s: its driver allows an \"mtu\" of at most %u",
                                  p->device, largest);
+        if (kernels >= 0 && kernels < p->mtu)
+                return refuse_interface(p, name, kernels, error);
         return 0;
+}
+
+int ethdev_mtu_apply(struct ethdev_port *p, const struct port_error *error)
+{
+        const bool is_needed = p->card != NULL && p->card->needs_mtu_call;
+        int ret;
+
+        // On a card that the kernel shares, the call would change the kernel's MTU.
+        if (!p->status.is_card || p->status.is_isolated || (!is_needed && p->mtu == RTE_ETHER_MTU))
+                return 0;
+        ret = rte_eth_dev_set_mtu(p->id, p->mtu);
+        if (ret == -EINVAL && is_needed && p->card->fallback_mtu != 0 && p->config.mtu == 0 &&
+            p->openings == 0) {
+                p->mtu = p->card->fallback_mtu;
+                ret = rte_eth_dev_set_mtu(p->id, p->mtu);
+        }
+        if (ret == 0 || ret == -ENOTSUP)
+                return 0;
+        return port_fail(error, ret, "dataplane: port %s: the card refuses the \"mtu\" %u: %s",
+                         p->device, p->mtu, eal_first_error(strerror(-ret)));
 }
