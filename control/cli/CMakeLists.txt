@@ -63,6 +63,8 @@ lictor_shell(ct_cli
     diagnose/debug_archive.c
     diagnose/doctor.c
     diagnose/output.c
+    diagnose/port_test.c
+    diagnose/port_traffic.c
     diagnose/why.c
     exec/event.c
     exec/exec.c

@@ -47,7 +47,8 @@ install(TARGETS lictor)
 install(TARGETS lictor COMPONENT Unspecified EXCLUDE_FROM_ALL) # its component in 0.1.0
 install(FILES README.md CHANGELOG.md CONTRIBUTING.md SECURITY.md TYPE DOC)
 install(DIRECTORY docs TYPE DOC)
-install(FILES ${packaging}/lictor.hcl ${packaging}/allowed-hosts.hcl ${packaging}/af_xdp.conf DESTINATION ${CMAKE_INSTALL_DATADIR}/lictor)
+install(FILES ${packaging}/lictor.hcl ${packaging}/allowed-hosts.hcl ${packaging}/af_xdp.conf ${packaging}/no_iommu.conf
+  DESTINATION ${CMAKE_INSTALL_DATADIR}/lictor)
 install(DIRECTORY scripts/monitoring DESTINATION ${CMAKE_INSTALL_DATADIR}/lictor)
 install(FILES ${packaging}/_lictor DESTINATION ${CMAKE_INSTALL_DATADIR}/zsh/site-functions)
 

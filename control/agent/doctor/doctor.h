@@ -9,6 +9,8 @@
 #include <limits.h>
 
 #include "control/config/config.h"
+#include "dataplane/port/ethdev/device/cards.h"
+#include "dataplane/port/ethdev/device_backing.h"
 
 #define DOCTOR_LISTENERS_MAX 64u
 #define DOCTOR_DEVICES_MAX   32u
@@ -17,14 +19,25 @@
 
 struct agent;
 
+/* A device on the PCI bus or VMBus. */
+struct doctor_card {
+        const struct card *known; /* static; NULL: it is not */
+        char address[DEVICE_NAME_MAX];
+        char file[64];   /* in /dev, with vfio or uio */
+        bool is_denied;  /* that file, or the card's registers in sysfs */
+        bool is_noiommu; /* bound to vfio in its mode without an IOMMU */
+        bool lacks_library, lacks_intx, lacks_verbs;
+};
+
 /* The device of a DPDK port, or a member of its bond. */
 struct doctor_device {
         char name[256];        /* with its devargs */
         unsigned port, member; /* positions in the settings */
         unsigned mtu;          /* the least of its networks; 0: the device's */
-        bool is_pci, is_lacp, has_exception;
+        bool is_pci, is_vmbus, is_lacp, has_exception;
         bool is_missing;        /* the PCI device, or the kernel interface below a virtual one */
         char kernel_driver[32]; /* of a PCI device */
+        struct doctor_card card;
         struct runtime_port_status status; /* of a running agent */
 };
 
@@ -97,7 +110,7 @@ struct doctor_facts {
 
         /* From the host. */
         unsigned kernel; /* major * 1000 + minor */
-        bool has_iommu, has_transparent_huge_pages;
+        bool has_iommu, lacks_noiommu_mode, has_transparent_huge_pages;
         unsigned long huge_free_mb, huge_pages_advised, receive_buffer_max;
         enum { DOCTOR_CLOCK_UNKNOWN, DOCTOR_CLOCK_FREE, DOCTOR_CLOCK_SYNCHRONIZED } clock;
         char clock_source[32];

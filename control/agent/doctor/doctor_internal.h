@@ -12,6 +12,7 @@
 
 /** The beginning of a file; "" if it cannot be read. returns  @out. */
 char *doctor_read_file(const char *path, char *out, size_t size);
+void doctor_gather_facts_cards(struct doctor_facts *facts);
 void doctor_gather_facts_network(struct doctor_facts *facts);
 /** List the files that the settings name; and try to read them. */
 void doctor_list_files(struct doctor_facts *facts, const struct config *config,
@@ -52,6 +53,9 @@ static inline bool doctor_is_capable(const struct doctor_facts *facts, unsigned 
 }
 
 void doctor_rules_cluster(struct doctor_report *report);
+/** For a card that is not open yet. returns  whether it lacks nothing of its own. */
+bool doctor_judge_card(struct doctor_report *report, const struct doctor_device *device);
+
 void doctor_rules_dataplane(struct doctor_report *report);
 void doctor_rules_host(struct doctor_report *report);
 void doctor_rules_network(struct doctor_report *report);

@@ -83,7 +83,6 @@ static void examine_kernel(struct doctor_facts *facts)
         facts->has_transparent_huge_pages = *text != '\0' && strstr(text, "[never]") == NULL;
         doctor_read_file("/proc/sys/net/core/rmem_max", text, sizeof(text));
         facts->receive_buffer_max = strtoul(text, NULL, 10);
-        facts->has_iommu = access("/sys/kernel/iommu_groups/0", F_OK) == 0;
         doctor_read_file(CLOCK_SOURCES "current_clocksource", facts->clock_source,
                          sizeof(facts->clock_source));
         doctor_read_file(CLOCK_SOURCES "available_clocksource", text, sizeof(text));
@@ -145,23 +144,10 @@ static void examine_disk(struct doctor_facts *facts)
 
 static void examine_device(struct doctor_device *device)
 {
-        const int len = (int)strcspn(device->name, ",");
         struct device_backing backing;
-        char path[320], text[1024];
-        const char *driver;
 
-        if (!device->is_pci) {
-                device_backing_parse(device->name, &backing);
-                device->is_missing =
-                    backing.kind == BACKING_INTERFACE && if_nametoindex(backing.name) == 0;
-                return;
-        }
-        snprintf(path, sizeof(path), "/sys/bus/pci/devices/%s%.*s/uevent",
-                 len <= (int)strlen("00:00.0") ? "0000:" : "", len, device->name);
-        driver = strstr(doctor_read_file(path, text, sizeof(text)), "DRIVER=");
-        device->is_missing = *text == '\0';
-        if (driver != NULL)
-                (void)sscanf(driver, "DRIVER=%31s", device->kernel_driver);
+        device_backing_parse(device->name, &backing);
+        device->is_missing = backing.kind == BACKING_INTERFACE && if_nametoindex(backing.name) == 0;
 }
 
 void doctor_gather_facts(struct doctor_facts *facts)
@@ -172,6 +158,7 @@ void doctor_gather_facts(struct doctor_facts *facts)
                 examine_disk(facts);
         for (size_t i = 0; i < facts->device_count; i++)
                 examine_device(&facts->devices[i]);
+        doctor_gather_facts_cards(facts);
         doctor_gather_facts_network(facts);
         doctor_gather_facts_files(facts);
 }

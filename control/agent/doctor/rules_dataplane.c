@@ -131,17 +131,13 @@ static void judge_running_device(struct doctor_report *report,
                 doctor_find(report, DOCTOR_FAILURE, "Another station claims an address of %s: %s.",
                             port->name, port->claim);
                 doctor_fix(report, "sudo ip address del ADDRESS dev INTERFACE  # on that station");
+        } else if (*port->filter_problem != '\0') {
+                doctor_find(report, DOCTOR_FAILURE, "%s may not get all its frames: %s.",
+                            port->name, port->filter_problem);
+                doctor_fix(report, "lictor doctor -port  # on a neighbour, once that is done");
         } else {
                 doctor_find(report, DOCTOR_OK, "%s is up.", port->name);
         }
-}
-
-// Mellanox's cards stay with their kernel driver.
-static bool is_bound_for_dpdk(const struct doctor_device *device)
-{
-        return strstr(device->kernel_driver, "vfio") != NULL ||
-               strstr(device->kernel_driver, "uio") != NULL ||
-               strstr(device->kernel_driver, "mlx") != NULL;
 }
 
 static bool is_permitted(const struct doctor_facts *facts, const struct doctor_device *device)
@@ -172,22 +168,12 @@ static void judge_device(struct doctor_report *report, const struct doctor_devic
                 }
         } else if (device->is_missing) {
                 doctor_find(report, DOCTOR_FAILURE, "This host has no %s for %s.",
-                            device->is_pci ? "card" : "interface", device->name);
+                            device->is_pci || device->is_vmbus ? "card" : "interface",
+                            device->name);
                 doctor_fix(report, "%s  # put one of these into dataplane.ports",
                            device->is_pci ? "dpdk-devbind.py --status-dev net" : "ip -brief link");
-        } else if (device->is_pci && !is_bound_for_dpdk(device)) {
-                doctor_find(report, DOCTOR_FAILURE,
-                            "%.*s is not bound to vfio-pci. Binding takes it from the kernel%s.",
-                            len, device->name,
-                            report->facts->has_iommu
-                                ? ""
-                                : ", and without an IOMMU lets it write to all memory");
-                doctor_fix(report,
-                           "%ssudo modprobe vfio-pci && sudo dpdk-devbind.py --bind=vfio-pci %.*s",
-                           report->facts->has_iommu
-                               ? ""
-                               : "sudo modprobe vfio enable_unsafe_noiommu_mode=1 && ",
-                           len, device->name);
+        } else if ((device->is_pci || device->is_vmbus) && !doctor_judge_card(report, device)) {
+                return;
         } else if (!is_permitted(report->facts, device)) {
                 doctor_find(report, DOCTOR_FAILURE,
                             "This process lacks the capabilities to open %.*s.", len, device->name);

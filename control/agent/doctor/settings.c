@@ -132,7 +132,8 @@ static void add_devices(struct doctor_facts *facts, const struct runtime_port_co
         do {
                 DOCTOR_COPY(device.name,
                             bond->member_count > 0 ? bond->members[device.member] : port->device);
-                device.is_pci = device.name[strspn(device.name, "0123456789abcdefABCDEF")] == ':';
+                device.is_pci = device_bus(device.name) == DEVICE_BUS_PCI;
+                device.is_vmbus = device_bus(device.name) == DEVICE_BUS_VMBUS;
                 if (facts->device_count < DOCTOR_DEVICES_MAX)
                         facts->devices[facts->device_count++] = device;
         } while (++device.member < bond->member_count);

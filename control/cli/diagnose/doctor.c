@@ -7,10 +7,12 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "control/base/bytes/memory.h"
 #include "control/cli/agent/agent_flags.h"
 #include "control/cli/common/fetch.h"
 #include "control/cli/diagnose/commands.h"
 #include "control/cli/diagnose/output.h"
+#include "control/cli/diagnose/port_test.h"
 
 #define AGENT_FLAGS_MAX 64
 
@@ -18,7 +20,7 @@ struct options {
         struct output_options output;
         char *agent_flags[AGENT_FLAGS_MAX];
         int agent_flag_count;
-        const char *user;
+        const char *user, *port;
 };
 
 static int pass_on(void *context, const struct flag *flag, const char *value, const char **why)
@@ -45,6 +47,10 @@ static const struct flag flags[] = {
     {"data-dir", FLAG_STRING, "<path>", "As for the agent.", pass_on, NULL},
     {"dev", FLAG_BOOL, "", "Examine the settings of a development agent.", pass_on, NULL},
     {"hcl", FLAG_STRING, "<text>", "As for the agent.", pass_on, NULL},
+    {"port", FLAG_STRING, "<device>",
+     "Test a DPDK port of the running agent, or without a name all of them, by sending it "
+     "questions. Run this on another host of the port's network.",
+     FLAG_OPTION(port)},
     {"server", FLAG_BOOL, "", "As for the agent.", pass_on, NULL},
     {"user", FLAG_STRING, "<name>",
      "For root, with settings: the agent's user, who must be able to read its files. The default "
@@ -60,7 +66,8 @@ const struct flag_set doctor_flag_set = {
     "  The exit status is 0 without a failure, 2 with one, and 1 after an error.\n"
     "\n"
     "      $ lictor doctor\n"
-    "      $ lictor doctor -config-dir=/etc/lictor.d",
+    "      $ lictor doctor -config-dir=/etc/lictor.d\n"
+    "      $ lictor doctor -port -http-addr=10.0.0.5:8500",
     flags,
     ARRAY_LEN(flags),
 };
@@ -151,12 +158,15 @@ static void print_report(const json_t *report)
                 if (*json_text(finding, "Fix") != '\0')
                         output_line("%*s$ %s", (int)strlen(label), "", json_text(finding, "Fix"));
         }
+        port_test_print_facts(report);
 }
 
 static int run(const struct options *options)
 {
-        json_t *report =
-            options->agent_flag_count > 0 ? examine_settings(options) : ask_agent(options);
+        json_t *report = options->port != NULL
+                             ? port_test_run(&options->output.client, options->port)
+                         : options->agent_flag_count > 0 ? examine_settings(options)
+                                                         : ask_agent(options);
         unsigned failures;
 
         if (report == NULL)
@@ -167,11 +177,29 @@ static int run(const struct options *options)
         return failures > 0 ? OUTPUT_EXIT_TROUBLE : 0;
 }
 
+// The name behind -port may be left out.
+static enum flags_outcome parse(int argc, char *const argv[], struct options *options, int *rest)
+{
+        static char all_ports[] = "-port=";
+        char **words = memory_get_zeroed((size_t)argc + 1, sizeof(char *));
+        enum flags_outcome outcome;
+
+        for (int i = 0; i < argc; i++) {
+                const bool is_port =
+                    strcmp(argv[i], "-port") == 0 || strcmp(argv[i], "--port") == 0;
+
+                words[i] = is_port && (i + 1 == argc || *argv[i + 1] == '-') ? all_ports : argv[i];
+        }
+        outcome = flags_parse(&doctor_flag_set, argc, words, options, rest);
+        free((void *)words);
+        return outcome;
+}
+
 int command_doctor(int argc, char *const argv[])
 {
         struct options options = {0};
         int rest = 0, status = 1;
-        enum flags_outcome outcome = flags_parse(&doctor_flag_set, argc, argv, &options, &rest);
+        enum flags_outcome outcome = parse(argc, argv, &options, &rest);
 
         if (outcome != FLAGS_OK)
                 status = outcome != FLAGS_HELP;
@@ -179,6 +207,8 @@ int command_doctor(int argc, char *const argv[])
                 status = client_too_many(0, argc - rest);
         else if (options.agent_flag_count > 0 && options.output.client.http_addr != NULL)
                 fputs("Give either settings or -http-addr\n", stderr);
+        else if (options.agent_flag_count > 0 && options.port != NULL)
+                fputs("Give either settings or -port, which tests a running agent\n", stderr);
         else
                 status = run(&options);
         for (int i = 0; i < options.agent_flag_count; i++)

@@ -1,12 +1,14 @@
 #!/usr/bin/env python3
 """A net_tap port, its kernel end in the client's namespace."""
+import json
+import subprocess
 import time
 from contextlib import ExitStack
 
 from frames import Wire, arp_announcement, query4
 from namespaces import (AGENT_IP, AGENT_MAC, CLIENT_MAC, PATIENCE_S, Namespace, PortAgent, cpus,
                         need_root_or_skip, raise_client, wait_for_wire)
-from lictor_e2e import TestCase, eventually, main
+from lictor_e2e import BINARY, TestCase, eventually, main
 from wire_tests import WireTests
 
 
@@ -110,6 +112,49 @@ class Changes(TestCase):
         self.assertTrue(eventually(
             lambda: f"port=net_tap0 address={AGENT_IP} mac={CLIENT_MAC}" in self.agent.log()))
         self.assertGreater(self.agent.counters("address_conflicts")[""], 0)
+
+
+class SnoopingSwitch(TestCase):
+    def test_the_port_joins_its_group_answers_queries_and_passes_the_doctors_test(self):
+        with ExitStack() as stack:
+            there = stack.enter_context(Namespace("lictor-mld-a"))
+            client = stack.enter_context(Namespace("lictor-mld-c"))
+            # No kernel interface, whose own reports would hide the lack of the port's.
+            agent = PortAgent(there, "net_tap0,iface=wire0", queues=2, mtu=4000)
+            del agent.config["dataplane"]["ports"][0]["exception"]
+            stack.enter_context(agent)
+            there.ip("link", "add", "control", "up", "type", "veth", "peer", "name", "control", "netns", client.name)
+            there.ip("address", "add", "192.0.2.2/24", "dev", "control")
+            client.ip("address", "add", "192.0.2.1/24", "dev", "control")
+            client.ip("link", "set", "control", "up")
+            there.ip("link", "set", "wire0", "netns", client.name)
+            client.ip("link", "add", "switch", "type", "bridge", "mcast_snooping", "1", "mcast_querier", "1",
+                      "mcast_mld_version", "2", "mcast_query_interval", "100", "mcast_startup_query_interval", "100",
+                      "mcast_query_response_interval", "50")
+            client.run("sysctl", "-qw", "net.ipv6.conf.wire0.disable_ipv6=1", "net.ipv6.conf.switch.accept_dad=0")
+            client.ip("link", "set", "wire0", "master", "switch", "up")
+            raise_client(client, "switch")
+
+            def is_member():
+                return "port wire0 grp ff02::1:ff00:2" in client.run("bridge", "mdb", "show")
+
+            def doctor():
+                with client.entered():
+                    done = subprocess.run([BINARY, "doctor", "-port", "-format=json",
+                                           f"-http-addr=192.0.2.2:{agent.http_port}"],
+                                          capture_output=True, text=True, timeout=120, check=False)
+                return done.returncode, {(f["Topic"], f["Level"]) for f in json.loads(done.stdout)["Findings"]}
+
+            self.assertTrue(eventually(is_member, PATIENCE_S))
+            time.sleep(1.5)  # until the reports that nobody asked for have been sent
+            client.run("bridge", "mdb", "del", "dev", "switch", "port", "wire0", "grp", "ff02::1:ff00:2")
+            self.assertTrue(eventually(is_member, PATIENCE_S))
+            topics = ("link", "queues", "RSS", "IPv4", "IPv6", "MTU", "multicast", "drops")
+            self.assertEqual(doctor(), (0, {(topic, "ok") for topic in topics}))
+            client.ip("link", "set", "wire0", "mtu", "1500")
+            client.ip("link", "set", "switch", "mtu", "4000")
+            status, findings = doctor()
+            self.assertEqual((status, findings - {(topic, "ok") for topic in topics}), (2, {("MTU", "failure")}))
 
 
 class Gateway(TestCase):

@@ -8,6 +8,7 @@ lictor_shell(ct_api_lictor
     doctor.c
     history.c
     lictor.c
+    port_device.c
     workers.c
     why/explain.c
     why/instances.c

@@ -27,4 +27,9 @@ void api_lictor_abandon_examination(struct api_lictor *lictor);
 void api_lictor_write_port_listeners(const struct runtime_config *dataplane, size_t port,
                                      struct json_writer *w);
 
+/** Write the member "Device" of a port. @index  of the configuration. */
+void api_lictor_put_device(struct runtime *runtime, size_t index,
+                           const struct runtime_port_status *port, bool with_statistics,
+                           struct json_writer *w);
+
 #endif

@@ -17,7 +17,7 @@ static void put_pollers(const struct runtime *runtime, size_t port, struct json_
         json_writer_end_array(w);
 }
 
-static void put_ports(const struct agent *agent, struct json_writer *w)
+static void put_ports(const struct agent *agent, bool with_statistics, struct json_writer *w)
 {
         struct runtime *runtime = agent->runtime;
         struct runtime_port_status port;
@@ -40,6 +40,7 @@ static void put_ports(const struct agent *agent, struct json_writer *w)
                         json_writer_put_string(w, "Problem", port.problem);
                 if (port.is_contested)
                         json_writer_put_string(w, "Conflict", port.claim);
+                api_lictor_put_device(runtime, i, &port, with_statistics, w);
                 json_writer_end_object(w);
         }
         json_writer_end_array(w);
@@ -118,7 +119,7 @@ void api_lictor_workers(struct http_request *request, void *app)
         history_write(&api->lictor->history, (unsigned)seconds, &w);
         json_writer_key(&w, "SlowPath");
         history_write_slow(&api->lictor->history, (unsigned)seconds, &w);
-        put_ports(agent, &w);
+        put_ports(agent, http_request_param(request, "statistics") != NULL, &w);
         put_interfaces(agent->runtime, &w);
         put_tcp(agent->dns_tcp, &w);
         put_table(agent, &w);

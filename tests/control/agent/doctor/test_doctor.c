@@ -1,5 +1,6 @@
 #include <criterion/criterion.h>
 #include <errno.h>
+#include <linux/capability.h>
 #include <netdb.h>
 #include <string.h>
 
@@ -15,7 +16,19 @@
                 .kernel = 6001, .clock = DOCTOR_CLOCK_SYNCHRONIZED, .has_leader = true,            \
                 .interface_count = 1, __VA_ARGS__                                                  \
         }
-#define DPDK(...) FACTS(.driver = RUNTIME_DPDK, .device_count = 1, __VA_ARGS__)
+#define CARD(driver, ...)                                                                          \
+        {                                                                                          \
+                {                                                                                  \
+                        .name = "3b:00.0", .is_pci = true, .kernel_driver = driver, .card = {      \
+                                .address = "0000:3b:00.0",                                         \
+                                __VA_ARGS__                                                        \
+                        }                                                                          \
+                }                                                                                  \
+        }
+#define HUGE_PAGES .huge_wanted_mb = 512, .huge_free_mb = 512
+#define DPDK(...)  FACTS(.driver = RUNTIME_DPDK, .device_count = 1, __VA_ARGS__)
+
+static const struct card mlx5 = {.library = "mlx5", .is_bifurcated = true};
 
 static const struct {
         const char *io_mode, *trouble, *fix; // the topic of the only warning or failure
@@ -38,6 +51,26 @@ static const struct {
      DPDK(.huge_wanted_mb = 512, .huge_free_mb = 510, .huge_pages_advised = 7)},
     {"dpdk", "DPDK", "vfio-pci 3b:00.0",
      DPDK(.devices = {{.name = "3b:00.0", .is_pci = true, .kernel_driver = "ice"}})},
+    {"dpdk", "DPDK", "noiommu_mode", DPDK(.devices = CARD("ena"))},
+    {"dpdk", "DPDK", "--bind=uio_pci_generic",
+     DPDK(.devices = CARD("e1000e"), .lacks_noiommu_mode = true)},
+    {"dpdk", "DPDK", "dpdk-kmods-dkms",
+     DPDK(.devices = CARD("ena", .lacks_intx = true), .lacks_noiommu_mode = true)},
+    {"dpdk", "", "", DPDK(.devices = CARD("igb_uio"), HUGE_PAGES)},
+    {"dpdk", "DPDK", "--no-huge", DPDK(.devices = CARD("igb_uio"))},
+    {"dpdk", "DPDK", "no_iommu.conf",
+     DPDK(.devices = CARD("igb_uio"), HUGE_PAGES, .capabilities = ~(1ull << CAP_SYS_ADMIN))},
+    {"dpdk", "DPDK", "no_iommu.conf",
+     DPDK(.devices = CARD("vfio-pci", .is_noiommu = true), HUGE_PAGES,
+          .capabilities = ~(1ull << CAP_SYS_RAWIO))},
+    {"dpdk", "DPDK", "chown USER /dev/vfio/7",
+     DPDK(.devices = CARD("vfio-pci", .file = "/dev/vfio/7", .is_denied = true))},
+    {"dpdk", "DPDK", "librte-net-mlx5",
+     DPDK(.devices = CARD("mlx5_core", .known = &mlx5, .lacks_library = true))},
+    {"dpdk", "DPDK", "--bind=mlx5_core", DPDK(.devices = CARD("vfio-pci", .known = &mlx5))},
+    {"dpdk", "", "", DPDK(.devices = CARD("mlx5_core", .known = &mlx5))},
+    {"dpdk", "DPDK", "uio_hv_generic",
+     DPDK(.devices = {{.is_vmbus = true, .kernel_driver = "hv_netvsc"}})},
     {"dpdk", "DPDK", "ambient-caps=+bpf",
      DPDK(.devices = {{.name = "net_tap0"}}, .capabilities = 0)},
     {"dpdk", "DPDK", "peer", DPDK(.is_running = true)},
