@@ -100,6 +100,9 @@ struct agent {
         struct probes *probes;           /* checks that lcores run */
 
         struct store *store;
+        struct reader *reader;     /* runs long reads of it in threads */
+        struct usage_tally *usage; /* counts of it */
+        struct turn_queue *turns;  /* wakes watchers and tasks, some in each turn */
         struct fsm *fsm;
         struct acl_resolver *acl_resolver;     /* secrets to identities */
         struct agent_identity *agent_identity; /* NULL with ACLs off */

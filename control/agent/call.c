@@ -1,6 +1,8 @@
 #include "control/agent/call.h"
 
 #include <stdlib.h>
+#include <string.h>
+#include <xxhash.h>
 
 #include "control/agent/rpc_client.h"
 #include "control/base/bytes/memory.h"
@@ -135,6 +137,38 @@ void call_answer(struct task *take_task, json_t *reply, uint64_t index)
                                                 "KnownLeader", contact.known_leader, "LastContact",
                                                 (json_int_t)contact.last_contact_ms * NS_PER_MS));
         task_finish(take_task, json_incref(reply));
+}
+
+// --- Long reads.
+
+static void abandon_job(struct task *task)
+{
+        struct call_job *job = task->awaited;
+
+        job->task = NULL;
+        read_job_cancel(&job->job);
+}
+
+static void on_job_done(void *arg)
+{
+        struct call_job *job = arg;
+
+        if (job->task != NULL) {
+                job->task->abandon = NULL;
+                job->finish(job->task, job);
+        }
+        job->release(job);
+}
+
+void call_await_job(struct task *task, struct call_job *take_job)
+{
+        const char *accessor = acl_identity_accessor(((struct call *)task->data)->identity);
+
+        take_job->task = task;
+        take_job->job.done = on_job_done;
+        take_job->job.arg = task->awaited = take_job;
+        task_suspend(task, abandon_job, NULL);
+        reader_start(task->agent->reader, &take_job->job, XXH3_64bits(accessor, strlen(accessor)));
 }
 
 // --- Changes. Those that have met a conflict queue up, and only the first of a queue runs.

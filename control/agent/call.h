@@ -13,6 +13,7 @@
 #include "control/agent/acl/caller.h"
 #include "control/agent/task/task.h"
 #include "control/cluster/consul_client/client.h"
+#include "control/state/reader/reader.h"
 
 /* What differs between the tables of methods. The steps find their call in task->data. */
 struct call_family {
@@ -74,6 +75,17 @@ bool call_has_waited(const struct task *task);
  * returns  @watch_count watches to be added to the store. Without any, a change of ACLs counts.
  */
 struct watch *call_block(struct task *task, uint64_t wait_ms, size_t watch_count);
+
+/* A method that runs in a thread: the first member of what it uses, which outlives its call. */
+struct call_job {
+        struct read_job job; /* the family sets run, which gets this structure */
+        void (*finish)(struct task *task, struct call_job *job); /* a step of the call */
+        void (*release)(struct call_job *take_job);
+        struct task *task; /* NULL once it is cancelled */
+};
+
+/** Wait for a method that reader_try() has stopped. */
+void call_await_job(struct task *task, struct call_job *take_job);
 
 /** Propose a change. After a conflict the call runs again; @applied finds the index as result. */
 void call_propose(struct task *task, struct log_proposer *proposer, struct document_op ops[],

@@ -161,7 +161,7 @@ static int set_routes(struct api *api, const struct config *config, struct setti
         settings->http.routes = api->routes;
         settings->http.route_count = count;
         settings->http.app = api;
-        settings->http.recall = api_cache_recall;
+        settings->http.recall = api_answer_recall;
         settings->http.dispatch = api_dispatch;
         settings->http.answered = api_answered;
         settings->http.unknown_path = api_refuse_path;
@@ -182,6 +182,9 @@ static void allow_hosts(struct api *api)
 static void free_api(struct api *api)
 {
         api_lictor_destroy(api->lictor);
+        shared_answers_destroy(api->shared);
+        byte_buffer_fini(&api->key);
+        arena_fini(&api->texts);
         api_cache_destroy(api->cache);
         api_request_times_destroy(api->times);
         free(api->headers);
@@ -250,6 +253,10 @@ int api_create(struct api **out, struct agent *agent, char *error, size_t error_
         if (api == NULL)
                 return -ENOMEM;
         api->agent = agent;
+        api->view =
+            (struct api_view){agent->store, agent->config->node_name, agent->config->datacenter};
+        api_view_keep(&api->view, &api->texts);
+        api->shared = shared_answers_create();
         api->handshake_complaints.interval_ms = COMPLAINT_INTERVAL_MS;
         ret = configure(api, &settings, error, error_size);
         api->times = api_request_times_create();

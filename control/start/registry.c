@@ -9,6 +9,7 @@
 #include "control/cluster/server/server.h"
 #include "control/start/start_internal.h"
 #include "control/state/fsm/propose.h"
+#include "control/state/query/usage.h"
 #include "control/state/store/store.h"
 #include "dataplane/plane/plane.h"
 
@@ -24,6 +25,7 @@ static void on_turn(uv_timer_t *timer)
 int agent_start_registry(struct agent *agent, char *error, size_t error_size)
 {
         agent->store = store_create();
+        agent->usage = usage_tally_create(agent->store);
         agent->fsm = fsm_create(agent->store);
         (void)error;
         (void)error_size;

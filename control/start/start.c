@@ -24,6 +24,7 @@
 #include "control/base/bytes/memory.h"
 #include "control/base/hosts/lookup.h"
 #include "control/base/process/descriptors.h"
+#include "control/base/turns/turn_queue.h"
 #include "control/cluster/leader/leader.h"
 #include "control/cluster/server/server.h"
 #include "control/local/event/events.h"
@@ -37,6 +38,7 @@
 #include "control/start/start_internal.h"
 #include "control/start/upgrade/upgrade.h"
 #include "control/start/validate.h"
+#include "control/state/reader/reader.h"
 #include "control/wire/tls/context.h"
 #include "lictor/bytes.h"
 #include "raft/node/short_slice.h"
@@ -206,6 +208,9 @@ static int watch_loop(struct agent *agent, char *error, size_t error_size)
 {
         int ret = loop_meter_create(&agent->loop_meter, &agent->loop);
 
+        agent->turns = turn_queue_create(&agent->loop);
+        if (ret == 0)
+                ret = reader_create(&agent->loop, agent->store, &agent->reader);
         if (ret < 0)
                 snprintf(error, error_size, "cannot watch the event loop: %s", uv_strerror(ret));
         return ret;

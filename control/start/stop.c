@@ -15,6 +15,7 @@
 #include "control/api/grpc/grpc_api.h"
 #include "control/api/relay/serve.h"
 #include "control/base/hosts/lookup.h"
+#include "control/base/turns/turn_queue.h"
 #include "control/cluster/leader/leader.h"
 #include "control/cluster/server/server.h"
 #include "control/dns/dns_tcp.h"
@@ -33,6 +34,8 @@
 #include "control/start/periodic/periodic.h"
 #include "control/start/start_internal.h"
 #include "control/start/upgrade/upgrade.h"
+#include "control/state/query/usage.h"
+#include "control/state/reader/reader.h"
 #include "control/state/store/store.h"
 #include "control/wire/tls/context.h"
 #include "dataplane/port/handover/fd_store.h"
@@ -90,6 +93,7 @@ static void free_parts(struct agent *agent)
         if (agent->dataplane != NULL)
                 lictor_dataplane_destroy(agent->dataplane);
         acl_resolver_destroy(agent->acl_resolver);
+        usage_tally_destroy(agent->usage);
         if (agent->fsm != NULL)
                 fsm_destroy(agent->fsm);
         if (agent->store != NULL)
@@ -179,6 +183,9 @@ bool agent_stop(struct agent *agent)
                 stop_registry(agent);
         hosts_destroy(agent->hosts);
         agent_stop_handles(agent);
+        turn_queue_close(agent->turns);
+        reader_close(agent->reader);
+        agent->reader = NULL;
         loop_meter_destroy(agent->loop_meter);
         agent->loop_meter = NULL;
         is_closed = close_loop(agent);

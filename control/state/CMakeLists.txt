@@ -1,3 +1,3 @@
-foreach(module IN ITEMS acl fsm mesh query records requests store summary)
+foreach(module IN ITEMS acl fsm mesh query reader records requests store summary)
   add_subdirectory(${module})
 endforeach()

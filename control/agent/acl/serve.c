@@ -2,11 +2,13 @@
 
 #include <limits.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <unistd.h>
 
 #include "control/agent/acl/login.h"
 #include "control/agent/acl/resolver_internal.h"
 #include "control/agent/limits/request_limits.h"
+#include "control/base/bytes/memory.h"
 
 #define WAIT_DUE_MS 5000 // for the initial management token
 
@@ -168,6 +170,65 @@ static void carry_out(struct task *task, const struct acl_request *request,
         }
 }
 
+// A list, with all that it uses.
+struct listing {
+        struct call_job job;
+        struct reader *reader;
+        struct acl_request request;
+        enum acl_outcome outcome;
+        uint64_t index;
+};
+
+static void compute_list(void *arg, const struct store *store)
+{
+        struct listing *listing = arg;
+
+        listing->request.store = store;
+        listing->outcome = listing->request.method->run(&listing->request);
+}
+
+static void conclude_list(struct task *task, struct call_job *job)
+{
+        const struct listing *listing = (struct listing *)job;
+
+        if (listing->outcome == ACL_DONE)
+                call_answer(task, listing->request.answer, listing->index);
+        else
+                task_fail_with(task, &listing->request.error);
+}
+
+static void release_list(struct call_job *take_job)
+{
+        struct listing *listing = (struct listing *)take_job;
+
+        reader_discard(listing->reader, listing->request.answer);
+        listing->request.answer = NULL;
+        acl_request_fini(&listing->request);
+        json_decref((json_t *)listing->request.args);
+        acl_identity_release((struct acl_identity *)listing->request.identity);
+        free(listing);
+}
+
+static void run_list(struct task *task, const struct acl_request *request)
+{
+        struct listing *listing = memory_get(sizeof(*listing));
+
+        *listing = (struct listing){
+            .job = {.job.run = compute_list, .finish = conclude_list, .release = release_list},
+            .reader = task->agent->reader,
+            .request = {.method = request->method,
+                        .args = json_incref(task->vars),
+                        .identity = acl_identity_hold(request->identity),
+                        .now = request->now},
+            .index = acl_request_index(request)};
+        if (reader_try(listing->reader, compute_list, listing)) {
+                conclude_list(task, &listing->job);
+                release_list(&listing->job);
+        } else {
+                call_await_job(task, &listing->job);
+        }
+}
+
 // returns  how long a call may wait for a change; 0: it is answered.
 static uint64_t wait_ms_of(const struct task *task, const struct acl_request *request)
 {
@@ -216,6 +277,8 @@ void acl_call_run(struct task *task)
         wait_ms = wait_ms_of(task, &request);
         if (wait_ms > 0) {
                 call_block(task, wait_ms, 0);
+        } else if (call->method->is_list) {
+                run_list(task, &request);
         } else if (getentropy(random, sizeof(random)) < 0) {
                 task_fail(task, "no random numbers");
         } else {

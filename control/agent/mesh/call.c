@@ -1,5 +1,7 @@
 // The mesh's methods as a family of calls (agent/call.h).
 
+#include <stdlib.h>
+#include <string.h>
 #include <strings.h>
 #include <sys/random.h>
 
@@ -22,10 +24,23 @@
 struct mesh_call {
         struct call call;
         const struct mesh_method *method;
-        json_t *reply;       // of the last run
-        bool reads_services; // likewise
+        json_t *reply; // of the last run
         bool has_opened_ca;
         uint64_t restores; // the store's count at the start
+};
+
+// One run of a method, with all that it uses.
+struct method_run {
+        struct call_job job;
+        struct reader *reader;
+        const struct mesh_method *method;
+        struct mesh_run run;
+        json_t *args, *last_reply;
+        struct acl_identity *identity;
+        struct arena texts;
+        char trust_domain[SPIFFE_PART_SIZE], now[TIMESTAMP_TEXT_MAX], id[UUID_SIZE];
+        uint64_t index; // of the state that it has read
+        bool is_ok, is_as_before;
 };
 
 // --- On the server that answers.
@@ -47,15 +62,15 @@ static void propose(struct task *task, const struct mesh_view *view)
         arena_fini(&arena);
 }
 
-static void block(struct task *task, const struct mesh_view *view)
+static void block(struct task *task, const struct mesh_run *run)
 {
-        const struct mesh_call *call = task->data;
+        const struct mesh_view *view = &run->view;
         struct arena arena = ARENA_INIT;
         struct command_documents read = mesh_view_command(view, &arena);
         struct watch *watches =
-            call_block(task, call_wait_ms(task), (size_t)read.op_count + call->reads_services);
+            call_block(task, call_wait_ms(task), (size_t)read.op_count + run->reads_services);
 
-        if (call->reads_services)
+        if (run->reads_services)
                 store_watch_table(view->store, &watches[read.op_count], STORE_SERVICES);
         for (uint32_t i = 0; i < read.op_count; i++) {
                 const struct document *d = &read.ops[i].document;
@@ -68,17 +83,16 @@ static void block(struct task *task, const struct mesh_view *view)
         arena_fini(&arena);
 }
 
-static uint64_t index_of(const struct mesh_call *call)
+static uint64_t index_of(const struct store *store, const struct mesh_run *run)
 {
-        const struct store *store = call->call.task->agent->store;
         uint64_t entries = mesh_index(store);
-        uint64_t services = call->reads_services ? store_table_index(store, STORE_SERVICES) : 0;
+        uint64_t services = run->reads_services ? store_table_index(store, STORE_SERVICES) : 0;
 
         return entries > services ? entries : services;
 }
 
 // Whether the caller has this reply already, and time to wait for another.
-static bool has_seen(const struct task *task, const json_t *reply)
+static bool has_seen(const struct task *task, const struct method_run *m)
 {
         const struct mesh_call *call = task->data;
         const uint64_t min_index = (uint64_t)task_int(task, "MinQueryIndex");
@@ -86,7 +100,7 @@ static bool has_seen(const struct task *task, const json_t *reply)
         if (!(call->method->flags & MESH_BLOCKS) || min_index == 0 || call_has_waited(task) ||
             call->restores != store_restore_count(task->agent->store))
                 return false;
-        return index_of(call) <= min_index || json_equal(reply, call->reply);
+        return m->index <= min_index || m->is_as_before;
 }
 
 static bool stamp(char now[TIMESTAMP_TEXT_MAX], char id[UUID_SIZE])
@@ -102,46 +116,118 @@ static bool stamp(char now[TIMESTAMP_TEXT_MAX], char id[UUID_SIZE])
         return true;
 }
 
+static void compute(void *arg, const struct store *store)
+{
+        struct method_run *m = arg;
+
+        m->run.view = (struct mesh_view){.store = store};
+        m->run.reply = json_object();
+        m->run.error = (struct error){0};
+        m->is_ok = m->method->run(&m->run);
+        m->is_as_before = json_equal(m->run.reply, m->last_reply);
+        m->index = index_of(store, &m->run);
+}
+
+static void conclude(struct task *task, struct call_job *job)
+{
+        struct method_run *m = (struct method_run *)job;
+        struct mesh_call *call = task->data;
+
+        m->run.view.store = task->agent->store;
+        json_decref(call->reply); // the run has a reference too
+        call->reply = json_incref(m->run.reply);
+        if (!m->is_ok) {
+                task_fail_with(task, &m->run.error);
+        } else if (m->run.view.changed != NULL) {
+                propose(task, &m->run.view);
+        } else if (!has_seen(task, m)) {
+                call_answer(task, m->run.reply, m->index);
+        } else {
+                block(task, &m->run);
+                // The watches come too late for what has changed while a thread was reading.
+                if (index_of(task->agent->store, &m->run) != m->index)
+                        task_resume(task, NULL, json_null());
+        }
+}
+
+static void release_run(struct call_job *take_job)
+{
+        struct method_run *m = (struct method_run *)take_job;
+
+        reader_discard(m->reader, m->run.view.read);
+        m->run.view.read = NULL;
+        mesh_view_fini(&m->run.view);
+        reader_discard(m->reader, m->run.reply);
+        reader_discard(m->reader, m->last_reply);
+        json_decref(m->args);
+        acl_identity_release(m->identity);
+        arena_fini(&m->texts);
+        free(m);
+}
+
+static struct method_run *create_run(struct task *task)
+{
+        const struct agent *agent = task->agent;
+        const struct mesh_call *call = task->data;
+        const char *datacenter = agent->config->datacenter;
+        struct method_run *m = memory_get(sizeof(*m));
+
+        *m = (struct method_run){
+            .job = {.job.run = compute, .finish = conclude, .release = release_run},
+            .reader = agent->reader,
+            .method = call->method,
+            .args = json_incref(task->vars),
+            .last_reply = json_incref(call->reply),
+            .identity = acl_identity_hold(call->call.identity)};
+        m->run =
+            (struct mesh_run){.args = m->args,
+                              .identity = m->identity,
+                              .datacenter = arena_text(&m->texts, datacenter, strlen(datacenter)),
+                              .trust_domain = m->trust_domain,
+                              .now = m->now,
+                              .now_ns = uv_hrtime,
+                              .new_id = m->id,
+                              .connect_enabled = config_connect_enabled(agent->config)};
+        return m;
+}
+
+// A filter may have a pattern, whose search cannot be stopped.
+static bool read_on_loop(struct method_run *m)
+{
+        if (strstr(json_text(m->args, "Filter"), "matches") != NULL)
+                return false;
+        if (reader_try(m->reader, compute, m))
+                return true;
+        mesh_view_fini(&m->run.view);
+        json_decref(m->run.reply);
+        m->run.view = (struct mesh_view){0};
+        m->run.reply = NULL;
+        return false;
+}
+
 static void run_method(struct task *task)
 {
-        char trust_domain[SPIFFE_PART_SIZE] = "", now[TIMESTAMP_TEXT_MAX] = "", id[UUID_SIZE] = "";
         const struct agent *agent = task->agent;
         struct mesh_call *call = task->data;
-        struct mesh_run run = {.view = {.store = agent->store},
-                               .args = task->vars,
-                               .identity = call->call.identity,
-                               .datacenter = agent->config->datacenter,
-                               .trust_domain = trust_domain,
-                               .now = now,
-                               .now_ns = uv_hrtime,
-                               .new_id = id,
-                               .connect_enabled = config_connect_enabled(agent->config)};
-        bool ok, waits;
+        struct method_run *m = create_run(task);
 
-        if (call->method == &mesh_chain_get && !agent_ca_trust_domain(agent->store, trust_domain) &&
+        if (call->method == &mesh_chain_get &&
+            !agent_ca_trust_domain(agent->store, m->trust_domain) &&
             acl_allows(call->call.identity, ACL_SERVICE, ACL_READ, task_text(task, "Name")) &&
             !call->has_opened_ca) {
                 call->has_opened_ca = true;
                 task_run(task, agent_ca_open, json_object(), call_serve);
+        } else if (call->call.reads && !read_on_loop(m)) {
+                call_await_job(task, &m->job);
                 return;
+        } else if (!call->call.reads && !stamp(m->now, m->id)) {
+                task_fail(task, "no random numbers");
+        } else {
+                if (!call->call.reads)
+                        compute(m, agent->store);
+                conclude(task, &m->job);
         }
-        run.reply = json_object();
-        ok = (!(call->method->flags & MESH_WRITES) || stamp(now, id) ||
-              mesh_fail(&run.error, "no random numbers")) &&
-             call->method->run(&run);
-        call->reads_services = run.reads_services;
-        waits = has_seen(task, run.reply);
-        json_decref(call->reply);
-        call->reply = run.reply;
-        if (!ok)
-                task_fail_with(task, &run.error);
-        else if (run.view.changed != NULL)
-                propose(task, &run.view);
-        else if (waits)
-                block(task, &run.view);
-        else
-                call_answer(task, run.reply, index_of(call));
-        mesh_view_fini(&run.view);
+        release_run(&m->job);
 }
 
 // --- Routing.
@@ -209,7 +295,7 @@ static void route(struct task *task)
 
 static void release(struct task *task)
 {
-        json_decref(((struct mesh_call *)task->data)->reply);
+        reader_discard(task->agent->reader, ((struct mesh_call *)task->data)->reply);
 }
 
 static struct call *create(const struct mesh_method *method, bool as_server)

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "control/base/bytes/memory.h"
+#include "control/state/reader/reader.h"
 #include "lictor/random.h"
 
 #define BACK_OFF_MS        UINT64_C(250)
@@ -15,7 +16,7 @@ static void on_closed(uv_handle_t *handle)
         struct task *task = handle->data;
 
         json_decref(task->vars);
-        json_decref(task->result);
+        reader_discard(task->agent->reader, task->result);
         free(task);
 }
 
@@ -27,6 +28,7 @@ void task_cancel(void *take_task)
                 return;
         task->has_ended = true;
         LIST_REMOVE(task, entry);
+        turn_item_cancel(&task->turn);
         if (task->abandon != NULL)
                 task->abandon(task);
         if (task->cleanup != NULL)
@@ -78,10 +80,11 @@ void task_fail(struct task *take_task, const char *format, ...)
         task_fail_with(take_task, &error);
 }
 
-static void on_turn(uv_timer_t *timer)
+static void take_step(void *arg)
 {
-        struct task *task = timer->data;
+        struct task *task = arg;
 
+        uv_timer_stop(&task->timer);
         // The servers and the relay may have ended already; task_cancel_all() ends the task.
         if (task->agent->stopping)
                 return;
@@ -91,6 +94,15 @@ static void on_turn(uv_timer_t *timer)
                 task->on_error(task);
         else
                 task_return(task);
+}
+
+// One change may wake thousands of blocking calls.
+static void on_turn(uv_timer_t *timer)
+{
+        struct task *task = timer->data;
+
+        if (!task->agent->stopping)
+                turn_queue_run(task->agent->turns, &task->turn);
 }
 
 void task_suspend(struct task *task, task_step_fn abandon, task_step_fn next)
@@ -120,6 +132,7 @@ struct task *task_start(struct agent *agent, task_step_fn first, json_t *take_va
             .agent = agent, .vars = take_vars, .next = first, .done = done, .arg = arg};
         uv_timer_init(&agent->loop, &task->timer);
         task->timer.data = task->work.data = task;
+        task->turn = (struct turn_item){.run = take_step, .arg = task};
         LIST_INSERT_HEAD(&agent->scheduler.tasks, task, entry);
         task_resume(task, NULL, take_vars != NULL ? json_null() : NULL);
         return task;

@@ -15,6 +15,7 @@
 
 #include "control/agent/agent.h"
 #include "control/base/json/json_schema.h"
+#include "control/base/turns/turn_queue.h"
 #include "control/state/fsm/propose.h"
 
 struct remote_watch;
@@ -48,6 +49,7 @@ struct task {
         task_work_fn work_fn;
         uv_work_t work;
         uv_timer_t timer;
+        struct turn_item turn;
         LIST_ENTRY(task) entry;
         TAILQ_ENTRY(task) waiting;
 };

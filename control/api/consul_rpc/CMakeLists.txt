@@ -24,4 +24,5 @@ lictor_shell(ct_api_consul_rpc
     subscribe.c
     topology.c
     unsupported.c
+    work.c
   DEPENDS PkgConfig::JANSSON PkgConfig::UV PkgConfig::URCU PkgConfig::XXHASH)

@@ -8,16 +8,18 @@
 #define ARGS_MAX          (2u << 20)
 #define BLOCKING_ARGS_MAX 4096u
 
+static void put_answer(struct byte_buffer *b, const json_t *answer, const void *what)
+{
+        (void)what;
+        acl_json_put(b, answer);
+}
+
 static void on_answer(void *arg, const struct error *error, json_t *answer)
 {
-        struct byte_buffer body = BYTE_BUFFER_INIT;
-
-        if (error != NULL) {
+        if (error != NULL)
                 consul_call_refuse(arg, "%s", error->text);
-                return;
-        }
-        acl_json_put(&body, answer);
-        consul_call_answer(arg, &body);
+        else
+                consul_work_value(arg, answer, put_answer, NULL);
 }
 
 void consul_acl(struct consul_call *call)

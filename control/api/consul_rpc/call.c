@@ -95,6 +95,25 @@ void consul_call_answer(struct consul_call *take_call, struct byte_buffer *take_
         conclude(take_call, NULL, take_body);
 }
 
+void consul_call_answer_shared(struct consul_call *take_call, struct shared_bytes *beginning,
+                               struct byte_buffer *take_rest)
+{
+        struct byte_buffer rest = take_rest != NULL ? *take_rest : (struct byte_buffer){0};
+        struct byte_buffer whole = BYTE_BUFFER_INIT;
+        struct rpc_call *rpc = take_call->rpc;
+
+        if (rpc != NULL) {
+                consul_times_end(take_call, false);
+                release(take_call);
+                rpc_call_answer_shared(rpc, beginning, rest.bytes, rest.len);
+        } else {
+                byte_buffer_append(&whole, beginning->buffer.bytes, beginning->buffer.len);
+                byte_buffer_append(&whole, rest.bytes, rest.len);
+                conclude(take_call, NULL, &whole);
+        }
+        byte_buffer_fini(&rest);
+}
+
 void consul_call_answer_json(struct consul_call *take_call, json_t *take_value)
 {
         struct byte_buffer body = BYTE_BUFFER_INIT;

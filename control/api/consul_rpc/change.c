@@ -3,6 +3,7 @@
 
 #include "control/agent/limits/request_limits.h"
 #include "control/api/consul_rpc/consul_internal.h"
+#include "control/base/bytes/memory.h"
 #include "control/cluster/leader/leader.h"
 #include "control/state/acl/command_check.h"
 #include "control/state/acl/visible.h"
@@ -258,13 +259,78 @@ void consul_txn_apply(struct consul_call *call)
         consul_call_when_readable(call, SERVER_READ_DEFAULT, apply_txn);
 }
 
+// A transaction that only reads, with the memory that it borrows from.
+struct reading {
+        struct command command;
+        struct arena arena;
+        struct acl_identity *identity;
+        struct consul_meta meta;
+        bool tells_filtered;
+};
+
+static void put_visible(const struct reading *reading, const struct fsm_result *result,
+                        struct byte_buffer *b)
+{
+        struct consul_meta meta = reading->meta;
+        struct fsm_result visible;
+        void *rows = acl_filter_result(reading->identity, result, &visible);
+
+        meta.is_filtered = visible.txn_row_count < result->txn_row_count && reading->tells_filtered;
+        consul_put_txn(b, &visible, &meta);
+        free(rows);
+}
+
+static void write_read(void *arg, const struct store *store, struct byte_buffer *b,
+                       struct consul_written *written)
+{
+        const struct reading *reading = arg;
+        struct fsm_result result;
+        uint64_t value_len = 0;
+
+        (void)written;
+        fsm_read_txn(store, &reading->command.txn, &result);
+        for (uint32_t i = 0; i < result.txn_row_count; i++)
+                value_len +=
+                    result.txn_rows[i].kind == TXN_KV ? result.txn_rows[i].row.kv->value_len : 0;
+        if (work_meter_add(store_meter(store), value_len / 4096))
+                put_visible(reading, &result, b);
+        fsm_result_fini(&result);
+}
+
+static void release_reading(void *take_reading)
+{
+        struct reading *reading = take_reading;
+
+        acl_identity_release(reading->identity);
+        arena_fini(&reading->arena);
+        free(reading);
+}
+
+// Takes the call's arena, in which the transaction is.
+static struct reading *keep_reading(struct consul_call *call, const struct consul_query *query,
+                                    const struct command *command)
+{
+        const struct agent *agent = call->service->agent;
+        struct reading *reading = memory_get(sizeof(*reading));
+
+        *reading = (struct reading){.command = *command,
+                                    .arena = *call->arena,
+                                    .identity = acl_identity_hold(call->identity),
+                                    .tells_filtered = *query->token != '\0'};
+        *call->arena = (struct arena)ARENA_INIT;
+        consul_meta_now(agent, query->options.stale, store_applied_index(agent->store),
+                        &reading->meta);
+        return reading;
+}
+
 static void read_txn(struct consul_call *call)
 {
+        static const struct consul_work work = {
+            .write = write_read, .send = consul_work_send_whole, .release = release_reading};
         const struct agent *agent = call->service->agent;
         struct byte_buffer body = BYTE_BUFFER_INIT;
         struct consul_query query;
         struct fsm_result result;
-        struct consul_meta meta;
         struct command command;
 
         if (!consul_call_query(call, &query) || !get_txn(call, &command))
@@ -277,20 +343,15 @@ static void read_txn(struct consul_call *call)
                 }
         }
         fsm_result_init(&result);
-        if (acl_check_command(call->identity, agent->store, &command, &result) == 0)
-                fsm_read_txn(agent->fsm, &command.txn, &result);
-        if (result.error.text[0] != '\0') {
+        if (acl_check_command(call->identity, agent->store, &command, &result) == 0) {
+                consul_work_own(call, &work, keep_reading(call, &query, &command));
+        } else if (result.error.text[0] != '\0') {
                 consul_call_refuse(call, "%s", result.error.text);
         } else {
-                struct fsm_result visible;
-                void *rows = acl_filter_result(call->identity, &result, &visible);
+                struct reading *reading = keep_reading(call, &query, &command);
 
-                consul_meta_now(agent, query.options.stale, store_applied_index(agent->store),
-                                &meta);
-                meta.is_filtered =
-                    visible.txn_row_count < result.txn_row_count && *query.token != '\0';
-                consul_put_txn(&body, &visible, &meta);
-                free(rows);
+                put_visible(reading, &result, &body);
+                release_reading(reading);
                 consul_call_answer(call, &body);
         }
         fsm_result_fini(&result);

@@ -11,6 +11,8 @@
 #include "control/api/reads/selection.h"
 #include "control/api/request/acl/permission.h"
 #include "control/api/request/render.h"
+#include "control/api/request/answer/shared.h"
+#include "control/base/bytes/byte_chain.h"
 #include "control/cluster/server/server.h"
 #include "control/state/query/nearest.h"
 #include "control/state/store/store_write.h"
@@ -74,7 +76,7 @@ struct consul_call {
         uint64_t began_ns;
         struct consul_call_labels labels;
         bool is_held;
-        bool is_filtered;                        // ACLs hid instances of a prepared query
+        struct shared_waiter waiter;             // for an answer that a thread writes
         void (*go_on)(struct consul_call *call); // see consul_call_when_readable()
         consul_put_fn *put;                      // see consul_propose()
         const char *refusal_prefix;
@@ -92,6 +94,9 @@ void consul_call_run(struct consul_call *call, void (*serve)(struct consul_call 
 void consul_call_stop(struct consul_call *take_call);
 // Answers with one msgpack value; the buffer is emptied.
 void consul_call_answer(struct consul_call *take_call, struct byte_buffer *take_body);
+// Likewise with a value that begins with shared bytes. @take_rest  may be NULL.
+void consul_call_answer_shared(struct consul_call *take_call, struct shared_bytes *beginning,
+                               struct byte_buffer *take_rest);
 // Likewise with a JSON value; NULL stands for a lack of memory.
 void consul_call_answer_json(struct consul_call *take_call, json_t *take_value);
 void consul_call_refuse(struct consul_call *take_call, const char *format, ...)
@@ -135,6 +140,41 @@ bool consul_assume_token(struct consul_call *call, const char *secret,
 bool consul_require(struct consul_call *call, enum acl_resource resource, enum acl_access access,
                     const char *name);
 
+// --- work.c: answers that may be long.
+
+// What has been written.
+struct consul_written {
+        struct shared_bytes *body;
+        const char *failure; // a static text of filter_failure(), instead
+        bool is_filtered, is_empty;
+        uint64_t index; // of a shared answer's scope
+};
+
+struct consul_work {
+        // As a read_fn: in any thread, perhaps twice. It leaves written->body alone.
+        void (*write)(void *arg, const struct store *store, struct byte_buffer *b,
+                      struct consul_written *written);
+        // Ends the call. @arg  NULL for a shared answer that the call has waited for.
+        void (*send)(struct consul_call *take_call, void *arg,
+                     const struct consul_written *written);
+        void *(*keep)(void *arg); // for a shared answer: a copy that outlives the call
+        void (*release)(void *take_arg);
+};
+
+// A consul_work.send for a body that is the whole answer.
+void consul_work_send_whole(struct consul_call *take_call, void *arg,
+                            const struct consul_written *written);
+
+// Answer a call, now or later: with an answer of its own, or with one for all who ask the same.
+void consul_work_own(struct consul_call *take_call, const struct consul_work *work, void *take_arg);
+void consul_work_shared(struct consul_call *take_call, const struct consul_work *work, void *arg,
+                        const struct read *read, struct shared_key *key);
+
+// Answer with a value that does not change any more, as @put writes it in any thread. @what static.
+typedef void consul_put_value_fn(struct byte_buffer *b, const json_t *value, const void *what);
+void consul_work_value(struct consul_call *take_call, json_t *value, consul_put_value_fn *put,
+                       const void *what);
+
 // --- read.c: methods that read.
 
 // One reading of the store for a call.
@@ -142,7 +182,8 @@ struct consul_read {
         const struct consul_call *call;
         const struct consul_read_kind *kind;
         struct consul_query query;
-        struct read base;
+        struct read base; // writers use only this and what follows, as they may run in a thread
+        const char *datacenter;
         struct selection found; // while it is written; ACLs that hide something are noted there
 };
 
@@ -156,8 +197,7 @@ struct consul_read_kind {
         // Instead of write, for an answer that is made later.
         void (*answer)(struct consul_call *take_call, const struct consul_read *read,
                        const struct consul_meta *meta);
-        uint32_t pair_count;          // 0: 1
-        const char *const *selectors; // fields a filter may name; NULL: those of the kind's rows
+        uint32_t pair_count; // 0: 1
         const char *pair;
         uint8_t empty; // one of the msgpack values below
 };

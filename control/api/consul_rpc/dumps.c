@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "control/api/consul_rpc/consul_internal.h"
-#include "control/api/v1/internal_ui.h"
 
 static void write_service_list(struct consul_read *read, struct byte_buffer *b)
 {
@@ -54,26 +53,25 @@ const struct consul_read_kind consul_node_info = {
 
 static void write_node_dump(struct consul_read *read, struct byte_buffer *b)
 {
-        struct ui_node node = {.identity = read->base.identity};
+        const struct node_record *node;
         size_t at = consul_begin_list(b, "Dump");
         struct store_iter it;
         uint32_t count = 0;
 
-        read->found.is_barred = !acl_allows_any(node.identity, ACL_NODE, ACL_READ);
+        read->found.is_barred = !acl_allows_any(read->base.identity, ACL_NODE, ACL_READ);
         store_nodes(read->base.store, &it);
         while (*read->base.options.peer == '\0' &&
-               (node.record = selection_next(&read->found, &it)) != NULL) {
-                if (!api_filter_keeps(read->call->service->agent->api, read->base.filter,
-                                      ui_write_node, &node))
+               (node = selection_next(&read->found, &it)) != NULL) {
+                if (!read_row_passes(&read->base, node))
                         continue;
-                put_node_info(read, b, node.record);
+                put_node_info(read, b, node);
                 count++;
         }
         consul_end_list(b, at, count);
 }
 
-const struct consul_read_kind consul_node_dump = {
-    {.tables = READ_HEALTH}, .write = write_node_dump, .selectors = ui_node_selectors};
+const struct consul_read_kind consul_node_dump = {{.rows = ROWS_NODE_DUMPS, .tables = READ_HEALTH},
+                                                  .write = write_node_dump};
 
 static void select_service_dump(const struct read *read, struct selection *out)
 {

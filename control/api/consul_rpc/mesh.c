@@ -7,18 +7,19 @@
 // Lower than for other reads, as decoded arguments take several times their length.
 #define KEPT_MAX ((size_t)16 << 20)
 
+static void put_reply(struct byte_buffer *b, const json_t *reply, const void *method)
+{
+        mesh_wire_put(b, &((const struct mesh_method *)method)->reply, reply);
+}
+
 static void on_done(void *arg, const struct error *error, json_t *reply)
 {
         struct consul_call *call = arg;
-        const struct mesh_method *method = call->method->what;
-        struct byte_buffer body = BYTE_BUFFER_INIT;
 
-        if (error != NULL) {
+        if (error != NULL)
                 consul_call_refuse(call, "%s", error->text);
-                return;
-        }
-        mesh_wire_put(&body, &method->reply, reply);
-        consul_call_answer(call, &body);
+        else
+                consul_work_value(call, reply, put_reply, call->method->what);
 }
 
 void consul_mesh_serve(struct consul_call *call)

@@ -1,7 +1,9 @@
+#include <stdlib.h>
 #include <string.h>
 
-#include "control/agent/dns/query_failover.h"
 #include "control/api/consul_rpc/consul_internal.h"
+#include "control/api/request/query_run.h"
+#include "control/base/bytes/memory.h"
 #include "control/base/json/json_text.h"
 #include "control/state/acl/command_check.h"
 #include "control/state/acl/visible.h"
@@ -107,8 +109,7 @@ static bool fail_over(struct consul_call *call, const struct query_plan *plan, c
         return query != NULL;
 }
 
-static void put_meta(const struct consul_call *call, const struct consul_query *query,
-                     struct byte_buffer *b)
+static struct consul_meta meta_of(const struct consul_call *call, const struct consul_query *query)
 {
         const struct agent *agent = call->service->agent;
         bool stale = query->options.stale && !query->options.consistent;
@@ -116,33 +117,82 @@ static void put_meta(const struct consul_call *call, const struct consul_query *
 
         consul_meta_now(agent, stale, store_table_index(agent->store, STORE_QUERIES), &meta);
         meta.consistency = query_consistency_name(&query->options);
-        meta.is_filtered = call->is_filtered && *query->token != '\0';
-        consul_put_meta(b, &meta);
+        return meta;
 }
 
-static void answer_nodes(struct consul_call *call, const struct consul_query *query,
-                         const struct query_plan *plan, const struct nearest *found, size_t limit)
-{
-        const struct agent *agent = call->service->agent;
-        const struct query_source source =
-            query_failover_source(agent, plan->definition, found->count > 0);
-        size_t count = found->count < limit ? found->count : limit;
-        struct byte_buffer body = BYTE_BUFFER_INIT;
+struct execution {
+        struct query_run run;
+        struct consul_meta meta;
+        bool tells_filtered;
+        const char *secret; // to fail over with; NULL: it goes no further
+};
 
-        pack_put_map(&body, 6 + CONSUL_META_PAIRS);
-        wire_pair_text(&body, "Service", plan->query.service);
-        wire_put_name(&body, "Nodes");
-        pack_put_array(&body, (uint32_t)count);
-        for (size_t i = 0; i < count; i++)
-                consul_put_instance(&body, agent->store, nearest_at(found, i));
-        wire_put_name(&body, "DNS");
-        pack_put_map(&body, 1);
-        wire_pair_text(&body, "TTL", json_text(json_object_get(plan->definition, "DNS"), "TTL"));
-        wire_pair_text(&body, "Datacenter", source.datacenter);
-        wire_pair_text(&body, "PeerName", source.peer);
-        wire_pair_uint(&body, "Failovers", source.failovers);
-        put_meta(call, query, &body);
-        consul_call_answer(call, &body);
+static void write_nodes(void *arg, const struct store *store, struct byte_buffer *b,
+                        struct consul_written *written)
+{
+        const struct execution *execution = arg;
+        const struct query_run *run = &execution->run;
+        struct consul_meta meta = execution->meta;
+        const struct query_source *source;
+        struct nearest found;
+        size_t count;
+
+        meta.is_filtered = query_run_select(run, store, &found) && execution->tells_filtered;
+        written->is_empty = found.count == 0;
+        source = &run->sources[found.count > 0];
+        count = found.count < run->limit ? found.count : run->limit;
+        pack_put_map(b, 6 + CONSUL_META_PAIRS);
+        wire_pair_text(b, "Service", run->plan.query.service);
+        wire_put_name(b, "Nodes");
+        pack_put_array(b, (uint32_t)count);
+        for (size_t i = 0; i < count && work_meter_add(store_meter(store), 1); i++)
+                consul_put_instance(b, store, nearest_at(&found, i));
+        wire_put_name(b, "DNS");
+        pack_put_map(b, 1);
+        wire_pair_text(b, "TTL", json_text(json_object_get(run->plan.definition, "DNS"), "TTL"));
+        wire_pair_text(b, "Datacenter", source->datacenter);
+        wire_pair_text(b, "PeerName", source->peer);
+        wire_pair_uint(b, "Failovers", source->failovers);
+        consul_put_meta(b, &meta);
+        nearest_fini(&found);
+}
+
+static void send_nodes(struct consul_call *take_call, void *arg,
+                       const struct consul_written *written)
+{
+        const struct execution *execution = arg;
+        const struct query_run *run = &execution->run;
+
+        if (!written->is_empty || execution->secret == NULL ||
+            !fail_over(take_call, &run->plan, run->origin, execution->secret, run->limit))
+                consul_call_answer_shared(take_call, written->body, NULL);
+}
+
+static void release_execution(void *take_execution)
+{
+        query_run_fini(&((struct execution *)take_execution)->run);
+        free(take_execution);
+}
+
+// @origin  "" for a query that has failed over to this datacenter.
+static void answer_nodes(struct consul_call *take_call, const struct consul_query *query,
+                         struct query_plan *take_plan, const char *origin)
+{
+        static const struct consul_work work = {
+            .write = write_nodes, .send = send_nodes, .release = release_execution};
+        const char *secret = take_call->secret != NULL ? take_call->secret : query->token;
+        struct execution *execution = memory_get(sizeof(*execution));
+
+        *execution = (struct execution){.meta = meta_of(take_call, query),
+                                        .tells_filtered = *query->token != '\0'};
+        take_plan->identity = take_call->identity;
+        query_run_init(&execution->run, take_call->service->agent, take_plan, origin,
+                       random_next(&take_call->service->random));
+        if (query->limit > 0)
+                execution->run.limit = (size_t)query->limit;
+        if (*origin != '\0')
+                execution->secret = arena_text(&execution->run.plan.arena, secret, strlen(secret));
+        consul_work_own(take_call, &work, execution);
 }
 
 // Reads the arguments and makes the query ready; false when the call has been refused.
@@ -166,9 +216,6 @@ static void execute(struct consul_call *call)
         const struct query_record *record;
         struct consul_query query;
         struct query_plan plan;
-        struct nearest found;
-        const char *origin;
-        size_t limit;
 
         if (!prepare(call, &query, &record, &plan))
                 return;
@@ -176,19 +223,11 @@ static void execute(struct consul_call *call)
                 query_plan_fini(&plan);
                 return;
         }
-        plan.identity = call->identity;
-        origin = query.agent.node[0] != '\0' ? query.agent.node : agent->config->node_name;
-        limit = query.limit > 0 ? (size_t)query.limit : SIZE_MAX;
         plan.connect = plan.connect || query.options.connect;
         if (query.source.node[0] != '\0')
                 plan.query.near = query.source.node;
-        call->is_filtered =
-            query_select(agent->store, &plan, origin, random_next(&call->service->random), &found);
-        if (found.count > 0 || !fail_over(call, &plan, origin,
-                                          call->secret != NULL ? call->secret : query.token, limit))
-                answer_nodes(call, &query, &plan, &found, limit);
-        nearest_fini(&found);
-        query_plan_fini(&plan);
+        answer_nodes(call, &query, &plan,
+                     query.agent.node[0] != '\0' ? query.agent.node : agent->config->node_name);
 }
 
 void consul_query_execute(struct consul_call *call)
@@ -202,7 +241,6 @@ static void execute_remote(struct consul_call *call)
         struct consul_query_change sent;
         struct query_plan plan = {0};
         struct consul_query query;
-        struct nearest found;
 
         if (!consul_call_query(call, &query))
                 return;
@@ -220,13 +258,8 @@ static void execute_remote(struct consul_call *call)
                 query_plan_fini(&plan);
                 return;
         }
-        plan.identity = call->identity;
         plan.query.near = ""; // a node of the datacenter that asks
-        call->is_filtered = query_select(call->service->agent->store, &plan, "",
-                                         random_next(&call->service->random), &found);
-        answer_nodes(call, &query, &plan, &found, query.limit > 0 ? (size_t)query.limit : SIZE_MAX);
-        nearest_fini(&found);
-        query_plan_fini(&plan);
+        answer_nodes(call, &query, &plan, "");
 }
 
 void consul_query_execute_remote(struct consul_call *call)
@@ -239,6 +272,7 @@ static void explain(struct consul_call *call)
         struct byte_buffer body = BYTE_BUFFER_INIT;
         const struct query_record *record;
         struct consul_query query;
+        struct consul_meta meta;
         struct query_plan plan;
 
         if (!prepare(call, &query, &record, &plan))
@@ -253,7 +287,8 @@ static void explain(struct consul_call *call)
         wire_put_name(&body, "Query");
         query_add_indexes(plan.definition, record);
         wire_put_json(&body, plan.definition);
-        put_meta(call, &query, &body);
+        meta = meta_of(call, &query);
+        consul_put_meta(&body, &meta);
         consul_call_answer(call, &body);
         query_plan_fini(&plan);
 }

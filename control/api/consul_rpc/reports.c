@@ -1,5 +1,7 @@
 #include "control/api/v1/operator/reports.h"
 
+#include <stdlib.h>
+
 #include "control/api/consul_rpc/consul_internal.h"
 #include "control/state/query/usage.h"
 
@@ -25,9 +27,22 @@ static void answer_usage(struct consul_call *take_call, const struct consul_read
 
 const struct consul_read_kind consul_usage = {{.tables = READ_CATALOG}, .answer = answer_usage};
 
+static void write_overview(void *arg, const struct store *store, struct byte_buffer *b,
+                           struct consul_written *written)
+{
+        json_t *overview = usage_count_health(store);
+
+        (void)arg, (void)written;
+        wire_put_json(b, overview);
+        json_decref(overview);
+}
+
 static void answer_overview(struct consul_call *call)
 {
-        consul_call_answer_json(call, usage_count_health(call->service->agent->store));
+        static const struct consul_work work = {
+            .write = write_overview, .send = consul_work_send_whole, .release = free};
+
+        consul_work_own(call, &work, NULL);
 }
 
 void consul_catalog_overview(struct consul_call *call)

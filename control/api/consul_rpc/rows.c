@@ -69,6 +69,7 @@ static void put_row(const struct read *read, struct byte_buffer *b, const void *
         case ROWS_QUERIES:
                 put_query(read, b, row.query);
                 break;
+        case ROWS_NODE_DUMPS:
         case ROWS_NONE:
         case ROWS_COUNT:
                 break;
@@ -107,8 +108,13 @@ static void put_rows(const struct selection *found, struct byte_buffer *b)
         } else {
                 consul_end_list(b, consul_begin_list(b, names[kind->rows]), count);
         }
-        for (size_t i = 0; i < found->count; i++)
+        for (size_t i = 0; i < found->count; i++) {
+                const size_t before = b->len;
+
                 put_row(found->read, b, found->rows[i]);
+                if (!work_meter_add(store_meter(found->read->store), 1 + (b->len - before) / 4096))
+                        break;
+        }
 }
 
 void consul_write_rows(struct consul_read *read, struct byte_buffer *b)

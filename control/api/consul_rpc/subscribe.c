@@ -348,6 +348,7 @@ int consul_subscribe_start(struct consul_service *service)
 
         if (ret < 0)
                 return ret;
+        subscriptions_set_reader(service->subscriptions, service->agent->reader);
         grpc_services_init(services, service->agent, true);
         services->methods[services->count++] = (struct grpc_method){
             "/subscribe.StateChangeSubscription/Subscribe", serve_call, service};

@@ -55,8 +55,7 @@ static void put_side(struct consul_read *read, struct byte_buffer *b, const json
 
 static void write_topology(struct consul_read *read, struct byte_buffer *b)
 {
-        const struct topology_request wanted = {read->query.service_name,
-                                                read->call->service->agent->config->datacenter,
+        const struct topology_request wanted = {read->base.name, read->datacenter,
                                                 acl_allows_by_default(read->base.identity)};
         json_t *topology = topology_of(read->base.store, &wanted);
 

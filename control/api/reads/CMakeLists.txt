@@ -5,6 +5,7 @@ lictor_core(ct_api_reads
     kv.c
     prepared_queries.c
     reads.c
+    row_filter.c
     scope.c
     selection.c
   DEPENDS PkgConfig::JANSSON)

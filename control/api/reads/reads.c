@@ -1,4 +1,5 @@
 #include "control/api/reads/reads.h"
+#include "control/base/bytes/arena.h"
 
 #include <string.h>
 
@@ -36,6 +37,39 @@ struct read_scope read_scope_of(const struct read *read)
         if (read->kind->adjust_scope != NULL)
                 read->kind->adjust_scope(read, &scope);
         return scope;
+}
+
+bool read_is_within_scope(const struct read *read)
+{
+        // Nodes' metadata and coordinates are in no scope of checks or services.
+        return read->options.node_meta.count == 0 && *read->options.near == '\0';
+}
+
+static const char *copy_text(struct arena *arena, const char *text)
+{
+        return text != NULL ? arena_text(arena, text, strlen(text)) : NULL;
+}
+
+void read_keep(struct read *read, struct arena *arena)
+{
+        struct query_options *o = &read->options;
+        const char **const texts[] = {&read->name,      &o->datacenter,   &o->hash,
+                                      &o->filter,       &o->near,         &o->peer,
+                                      &o->separator,    &o->segment,      &o->service_address,
+                                      &o->service_kind, &o->bad_max_stale};
+        const char **tags = arena_get(arena, o->tags.count * sizeof(*tags));
+        struct text_pair *pairs = arena_get(arena, o->node_meta.count * sizeof(*pairs));
+
+        for (size_t i = 0; i < ARRAY_LEN(texts); i++)
+                *texts[i] = copy_text(arena, *texts[i]);
+        for (uint32_t i = 0; i < o->tags.count; i++)
+                tags[i] = copy_text(arena, o->tags.items[i]);
+        for (uint32_t i = 0; i < o->node_meta.count; i++)
+                pairs[i] = (struct text_pair){copy_text(arena, o->node_meta.pairs[i].key),
+                                              copy_text(arena, o->node_meta.pairs[i].value)};
+        o->tags.items = tags;
+        o->node_meta.pairs = pairs;
+        acl_identity_hold(read->identity);
 }
 
 bool read_is_permitted(const struct read *read, struct error *error)

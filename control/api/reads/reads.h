@@ -31,6 +31,7 @@ enum read_rows {
         ROWS_SESSIONS,
         ROWS_COORDINATES,
         ROWS_QUERIES,
+        ROWS_NODE_DUMPS, /* nodes with their services and checks, for filters alone */
         ROWS_COUNT
 };
 
@@ -89,14 +90,17 @@ struct read {
         bool tells_filtered;                 /* the answer says whether ACLs hid rows */
         bool governs_key_lists;              /* acl.enable_key_list_policy */
 
-        /* options.filter, compiled, or NULL. It tests a row's JSON, which passes writes. */
-        struct filter *filter;
-        bool (*passes)(const struct read *read, const void *row);
-        const void *passes_arg;
+        struct filter *filter; /* options.filter, compiled and bound (row_filter.h), or NULL */
 };
 
 /** What a read's result depends on. It borrows only the read's store and name. */
 struct read_scope read_scope_of(const struct read *read);
+
+/** Whether its result depends on nothing else; if it does, it holds for one state only. */
+bool read_is_within_scope(const struct read *read);
+
+/** Make a read outlive its caller: copy its texts, and take a reference to its identity. */
+void read_keep(struct read *read, struct arena *arena);
 
 /** Whether a read may be served; if not, @error is set. */
 bool read_is_permitted(const struct read *read, struct error *error);

@@ -3,7 +3,7 @@
 
 /** The rows that a read answers with, before they are written as JSON or msgpack. Pure. */
 
-#include "control/api/reads/reads.h"
+#include "control/api/reads/row_filter.h"
 #include "control/base/bytes/arena.h"
 
 struct selection {
@@ -45,7 +45,7 @@ bool read_node_matches(const struct read *read, const char *node_name);
 /** Whether a row passes the read's filter. */
 static inline bool read_row_passes(const struct read *read, const void *row)
 {
-        return read->filter == NULL || read->passes(read, row);
+        return read->filter == NULL || row_filter_passes_record(read, row);
 }
 
 /** Add a row, unless the filter leaves it out; add one in any case; add all that a walk gives. */

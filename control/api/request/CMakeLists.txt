@@ -1,5 +1,7 @@
 lictor_shell(ct_api_request
   SOURCES
+    answer/answer.c
+    answer/answer_job.c
     blocking.c
     cache.c
     call.c
@@ -9,12 +11,16 @@ lictor_shell(ct_api_request
     forward.c
     limits.c
     params.c
+    query_run.c
     read.c
     render.c
     request_log.c
     service_counts.c
+    answer/shared.c
+    answer/stream.c
     translate.c
     write.c
+    answer/writing.c
     acl/check_token.c
     acl/local_state.c
     acl/permission.c

@@ -5,6 +5,7 @@
 
 #include "control/api/request/context.h"
 #include "control/api/request/request_log.h"
+#include "control/base/turns/turn_queue.h"
 #include "control/config/query_time.h"
 #include "lictor/random.h"
 
@@ -12,7 +13,9 @@ struct blocking_query {
         struct api *api;
         struct blocking_options options;
         uint64_t restores; // of the store, when the wait began
+        bool is_over;      // its time
         uv_timer_t timer;
+        struct turn_item turn;
         struct watch_set watches;
         char name[];
 };
@@ -51,31 +54,36 @@ static void start_watching(struct blocking_query *query)
                 query->options.watch(query->options.arg, &query->watches);
 }
 
-static void wake(struct blocking_query *query)
+// After a restore indexes may be smaller: the query is answered, so that the client learns its new
+// one.
+static void on_turn(void *arg)
 {
+        struct blocking_query *query = arg;
+
         watch_set_clear(&query->watches);
+        if (!query->is_over && blocking_query_must_wait(&query->options) &&
+            query->restores == store_restore_count(query->api->agent->store)) {
+                start_watching(query);
+                return;
+        }
         uv_timer_stop(&query->timer);
         query->options.wake(query->options.arg);
 }
 
-static void on_wait_over(uv_timer_t *timer)
-{
-        wake(timer->data);
-}
-
-// After a restore indexes may be smaller: the query is answered, so that the client learns its new
-// one.
+// One change may concern thousands. While a query waits for its turn, later changes cost nothing.
 static void on_touched(struct watch *watch)
 {
         struct blocking_query *query = watch->arg;
 
-        if (!blocking_query_must_wait(&query->options) ||
-            query->restores != store_restore_count(query->api->agent->store)) {
-                wake(query);
-                return;
-        }
-        watch_set_clear(&query->watches);
-        start_watching(query);
+        turn_queue_add(query->api->agent->turns, &query->turn);
+}
+
+static void on_wait_over(uv_timer_t *timer)
+{
+        struct blocking_query *query = timer->data;
+
+        query->is_over = true;
+        turn_queue_add(query->api->agent->turns, &query->turn);
 }
 
 struct blocking_query *blocking_query_start(struct api *api, const struct blocking_options *options)
@@ -88,6 +96,7 @@ struct blocking_query *blocking_query_start(struct api *api, const struct blocki
         *query = (struct blocking_query){.api = api,
                                          .options = *options,
                                          .restores = store_restore_count(api->agent->store),
+                                         .turn = {.run = on_turn, .arg = query},
                                          .watches = {.fire = on_touched, .arg = query}};
         query->options.scope.name = memcpy(query->name, options->scope.name, name_size);
         api_query_counts(api)->blocking += is_of_store(options);
@@ -107,5 +116,6 @@ void blocking_query_end(struct blocking_query *take_query)
 {
         api_query_counts(take_query->api)->blocking -= is_of_store(&take_query->options);
         watch_set_clear(&take_query->watches);
+        turn_item_cancel(&take_query->turn);
         uv_close((uv_handle_t *)&take_query->timer, free_query);
 }

@@ -18,7 +18,7 @@ struct blocking_options {
         bool (*has_changed)(const void *arg);
         void (*watch)(const void *arg, struct watch_set *set);
 
-        // Called once, in a later turn of the loop or a later commit. The token may have lost
+        // Called once, in a later turn of the loop. The token may have lost
         // rights by then, so it is to be checked again.
         void (*wake)(void *arg);
         void *arg;

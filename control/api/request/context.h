@@ -4,6 +4,9 @@
 #include <jansson.h>
 
 #include "control/agent/agent.h"
+#include "control/api/request/render.h"
+#include "control/base/bytes/arena.h"
+#include "control/base/bytes/byte_buffer.h"
 #include "control/base/bytes/rate_limit.h"
 #include "control/wire/http/http.h"
 
@@ -22,6 +25,10 @@ struct api {
         char *spool_dir;
         json_t *header_strings;
         json_t *blocked_strings;
+        struct api_view view; // of the store as it is
+        struct arena texts;   // of that
+        struct shared_answers *shared;
+        struct byte_buffer key; // of the question that is being looked up there
         struct api_cache *cache;
         struct api_lictor *lictor;
         struct api_request_times *times;

@@ -22,12 +22,11 @@ const struct read_kind *api_read_kind_of(const struct api *api, const struct htt
         return kind;
 }
 
-void api_reply_index(const struct api_read *read)
+void api_reply_read_headers(const struct api_read *read, uint64_t index)
 {
-        const struct read_scope scope = read_scope_of(&read->base);
         struct http_request *request = read->request;
 
-        http_reply_header_uint(request, "X-Consul-Index", read_scope_index(&scope));
+        http_reply_header_uint(request, "X-Consul-Index", index);
         api_reply_contact(read->api, request);
         http_reply_header(request, "X-Consul-Query-Backend", "blocking-query");
         if (read->base.kind->shows_consistency)
@@ -37,27 +36,19 @@ void api_reply_index(const struct api_read *read)
                 api_reply_cached(read->api, request);
 }
 
-void api_reply_read(const struct api_read *read)
+void api_reply_index(const struct api_read *read)
 {
-        struct json_writer w;
-        size_t size;
+        const struct read_scope scope = read_scope_of(&read->base);
 
-        json_writer_init(&w, http_request_pretty(read->request));
-        read->query->write(read, &w);
-        if (!api_check_filtered(read->request, read->base.filter, &w))
-                return;
-        api_reply_index(read);
-        size = w.len;
-        http_reply_json(read->request, 200, &w);
-        api_cache_keep(read, size, NULL);
+        api_reply_read_headers(read, read_scope_index(&scope));
 }
 
-static void answer(const struct api_read *read)
+static void answer(struct api_read *read)
 {
         if (read->query->reply != NULL)
                 read->query->reply(read);
         else
-                api_reply_read(read);
+                api_read_answer(read);
 }
 
 // Asks for the read's right, then compiles its filter. A read that has blocked comes here again,
@@ -81,7 +72,7 @@ static bool authorize(struct api_read *read)
         if (base->filter != NULL && !filter_is_barred(base->filter))
                 return true;
         filter_destroy(base->filter);
-        if (api_compile_read_filter(read->api, base, read->query->selectors, &error))
+        if (api_compile_read_filter(base, &error))
                 return true;
         http_reply_text(read->request, 500, "%s", error.text);
         return false;
@@ -89,7 +80,8 @@ static bool authorize(struct api_read *read)
 
 static void end_blocked(struct api_read *take_read)
 {
-        blocking_query_end(take_read->blocking);
+        if (take_read->blocking != NULL)
+                blocking_query_end(take_read->blocking);
         filter_destroy(take_read->base.filter);
         free(take_read);
 }
@@ -114,6 +106,12 @@ static void on_cancelled(void *arg)
 
         api_readmit_cancel(read->request);
         end_blocked(read);
+}
+
+void api_read_again(struct api_read *take_read)
+{
+        http_request_on_cancel(take_read->request, on_cancelled, take_read);
+        on_woken(take_read);
 }
 
 static bool own_state_has_changed(const void *arg)
@@ -211,4 +209,18 @@ void api_read(struct api *api, struct http_request *request, const struct api_qu
         api_read_init(&read, api, request, query, &query->kind, name);
         if (api_read_has_name(&read))
                 api_read_run(&read);
+}
+
+void api_read_own(struct api *api, struct http_request *request, const struct api_query *query,
+                  const char *name, void *take_given)
+{
+        struct api_read read;
+
+        api_read_init(&read, api, request, query, &query->kind, name);
+        read.given = take_given;
+        if (authorize(&read))
+                api_read_answer(&read);
+        else if (take_given != NULL)
+                query->release(take_given);
+        filter_destroy(read.base.filter);
 }

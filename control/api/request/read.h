@@ -9,27 +9,37 @@
 #include "control/api/reads/reads.h"
 #include "control/api/request/acl/require.h"
 #include "control/api/request/blocking.h"
-#include "control/api/request/render.h"
+#include "control/api/request/answer/shared.h"
+#include "control/api/request/answer/writing.h"
 
 struct http_request;
 struct api_query;
+struct http_answer;
 
-// One read. Lives on the stack unless it blocks.
+// One read. Lives on the stack unless it waits.
 struct api_read {
         struct api *api;
         struct http_request *request;
         const struct api_query *query;
         struct read base;
+        void *given; // for the writer: what it needs of the agent or the request; or NULL
         struct blocking_query *blocking;
+        struct shared_waiter waiter;
+        bool is_alone; // its answer has proved too long to be shared
 };
 
 // How an endpoint answers. All reads of the table in api/reads/ share one, in v1/rows.c.
 struct api_query {
         struct read_kind kind; // the scope and refusals of an endpoint outside that table
-        void (*write)(const struct api_read *read, struct json_writer *w);
-        // Gives the whole answer, perhaps by api_reply_read(). NULL: api_reply_read().
+        void (*write)(struct api_writing *writing);
+        // Adds the headers instead of api_reply_read_headers(). returns  false when it has answered
+        // or will, which it may only for an empty result. May be NULL.
+        bool (*head)(const struct api_read *read, const struct api_outcome *outcome);
+        void *(*gather)(const struct api_read *read); // makes api_read.given; may be NULL
+        void (*release)(void *take_given);
+        bool is_own; // the body is for this request alone, and has no index
+        // Instead of write: gives a short answer by itself.
         void (*reply)(const struct api_read *read);
-        const char *const *selectors; // fields a filter may name; NULL: those of the kind's rows
 
         // For the agent's own state, which has hashes instead of indexes and is not in the store:
         // whether the read's hash or index is out of date, its watches, and its read_kind.permits,
@@ -50,9 +60,24 @@ void api_read_run(struct api_read *read);
 // The entry of api/reads/ that a request is for; NULL when its route has none.
 const struct read_kind *api_read_kind_of(const struct api *api, const struct http_request *request);
 
-// Answer with what the query writes; and only the headers of that, with the read's index.
-void api_reply_read(const struct api_read *read);
+// Answer a query that is_own, without blocking.
+void api_read_own(struct api *api, struct http_request *request, const struct api_query *query,
+                  const char *name, void *take_given);
+// Check the token of a read on the heap again, answer it, and free it.
+void api_read_again(struct api_read *take_read);
+
+// The headers of a read: with the present index of its scope, or with a given one.
 void api_reply_index(const struct api_read *read);
+void api_reply_read_headers(const struct api_read *read, uint64_t index);
+
+// --- answer.c
+
+// Answer with what the query writes, now or later. Takes read->given, and perhaps its filter.
+void api_read_answer(struct api_read *read);
+// http_server_config.recall
+struct http_answer *api_answer_recall(void *app, const char *target);
+// Who asks, by token or else by address, for reader_start().
+uint64_t api_caller_hash(const struct http_request *request);
 
 // --- params.c
 
@@ -69,18 +94,9 @@ bool api_check_read(struct api *api, struct http_request *request);
 
 // --- filter.c
 
-// The JSON of a shape of rows, and the fields of it that a filter may name; NULL where none may.
-struct api_row_format {
-        api_item_fn write;
-        const char *const *selectors;
-};
-
-extern const struct api_row_format api_row_formats[ROWS_COUNT];
-
-// Compile the filter of a read, or ?filter, if it has one. @selectors  as api_query.selectors.
+// Compile the filter of a read, for its kind's rows; or ?filter, for JSON with these selectors.
 // returns  false with @error set, or when the request has been refused.
-bool api_compile_read_filter(const struct api *api, struct read *read, const char *const *selectors,
-                             struct error *error);
+bool api_compile_read_filter(struct read *read, struct error *error);
 bool api_compile_filter(struct http_request *request, const char *const *selectors,
                         struct filter **out);
 // After the last row: if the filter could not be evaluated, refuses, frees @w and returns false.

@@ -2,9 +2,10 @@
 
 #include <string.h>
 
-#include "control/api/request/context.h"
+#include "control/base/bytes/arena.h"
 #include "control/base/json/json_key.h"
 #include "control/base/json/json_read.h"
+#include "control/state/store/store.h"
 
 #define NO_PROXY    "{\"Mode\":\"\",\"MeshGateway\":{},\"Expose\":{}}"
 #define NO_UPSTREAM "{\"DestinationType\":\"\",\"Datacenter\":\"\",\"MeshGateway\":{}}"
@@ -82,6 +83,12 @@ const char *const ui_node_selectors[] = {"ID",
                                          SERVICE_SELECTORS("Services[]."),
                                          CHECK_SELECTORS("Checks[]."),
                                          NULL};
+
+void api_view_keep(struct api_view *view, struct arena *arena)
+{
+        view->node_name = arena_text(arena, view->node_name, strlen(view->node_name));
+        view->datacenter = arena_text(arena, view->datacenter, strlen(view->datacenter));
+}
 
 void api_put_list(struct json_writer *w, const char *key, const struct text_list *list)
 {
@@ -178,12 +185,12 @@ void api_put_indexes(struct json_writer *w, const struct record *head)
         json_writer_uint(JSON_KEY(w, "ModifyIndex"), head->modify_index);
 }
 
-void api_write_node(const struct api *api, struct json_writer *w, const void *node_record)
+void api_write_node(const struct api_view *view, struct json_writer *w, const void *node_record)
 {
         const struct node_record *record = node_record;
         const struct catalog_node *node = &record->node;
         // As in Consul, no metadata is {} for the agent's own node and null for others.
-        bool is_own = strcmp(node->name, api->agent->config->node_name) == 0;
+        bool is_own = strcmp(node->name, view->node_name) == 0;
 
         json_writer_begin_object(w);
         json_writer_string(JSON_KEY(w, "ID"), node->id);
@@ -233,15 +240,16 @@ static void write_service(struct json_writer *w, const struct service_record *re
         json_writer_end_object(w);
 }
 
-void api_write_service(const struct api *api, struct json_writer *w, const void *service_record)
+void api_write_service(const struct api_view *view, struct json_writer *w,
+                       const void *service_record)
 {
-        (void)api;
+        (void)view;
         write_service(w, service_record, false);
 }
 
-void api_write_kept_service(const struct api *api, struct json_writer *w, const void *record)
+void api_write_kept_service(const struct api_view *view, struct json_writer *w, const void *record)
 {
-        (void)api;
+        (void)view;
         write_service(w, record, true);
 }
 
@@ -268,14 +276,33 @@ static void write_check(struct json_writer *w, const struct check_record *record
         json_writer_end_object(w);
 }
 
-void api_write_check(const struct api *api, struct json_writer *w, const void *check_record)
+void api_write_check(const struct api_view *view, struct json_writer *w, const void *check_record)
 {
-        (void)api;
+        (void)view;
         write_check(w, check_record, false);
 }
 
-void api_write_kept_check(const struct api *api, struct json_writer *w, const void *record)
+void api_write_kept_check(const struct api_view *view, struct json_writer *w, const void *record)
 {
-        (void)api;
+        (void)view;
         write_check(w, record, true);
+}
+
+void api_write_kv(struct json_writer *w, const struct kv_record *row, bool with_value)
+{
+        json_writer_begin_object(w);
+        json_writer_put_uint(w, "LockIndex", row->lock_index);
+        json_writer_key(w, "Key");
+        json_writer_string_len(w, kv_record_key(row), row->key_len);
+        json_writer_put_uint(w, "Flags", row->flags);
+        json_writer_key(w, "Value");
+        if (with_value && row->value_len > 0)
+                json_writer_base64(w, kv_record_value(row), row->value_len);
+        else
+                json_writer_null(w);
+        if (row->session_len > 0)
+                json_writer_put_string(w, "Session", kv_record_session(row));
+        json_writer_put_uint(w, "CreateIndex", row->head.create_index);
+        json_writer_put_uint(w, "ModifyIndex", row->head.modify_index);
+        json_writer_end_object(w);
 }

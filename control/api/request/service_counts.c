@@ -6,7 +6,7 @@
 #include <xxhash.h>
 
 #include "control/agent/metric.h"
-#include "control/api/reads/selection.h"
+#include "control/api/reads/reads.h"
 #include "control/base/bytes/id_table.h"
 #include "control/base/bytes/memory.h"
 
@@ -146,15 +146,15 @@ static struct service_tally count_answer(struct service_counts *counts,
         return tally;
 }
 
-struct service_tally service_counts_add(struct service_counts *counts,
-                                        const struct selection *found)
+struct service_tally service_counts_add(struct service_counts *counts, const struct read *read,
+                                        bool is_empty)
 {
-        const struct query_options *options = &found->read->options;
+        const struct query_options *options = &read->options;
         enum service_endpoint endpoint =
             options->connect ? ENDPOINT_CATALOG_CONNECT : ENDPOINT_CATALOG_SERVICE;
         const char *last = NULL;
 
-        if (found->read->kind->rows == ROWS_INSTANCES)
+        if (read->kind->rows == ROWS_INSTANCES)
                 endpoint = options->connect ? ENDPOINT_HEALTH_CONNECT : ENDPOINT_HEALTH_SERVICE;
         // Consul repeats the label for each of the sorted tags, and in a map of labels the last one
         // stays.
@@ -162,7 +162,7 @@ struct service_tally service_counts_add(struct service_counts *counts,
                 if (last == NULL || strcmp(options->tags.items[i], last) > 0)
                         last = options->tags.items[i];
         }
-        return count_answer(counts, endpoint, found->read->name, last, found->count == 0);
+        return count_answer(counts, endpoint, read->name, last, is_empty);
 }
 
 void service_counts_report(const struct service_counts *counts,

@@ -8,7 +8,7 @@
 #include <stdint.h>
 
 struct metric;
-struct selection;
+struct read;
 struct service_counts;
 
 enum service_counter { SERVICE_QUERY, SERVICE_QUERY_TAGS, SERVICE_NOT_FOUND, SERVICE_COUNTERS };
@@ -23,8 +23,8 @@ struct service_counts *service_counts_create(void);
 void service_counts_destroy(struct service_counts *take_counts);
 
 // Count the answer to a read whose kind is_counted. returns  its counters.
-struct service_tally service_counts_add(struct service_counts *counts,
-                                        const struct selection *found);
+struct service_tally service_counts_add(struct service_counts *counts, const struct read *read,
+                                        bool is_empty);
 // Count an answer once more.
 void service_tally_add(const struct service_tally *tally);
 

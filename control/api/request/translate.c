@@ -27,18 +27,23 @@ void api_translate(const struct api *api, json_t *answer)
                 wan_json_translate(answer);
 }
 
-void api_reply_value(struct http_request *request, json_t *take_value)
+void api_write_value(struct json_writer *w, json_t *take_value)
 {
-        bool pretty = http_request_pretty(request);
-        char *text = json_dumps(take_value, pretty ? JSON_INDENT(4) : JSON_COMPACT);
-        struct json_writer w;
+        char *text = json_dumps(take_value, w->pretty ? JSON_INDENT(4) : JSON_COMPACT);
 
         json_decref(take_value);
-        json_writer_init(&w, pretty);
         if (text == NULL)
-                w.failed = true;
+                w->failed = true;
         else
-                json_writer_raw(&w, text, strlen(text));
+                json_writer_raw(w, text, strlen(text));
         free(text);
+}
+
+void api_reply_value(struct http_request *request, json_t *take_value)
+{
+        struct json_writer w;
+
+        json_writer_init(&w, http_request_pretty(request));
+        api_write_value(&w, take_value);
         http_reply_json(request, 200, &w);
 }

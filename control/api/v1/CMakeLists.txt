@@ -11,7 +11,6 @@ lictor_shell(ct_api_v1
     health.c
     internal_ui.c
     kv.c
-    kv_stream.c
     mesh.c
     peering.c
     peering_codec.c
@@ -27,6 +26,7 @@ lictor_shell(ct_api_v1
     agent/cluster.c
     agent/health.c
     agent/heartbeat.c
+    agent/listing.c
     agent/members.c
     agent/metrics.c
     agent/monitor.c

@@ -24,7 +24,7 @@ void api_catalog_datacenters(struct http_request *request, void *app)
         http_reply_json(request, 200, &w);
 }
 
-void api_write_flat_instance(const struct api *api, struct json_writer *w,
+void api_write_flat_instance(const struct api_view *view, struct json_writer *w,
                              const struct node_record *node, const struct service_record *record)
 {
         const struct catalog_service *service = &record->service;
@@ -37,7 +37,7 @@ void api_write_flat_instance(const struct api *api, struct json_writer *w,
                 json_writer_put_string(w, "Datacenter", node->node.datacenter);
                 api_put_map(w, "TaggedAddresses", &node->node.tagged_addresses, true);
                 api_put_map(w, "NodeMeta", &node->node.meta,
-                            strcmp(node->node.name, api->agent->config->node_name) != 0);
+                            strcmp(node->node.name, view->node_name) != 0);
         }
         json_writer_put_string(w, "ServiceKind", service->kind);
         json_writer_put_string(w, "ServiceID", service->id);
@@ -60,10 +60,9 @@ void api_write_flat_instance(const struct api *api, struct json_writer *w,
         json_writer_end_object(w);
 }
 
-void api_write_service_node(const struct api *api, struct json_writer *w, const void *item)
+void api_write_service_node(const struct api_view *view, struct json_writer *w, const void *item)
 {
         const struct service_record *record = item;
 
-        api_write_flat_instance(api, w, store_node_get(api->agent->store, record->service.node),
-                                record);
+        api_write_flat_instance(view, w, store_node_get(view->store, record->service.node), record);
 }

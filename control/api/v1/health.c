@@ -4,11 +4,11 @@
 #include "control/base/json/json_key.h"
 #include "control/config/settings.h"
 
-static void write_instance(const struct api *api, struct json_writer *w,
+static void write_instance(const struct api_view *view, struct json_writer *w,
                            const struct service_record *record, api_item_fn write_service,
                            api_item_fn write_check)
 {
-        const struct store *store = api->agent->store;
+        const struct store *store = view->store;
         const struct node_record *node = store_node_get(store, record->service.node);
         const char *const owners[] = {"", record->service.id};
         const struct check_record *check;
@@ -17,30 +17,30 @@ static void write_instance(const struct api *api, struct json_writer *w,
         json_writer_begin_object(w);
         JSON_KEY(w, "Node");
         if (node != NULL)
-                api_write_node(api, w, node);
+                api_write_node(view, w, node);
         else
                 json_writer_null(w);
         JSON_KEY(w, "Service");
-        write_service(api, w, record);
+        write_service(view, w, record);
         JSON_KEY(w, "Checks");
         json_writer_begin_array(w);
         for (size_t i = 0; i < 2; i++) {
                 store_checks_of_instance(store, record->service.node, owners[i], &it);
                 while ((check = store_next_check(&it)) != NULL)
-                        write_check(api, w, check);
+                        write_check(view, w, check);
         }
         json_writer_end_array(w);
         json_writer_end_object(w);
 }
 
-void api_write_instance(const struct api *api, struct json_writer *w, const void *item)
+void api_write_instance(const struct api_view *view, struct json_writer *w, const void *item)
 {
-        write_instance(api, w, item, api_write_service, api_write_check);
+        write_instance(view, w, item, api_write_service, api_write_check);
 }
 
-void api_write_kept_instance(const struct api *api, struct json_writer *w, const void *item)
+void api_write_kept_instance(const struct api_view *view, struct json_writer *w, const void *item)
 {
-        write_instance(api, w, item, api_write_kept_service, api_write_kept_check);
+        write_instance(view, w, item, api_write_kept_service, api_write_kept_check);
 }
 
 // Consul answers these from a subscription, which drops unreadable instances without saying so and

@@ -19,19 +19,7 @@
 
 // --- Nodes.
 
-static bool shows(const struct ui_node *dump, const struct record *record)
-{
-        return dump->request != NULL ? api_sees(dump->request, record)
-                                     : acl_sees(dump->identity, record);
-}
-
 #define VERSION_KEY "consul-version"
-
-// A node that gets its version from gossip if it has registered none.
-struct versioned_node {
-        struct ui_node dump;
-        json_t **versions; // by address; made when the first node needs it
-};
 
 static void add_versions(json_t *versions, const struct serf *serf)
 {
@@ -50,29 +38,32 @@ static void add_versions(json_t *versions, const struct serf *serf)
         }
 }
 
-// @version  added to the metadata; may be NULL.
-static void put_meta(const struct api *api, struct json_writer *w, const struct catalog_node *node,
-                     const char *version)
+// The versions that gossip knows, by address, for nodes that have registered none.
+static void *gather_versions(const struct api_read *read)
 {
-        if (version == NULL) {
-                api_put_map(w, "Meta", &node->meta,
-                            strcmp(node->name, api->agent->config->node_name) != 0);
-                return;
-        }
-        json_writer_key(w, "Meta");
-        json_writer_begin_object(w);
-        json_writer_put_string(w, VERSION_KEY, version);
-        for (uint32_t i = 0; i < node->meta.count; i++)
-                json_writer_put_string(w, node->meta.pairs[i].key, node->meta.pairs[i].value);
-        json_writer_end_object(w);
+        const struct agent *agent = read->api->agent;
+        const struct node_record *node = store_node_get(agent->store, read->base.name);
+        json_t *versions;
+
+        if (*read->base.name != '\0' &&
+            (node == NULL || text_map_get(&node->node.meta, VERSION_KEY) != NULL))
+                return NULL;
+        versions = json_object();
+        add_versions(versions, members_serf(agent->members, MEMBER_WAN));
+        add_versions(versions, members_serf(agent->members, MEMBER_LAN));
+        return versions;
 }
 
-static void write_dump(const struct api *api, struct json_writer *w, const struct ui_node *dump,
-                       const char *version)
+static void release_versions(void *take_versions)
 {
-        const struct catalog_node *node = &dump->record->node;
-        const struct service_record *service;
-        const struct check_record *check;
+        json_decref(take_versions);
+}
+
+static void write_dump(struct api_writing *writing, const struct catalog_node *node)
+{
+        const struct api_view *view = &writing->view;
+        struct json_writer *w = &writing->w;
+        const struct record *record;
         struct store_iter it;
 
         json_writer_begin_object(w);
@@ -80,109 +71,100 @@ static void write_dump(const struct api *api, struct json_writer *w, const struc
         json_writer_put_string(w, "Node", node->name);
         json_writer_put_string(w, "Address", node->address);
         api_put_map(w, "TaggedAddresses", &node->tagged_addresses, true);
-        put_meta(api, w, node, version);
+        api_put_map(w, "Meta", &node->meta, strcmp(node->name, view->node_name) != 0);
         json_writer_key(w, "Services");
         json_writer_begin_array(w);
-        store_services_of_node(api->agent->store, node->name, &it);
-        while ((service = store_next_service(&it)) != NULL) {
-                if (shows(dump, &service->head))
-                        api_write_service(api, w, service);
-        }
+        store_services_of_node(view->store, node->name, &it);
+        while ((record = selection_next(&writing->found, &it)) != NULL)
+                api_write_service(view, w, record);
         json_writer_end_array(w);
         json_writer_key(w, "Checks");
         json_writer_begin_array(w);
-        store_checks_of_node(api->agent->store, node->name, &it);
-        while ((check = store_next_check(&it)) != NULL) {
-                if (shows(dump, &check->head))
-                        api_write_check(api, w, check);
-        }
+        store_checks_of_node(view->store, node->name, &it);
+        while ((record = selection_next(&writing->found, &it)) != NULL)
+                api_write_check(view, w, record);
         json_writer_end_array(w);
         json_writer_end_object(w);
 }
 
-void ui_write_node(const struct api *api, struct json_writer *w, const void *item)
+// What a node hides counts even if the filter leaves the node out.
+static void note_hidden(struct selection *found, const char *node)
 {
-        write_dump(api, w, item, NULL);
-}
+        struct store_iter it;
 
-static void write_versioned(const struct api *api, struct json_writer *w, const void *item)
-{
-        const struct versioned_node *it = item;
-        const struct catalog_node *node = &it->dump.record->node;
-
-        if (text_map_get(&node->meta, VERSION_KEY) != NULL) {
-                write_dump(api, w, &it->dump, NULL);
+        if (!found->read->tells_filtered || found->is_filtered ||
+            acl_allows_all(found->read->identity, ACL_SERVICE, ACL_READ, ""))
                 return;
-        }
-        if (*it->versions == NULL) {
-                *it->versions = json_object();
-                add_versions(*it->versions, members_serf(api->agent->members, MEMBER_WAN));
-                add_versions(*it->versions, members_serf(api->agent->members, MEMBER_LAN));
-        }
-        write_dump(api, w, &it->dump,
-                   json_string_value(json_object_get(*it->versions, node->address)));
+        store_services_of_node(found->read->store, node, &it);
+        while (!found->is_filtered && selection_next(found, &it) != NULL)
+                continue;
 }
 
-static void write_nodes(const struct api_read *read, struct json_writer *w)
+static void write_if_passes(struct api_writing *writing, const struct node_record *record)
 {
-        const bool is_barred = api_is_barred(read->request, ACL_NODE);
-        json_t *versions = NULL;
+        struct catalog_node node = record->node;
+        const char *version = json_string_value(json_object_get(writing->given, node.address));
+        struct text_pair *pairs = NULL;
+
+        if (version != NULL && text_map_get(&node.meta, VERSION_KEY) == NULL) {
+                pairs = memory_get((node.meta.count + 1) * sizeof(*pairs));
+                pairs[0] = (struct text_pair){VERSION_KEY, version};
+                for (uint32_t i = 0; i < node.meta.count; i++)
+                        pairs[i + 1] = node.meta.pairs[i];
+                node.meta = (struct text_map){pairs, node.meta.count + 1};
+        }
+        if (row_filter_passes(&writing->read, (struct filter_row){.node = &node}))
+                write_dump(writing, &node);
+        else
+                note_hidden(&writing->found, node.name);
+        free(pairs);
+}
+
+static void write_nodes(struct api_writing *writing)
+{
         const struct node_record *node;
         struct store_iter it;
 
-        json_writer_begin_array(w);
-        store_nodes(read->api->agent->store, &it);
-        while (!api_list_is_settled(read->request, is_barred) &&
-               (node = store_next_node(&it)) != NULL) {
-                const struct versioned_node item = {{node, read->request, NULL}, &versions};
-
-                if (api_sees(read->request, &node->head) &&
-                    api_filter_keeps(read->api, read->base.filter, write_versioned, &item))
-                        write_versioned(read->api, w, &item);
-        }
-        json_decref(versions);
-        json_writer_end_array(w);
+        writing->found.is_barred = !acl_allows_any(writing->read.identity, ACL_NODE, ACL_READ);
+        json_writer_begin_array(&writing->w);
+        store_nodes(writing->view.store, &it);
+        while ((node = selection_next(&writing->found, &it)) != NULL)
+                write_if_passes(writing, node);
+        json_writer_end_array(&writing->w);
 }
 
 void api_ui_nodes(struct http_request *request, void *app)
 {
-        static const struct api_query query = {{.tables = READ_HEALTH, .shows_consistency = true},
-                                               .write = write_nodes,
-                                               .selectors = ui_node_selectors};
+        static const struct api_query query = {
+            {.rows = ROWS_NODE_DUMPS, .tables = READ_HEALTH, .shows_consistency = true},
+            .write = write_nodes,
+            .gather = gather_versions,
+            .release = release_versions};
 
         api_read(app, request, &query, "");
 }
 
-static void reply_node(const struct api_read *read)
+static void write_node(struct api_writing *writing)
 {
-        const struct node_record *node = store_node_get(read->api->agent->store, read->base.name);
+        const struct node_record *node = store_node_get(writing->view.store, writing->read.name);
 
         // No node is imported from a peer.
-        if (node != NULL && *api_options(read->request)->peer == '\0' &&
-            api_sees(read->request, &node->head)) {
-                api_reply_read(read);
-                return;
-        }
-        api_reply_index(read);
-        http_reply_empty(read->request, 404);
-}
-
-static void write_node(const struct api_read *read, struct json_writer *w)
-{
-        const struct ui_node dump = {store_node_get(read->api->agent->store, read->base.name),
-                                     read->request, NULL};
-        json_t *versions = NULL;
-
-        write_versioned(read->api, w, &(struct versioned_node){dump, &versions});
-        json_decref(versions);
+        if (node != NULL && *writing->read.options.peer == '\0' &&
+            selection_sees(&writing->found, &node->head))
+                write_if_passes(writing, node);
+        else
+                writing->outcome.status = 404;
 }
 
 void api_ui_node(struct http_request *request, void *app)
 {
-        static const struct api_query query = {
-            {.key = &read_by_node, .missing = "Missing node name", .shows_consistency = true},
-            .write = write_node,
-            .reply = reply_node};
+        static const struct api_query query = {{.key = &read_by_node,
+                                                .missing = "Missing node name",
+                                                .takes_peer = true,
+                                                .shows_consistency = true},
+                                               .write = write_node,
+                                               .gather = gather_versions,
+                                               .release = release_versions};
 
         api_read(app, request, &query, http_request_rest(request));
 }
@@ -353,25 +335,28 @@ static void write_summary(struct json_writer *w, const char *name, struct summar
         json_writer_end_object(w);
 }
 
-static bool keeps(const struct api_read *read, const struct service_record *record)
+static bool keeps(struct selection *found, const struct service_record *record)
 {
-        return read == NULL ||
-               (api_sees(read->request, &record->head) &&
-                api_filter_keeps(read->api, read->base.filter, api_write_instance, record));
+        return found == NULL ||
+               (selection_sees(found, &record->head) && read_row_passes(found->read, record));
 }
 
 // A hidden proxy does not make a topology count as filtered.
 static bool keeps_proxy(const struct ui_services *services, const struct service_record *record)
 {
-        if (services->edges == NULL || services->read == NULL)
-                return keeps(services->read, record);
-        return acl_sees(api_identity(services->read->request), &record->head);
+        if (services->edges == NULL || services->found == NULL)
+                return keeps(services->found, record);
+        return acl_sees(services->found->read->identity, &record->head);
 }
 
-static void sum_up(const struct ui_services *services, const char *name, bool is_barred,
-                   struct summary *sum)
+static bool wants_more(const struct ui_services *services)
 {
-        struct http_request *request = services->read != NULL ? services->read->request : NULL;
+        return services->found == NULL || selection_wants_more(services->found);
+}
+
+static void sum_up(const struct ui_services *services, const char *name, struct summary *sum)
+{
+        const bool is_barred = services->found != NULL && services->found->is_barred;
         const struct store *store = services->store;
         const struct service_record *record;
         struct store_iter it;
@@ -380,9 +365,8 @@ static void sum_up(const struct ui_services *services, const char *name, bool is
         sum->native = false;
         sum->tags.count = sum->nodes.count = sum->sources.count = sum->checks.count = 0;
         store_instances(store, name, &it);
-        while (!(is_barred && api_list_is_settled(request, is_barred)) &&
-               (record = store_next_service(&it)) != NULL) {
-                if (keeps(services->read, record))
+        while (wants_more(services) && (record = store_next_service(&it)) != NULL) {
+                if (keeps(services->found, record))
                         add_instance(store, record, sum);
         }
         store_mesh_instances(store, name, &it);
@@ -398,19 +382,16 @@ static void sum_up(const struct ui_services *services, const char *name, bool is
 
 void ui_write_summaries(const struct ui_services *services, struct json_writer *w)
 {
-        struct http_request *request = services->read != NULL ? services->read->request : NULL;
-        const bool is_barred = request != NULL && !acl_sees_any_instance(api_identity(request));
         struct summary sum = {.peer = services->peer};
         struct store_iter it;
         const char *name;
 
         store_service_names(services->store, &it);
-        while (!(is_barred && api_list_is_settled(request, is_barred)) &&
-               (name = store_next_service_name(&it)) != NULL) {
+        while (wants_more(services) && (name = store_next_service_name(&it)) != NULL) {
                 sum.edge = json_object_get(services->edges, name);
                 if (services->edges != NULL && sum.edge == NULL)
                         continue;
-                sum_up(services, name, is_barred, &sum);
+                sum_up(services, name, &sum);
                 if (sum.instance_count > 0)
                         write_summary(w, name, &sum);
         }
@@ -420,26 +401,30 @@ void ui_write_summaries(const struct ui_services *services, struct json_writer *
         free(sum.checks.items);
 }
 
-static void write_summaries(const struct api_read *read, struct json_writer *w, const json_t *edges)
+static void write_summaries(struct api_writing *writing, const json_t *edges)
 {
-        json_writer_begin_array(w);
+        writing->found.is_barred = !acl_sees_any_instance(writing->read.identity);
+        json_writer_begin_array(&writing->w);
         // No service is imported from a peer.
-        if (*api_options(read->request)->peer == '\0')
-                ui_write_summaries(&(struct ui_services){read->api->agent->store, read, edges, ""},
-                                   w);
-        json_writer_end_array(w);
+        if (*writing->read.options.peer == '\0')
+                ui_write_summaries(
+                    &(struct ui_services){writing->view.store, &writing->found, edges, ""},
+                    &writing->w);
+        json_writer_end_array(&writing->w);
 }
 
-static void write_services(const struct api_read *read, struct json_writer *w)
+static void write_services(struct api_writing *writing)
 {
-        write_summaries(read, w, NULL);
+        write_summaries(writing, NULL);
 }
 
 void api_ui_services(struct http_request *request, void *app)
 {
-        static const struct api_query query = {{.tables = READ_HEALTH, .shows_consistency = true},
-                                               .write = write_services,
-                                               .selectors = api_health_selectors};
+        static const struct api_query query = {{.rows = ROWS_INSTANCES,
+                                                .tables = READ_HEALTH,
+                                                .takes_peer = true,
+                                                .shows_consistency = true},
+                                               .write = write_services};
 
         api_read(app, request, &query, "");
 }
@@ -451,22 +436,24 @@ const struct ui_side ui_sides[UI_SIDE_COUNT] = {
     {"Downstreams", "DownstreamSources", "DownstreamDecisions"},
 };
 
-static void write_topology(const struct api_read *read, struct json_writer *w)
+static void write_topology(struct api_writing *writing)
 {
-        const struct agent *agent = read->api->agent;
-        const struct topology_request wanted = {read->base.name, agent->config->datacenter,
-                                                acl_allows_by_default(api_identity(read->request))};
-        json_t *topology = topology_of(agent->store, &wanted);
+        const struct read *read = &writing->read;
+        const struct topology_request wanted = {read->name, writing->view.datacenter,
+                                                acl_allows_by_default(read->identity)};
+        json_t *topology = topology_of(read->store, &wanted);
+        struct json_writer *w = &writing->w;
 
         w->failed = w->failed || topology == NULL;
         json_writer_begin_object(w);
         put_member(w, topology, "Protocol");
         put_member(w, topology, "TransparentProxy");
         json_writer_key(w, "Upstreams");
-        write_summaries(read, w, json_object_get(topology, "Upstreams"));
+        write_summaries(writing, json_object_get(topology, "Upstreams"));
         json_writer_key(w, "Downstreams");
-        write_summaries(read, w, json_object_get(topology, "Downstreams"));
-        json_writer_put_bool(w, "FilteredByACLs", api_is_marked_filtered(read->request));
+        write_summaries(writing, json_object_get(topology, "Downstreams"));
+        json_writer_put_bool(w, "FilteredByACLs",
+                             writing->found.is_filtered && read->tells_filtered);
         json_writer_end_object(w);
         json_decref(topology);
 }
@@ -486,6 +473,7 @@ void api_ui_topology(struct http_request *request, void *app)
         static const struct read_key by_mesh = {topology_index, NULL};
         static const struct api_query query = {{.tables = READ_HEALTH | READ_TABLE(STORE_DOCUMENTS),
                                                 .key = &by_mesh,
+                                                .takes_peer = true,
                                                 .permits = read_permits_service,
                                                 .shows_consistency = true},
                                                .write = write_topology};

@@ -7,23 +7,11 @@
 
 #include "control/api/request/read.h"
 
-struct acl_identity;
-
-// A node, to be shown with the services and checks that its reader may see.
-struct ui_node {
-        const struct node_record *record;
-        struct http_request *request; // the reader; if NULL, the identity is
-        const struct acl_identity *identity;
-};
-
-// Writes a struct ui_node as it is registered.
-void ui_write_node(const struct api *api, struct json_writer *w, const void *item);
-
 struct ui_services {
         const struct store *store;
-        const struct api_read *read; // whose token and filter select instances; NULL: all count
-        const json_t *edges; // one side of a topology, whose services alone are listed; or NULL
-        const char *peer;    // that exported them; "" for local ones
+        struct selection *found; // whose read's token and filter select instances; NULL: all count
+        const json_t *edges;     // one side of a topology, whose services alone are listed; or NULL
+        const char *peer;        // that exported them; "" for local ones
 };
 
 // Write a summary of each service into an open array.

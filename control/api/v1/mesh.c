@@ -17,18 +17,16 @@ static bool require_name(struct http_request *request, const char *refusal)
 
 // --- Empty lists. They depend on no table, so their index is always 1.
 
-static void write_empty_list(const struct api_read *read, struct json_writer *w)
+static void write_empty_list(struct api_writing *writing)
 {
-        (void)read;
-        json_writer_begin_array(w);
-        json_writer_end_array(w);
+        json_writer_begin_array(&writing->w);
+        json_writer_end_array(&writing->w);
 }
 
-static void write_empty_map(const struct api_read *read, struct json_writer *w)
+static void write_empty_map(struct api_writing *writing)
 {
-        (void)read;
-        json_writer_begin_object(w);
-        json_writer_end_object(w);
+        json_writer_begin_object(&writing->w);
+        json_writer_end_object(&writing->w);
 }
 
 static void reply_missing(const struct api_read *read)
@@ -39,11 +37,11 @@ static void reply_missing(const struct api_read *read)
 
 void api_health_ingress(struct http_request *request, void *app)
 {
-        static const struct api_query query = {{.missing = "Missing service name",
+        static const struct api_query query = {{.rows = ROWS_INSTANCES,
+                                                .missing = "Missing service name",
                                                 .permits = read_permits_destination,
                                                 .shows_consistency = true},
-                                               .write = write_empty_list,
-                                               .selectors = api_health_selectors};
+                                               .write = write_empty_list};
 
         api_read(app, request, &query, http_request_rest(request));
 }

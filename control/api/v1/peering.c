@@ -18,11 +18,10 @@ static bool check_enabled(const struct api *api, struct http_request *request)
         return false;
 }
 
-static void write_none(const struct api_read *read, struct json_writer *w)
+static void write_none(struct api_writing *writing)
 {
-        (void)read;
-        json_writer_begin_array(w);
-        json_writer_end_array(w);
+        json_writer_begin_array(&writing->w);
+        json_writer_end_array(&writing->w);
 }
 
 static void reply_unknown(const struct api_read *read)

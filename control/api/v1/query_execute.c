@@ -2,12 +2,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "control/agent/dns/query_failover.h"
 #include "control/api/request/acl/check_token.h"
 #include "control/api/request/acl/require.h"
 #include "control/api/request/cache.h"
 #include "control/api/request/dispatch.h"
 #include "control/api/request/forward.h"
+#include "control/api/request/query_run.h"
 #include "control/api/request/read.h"
 #include "control/api/v1/handlers.h"
 #include "control/api/v1/queries.h"
@@ -41,53 +41,38 @@ static bool parse_limit(struct http_request *request, size_t *out)
         return true;
 }
 
-static void put_meta(const struct api *api, struct http_request *request, struct json_writer *w,
-                     uint64_t index)
-{
-        const char *level = query_consistency_name(api_options(request));
-        uint64_t last_contact_ms;
+struct meta {
+        uint64_t index, last_contact_ms;
         bool known_leader;
+        const char *level;
+};
 
-        api_contact(api, request, &known_leader, &last_contact_ms);
-        json_writer_put_uint(w, "Index", index);
-        json_writer_put_uint(w, "LastContact", last_contact_ms * 1000000);
-        json_writer_put_bool(w, "KnownLeader", known_leader);
-        json_writer_put_string(w, "ConsistencyLevel", level);
-        json_writer_put_bool(w, "NotModified", false);
-        json_writer_put_int(w, "Backend", 0);
-        json_writer_put_bool(w, "ResultsFilteredByACLs", api_is_marked_filtered(request));
-        http_reply_header_uint(request, "X-Consul-Index", index > 0 ? index : 1);
-        api_reply_contact(api, request);
-        http_reply_header(request, "X-Consul-Query-Backend", "blocking-query");
-        http_reply_header(request, "X-Consul-Effective-Consistency", level);
+static struct meta meta_of(const struct api *api, struct http_request *request)
+{
+        struct meta meta = {.index = store_table_index(api->agent->store, STORE_QUERIES),
+                            .level = query_consistency_name(api_options(request))};
+
+        api_contact(api, request, &meta.known_leader, &meta.last_contact_ms);
+        return meta;
 }
 
-static void answer_nodes(struct api *api, struct http_request *request,
-                         const struct query_plan *plan, const struct nearest *found, size_t limit)
+static void put_meta(struct json_writer *w, const struct meta *meta, bool is_filtered)
 {
-        const json_t *dns = json_object_get(plan->definition, "DNS");
-        const struct query_source source =
-            query_failover_source(api->agent, plan->definition, found->count > 0);
-        struct json_writer w;
+        json_writer_put_uint(w, "Index", meta->index);
+        json_writer_put_uint(w, "LastContact", meta->last_contact_ms * 1000000);
+        json_writer_put_bool(w, "KnownLeader", meta->known_leader);
+        json_writer_put_string(w, "ConsistencyLevel", meta->level);
+        json_writer_put_bool(w, "NotModified", false);
+        json_writer_put_int(w, "Backend", 0);
+        json_writer_put_bool(w, "ResultsFilteredByACLs", is_filtered);
+}
 
-        json_writer_init(&w, http_request_pretty(request));
-        json_writer_begin_object(&w);
-        json_writer_put_string(&w, "Service", plan->query.service);
-        json_writer_key(&w, "Nodes");
-        json_writer_begin_array(&w);
-        for (size_t i = 0; i < found->count && i < limit; i++)
-                api_write_kept_instance(api, &w, nearest_at(found, i));
-        json_writer_end_array(&w);
-        json_writer_key(&w, "DNS");
-        json_writer_begin_object(&w);
-        json_writer_put_string(&w, "TTL", json_text(dns, "TTL"));
-        json_writer_end_object(&w);
-        json_writer_put_string(&w, "Datacenter", source.datacenter);
-        json_writer_put_string(&w, "PeerName", source.peer);
-        json_writer_put_int(&w, "Failovers", source.failovers);
-        put_meta(api, request, &w, store_table_index(api->agent->store, STORE_QUERIES));
-        json_writer_end_object(&w);
-        http_reply_json(request, 200, &w);
+static void reply_meta(const struct api *api, struct http_request *request, const struct meta *meta)
+{
+        http_reply_header_uint(request, "X-Consul-Index", meta->index > 0 ? meta->index : 1);
+        api_reply_contact(api, request);
+        http_reply_header(request, "X-Consul-Query-Backend", "blocking-query");
+        http_reply_header(request, "X-Consul-Effective-Consistency", meta->level);
 }
 
 // Makes a query ready; false when the request has been refused.
@@ -187,6 +172,85 @@ static bool fail_over(struct api *api, struct http_request *request, const struc
         return true;
 }
 
+// --- Execution.
+
+struct execution {
+        struct query_run run;
+        struct meta meta;
+        bool is_remote; // another datacenter's query has failed over to this one
+};
+
+static void write_nodes(struct api_writing *writing)
+{
+        const struct execution *execution = writing->given;
+        const struct query_run *run = &execution->run;
+        struct json_writer *w = &writing->w;
+        const struct query_source *source;
+        struct nearest found;
+
+        writing->found.is_filtered = query_run_select(run, writing->view.store, &found);
+        writing->outcome.is_empty = found.count == 0;
+        writing->is_settled = true;
+        source = &run->sources[found.count > 0];
+        json_writer_begin_object(w);
+        json_writer_put_string(w, "Service", run->plan.query.service);
+        json_writer_key(w, "Nodes");
+        json_writer_begin_array(w);
+        for (size_t i = 0; i < found.count && i < run->limit && api_writing_goes_on(writing, 0);
+             i++)
+                api_write_kept_instance(&writing->view, w, nearest_at(&found, i));
+        json_writer_end_array(w);
+        json_writer_key(w, "DNS");
+        json_writer_begin_object(w);
+        json_writer_put_string(w, "TTL",
+                               json_text(json_object_get(run->plan.definition, "DNS"), "TTL"));
+        json_writer_end_object(w);
+        json_writer_put_string(w, "Datacenter", source->datacenter);
+        json_writer_put_string(w, "PeerName", source->peer);
+        json_writer_put_int(w, "Failovers", source->failovers);
+        put_meta(w, &execution->meta, writing->found.is_filtered && writing->read.tells_filtered);
+        json_writer_end_object(w);
+        nearest_fini(&found);
+}
+
+static bool add_headers(const struct api_read *read, const struct api_outcome *outcome)
+{
+        const struct execution *execution = read->given;
+
+        if (!execution->is_remote) {
+                if (outcome->is_empty &&
+                    fail_over(read->api, read->request, &execution->run.plan, execution->run.limit))
+                        return false;
+                api_reply_cached(read->api, read->request);
+        }
+        reply_meta(read->api, read->request, &execution->meta);
+        return true;
+}
+
+static void release_execution(void *take_execution)
+{
+        query_run_fini(&((struct execution *)take_execution)->run);
+        free(take_execution);
+}
+
+static void execute(struct api *api, struct http_request *request, struct query_plan *take_plan,
+                    size_t limit, bool is_remote)
+{
+        static const struct api_query query = {.write = write_nodes,
+                                               .head = add_headers,
+                                               .release = release_execution,
+                                               .is_own = true};
+        struct execution *execution = memory_get(sizeof(*execution));
+
+        take_plan->identity = api_identity(request);
+        query_run_init(&execution->run, api->agent, take_plan,
+                       is_remote ? "" : api_asking_node(api, request), random_next(&api->random));
+        execution->run.limit = limit;
+        execution->meta = meta_of(api, request);
+        execution->is_remote = is_remote;
+        api_read_own(api, request, &query, "", execution);
+}
+
 // --- Endpoints.
 
 void api_query_execute(struct api *api, struct http_request *request, const char *name)
@@ -194,7 +258,6 @@ void api_query_execute(struct api *api, struct http_request *request, const char
         const char *near = http_request_param(request, "near");
         const struct query_record *record;
         struct query_plan plan;
-        struct nearest found;
         bool connect;
         size_t limit;
 
@@ -206,25 +269,15 @@ void api_query_execute(struct api *api, struct http_request *request, const char
                 query_plan_fini(&plan);
                 return;
         }
-        plan.identity = api_identity(request);
         plan.connect = plan.connect || connect;
         if (near != NULL && *near != '\0')
                 plan.query.near = near;
-        if (query_select(api->agent->store, &plan, api_asking_node(api, request),
-                         random_next(&api->random), &found))
-                api_mark_filtered(request);
-        if (found.count > 0 || !fail_over(api, request, &plan, limit)) {
-                api_reply_cached(api, request);
-                answer_nodes(api, request, &plan, &found, limit);
-        }
-        nearest_fini(&found);
-        query_plan_fini(&plan);
+        execute(api, request, &plan, limit, false);
 }
 
 void api_query_execute_remote(struct http_request *request, void *app)
 {
-        struct query_plan plan = {.identity = api_identity(request)};
-        struct nearest found = {0};
+        struct query_plan plan = {0};
         struct api *api = app;
         size_t len, limit;
         const char *body = http_request_body(request, &len);
@@ -245,11 +298,9 @@ void api_query_execute_remote(struct http_request *request, void *app)
         } else if (api_assume_token(api, request, plan.query.token)) {
                 // The node it names is in the datacenter that asks.
                 plan.query.near = "";
-                if (query_select(api->agent->store, &plan, "", random_next(&api->random), &found))
-                        api_mark_filtered(request);
-                answer_nodes(api, request, &plan, &found, limit);
+                execute(api, request, &plan, limit, true);
+                return;
         }
-        nearest_fini(&found);
         query_plan_fini(&plan);
 }
 
@@ -258,6 +309,7 @@ void api_query_explain(struct api *api, struct http_request *request, const char
         const struct query_record *record;
         struct query_plan plan;
         struct json_writer w;
+        struct meta meta;
         size_t limit;
 
         if (!api_check_consistency(request) || !api_check_wait(request) ||
@@ -273,7 +325,9 @@ void api_query_explain(struct api *api, struct http_request *request, const char
         json_writer_begin_object(&w);
         json_writer_key(&w, "Query");
         api_write_query(&w, plan.definition, record);
-        put_meta(api, request, &w, store_table_index(api->agent->store, STORE_QUERIES));
+        meta = meta_of(api, request);
+        put_meta(&w, &meta, api_is_marked_filtered(request));
+        reply_meta(api, request, &meta);
         json_writer_end_object(&w);
         http_reply_json(request, 200, &w);
         query_plan_fini(&plan);

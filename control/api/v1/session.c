@@ -50,12 +50,12 @@ static void write_service_checks(struct json_writer *w, const struct catalog_ses
         json_writer_end_array(w);
 }
 
-void api_write_session(const struct api *api, struct json_writer *w, const void *item)
+void api_write_session(const struct api_view *view, struct json_writer *w, const void *item)
 {
         const struct session_record *record = item;
         const struct catalog_session *session = &record->session;
 
-        (void)api;
+        (void)view;
         json_writer_begin_object(w);
         json_writer_put_string(w, "ID", session->id);
         json_writer_put_string(w, "Name", session->name);
@@ -110,7 +110,7 @@ static void reply_renewed(const struct api *api, struct http_request *request)
         }
         json_writer_init(&w, http_request_pretty(request));
         json_writer_begin_array(&w);
-        api_write_session(api, &w, session);
+        api_write_session(&api->view, &w, session);
         json_writer_end_array(&w);
         http_reply_json(request, 200, &w);
 }

@@ -7,6 +7,7 @@
 #include "control/api/request/read.h"
 #include "control/api/request/write.h"
 #include "control/api/v1/handlers.h"
+#include "control/base/bytes/memory.h"
 #include "control/cluster/leader/leader.h"
 #include "control/state/acl/command_check.h"
 #include "control/state/acl/visible.h"
@@ -29,7 +30,7 @@ static void write_errors(struct json_writer *w, const struct fsm_result *result)
         json_writer_end_array(w);
 }
 
-static void write_row(const struct api *api, struct json_writer *w,
+static void write_row(const struct api_view *view, struct json_writer *w,
                       const struct txn_result_row *row)
 {
         static const struct {
@@ -47,12 +48,12 @@ static void write_row(const struct api *api, struct json_writer *w,
                 api_write_kv(w, row->row.kv, !row->without_value);
         } else {
                 json_writer_key(w, kinds[row->kind].key);
-                kinds[row->kind].write(api, w, row->row.record);
+                kinds[row->kind].write(view, w, row->row.record);
         }
         json_writer_end_object(w);
 }
 
-static void write_results(const struct api *api, struct json_writer *w,
+static void write_results(const struct api_view *view, struct json_writer *w,
                           const struct fsm_result *result)
 {
         if (result->txn_error_count > 0) {
@@ -61,46 +62,127 @@ static void write_results(const struct api *api, struct json_writer *w,
         }
         json_writer_key(w, "Results");
         json_writer_begin_array(w);
-        for (uint32_t i = 0; i < result->txn_row_count; i++)
-                write_row(api, w, &result->txn_rows[i]);
+        for (uint32_t i = 0; i < result->txn_row_count; i++) {
+                const struct txn_result_row *row = &result->txn_rows[i];
+
+                if (!work_meter_add(store_meter(view->store),
+                                    1 + (row->kind == TXN_KV ? row->row.kv->value_len / 1024 : 0)))
+                        break;
+                write_row(view, w, row);
+        }
         json_writer_end_array(w);
 }
 
+// What the answer to a transaction that only reads says beside its results.
+struct read_meta {
+        uint64_t index, last_contact_ms;
+        bool known_leader, is_filtered;
+};
+
+// @meta  NULL for one that writes.
+static void write_answer(const struct api_view *view, struct json_writer *w,
+                         const struct fsm_result *visible, const struct read_meta *meta)
+{
+        json_writer_begin_object(w);
+        write_results(view, w, visible);
+        write_errors(w, visible);
+        if (meta != NULL) {
+                json_writer_put_uint(w, "Index", meta->index);
+                json_writer_put_uint(w, "LastContact", meta->last_contact_ms * 1000000);
+                json_writer_put_bool(w, "KnownLeader", meta->known_leader);
+                json_writer_put_string(w, "ConsistencyLevel", "");
+                json_writer_put_bool(w, "NotModified", false);
+                json_writer_put_uint(w, "Backend", 0);
+                json_writer_put_bool(w, "ResultsFilteredByACLs", meta->is_filtered);
+        }
+        json_writer_end_object(w);
+}
+
+// With the result of the log, or of other servers.
 static void reply(const struct api *api, struct http_request *request,
                   const struct fsm_result *result, bool is_read)
 {
         struct fsm_result visible;
         void *rows = acl_filter_result(api_asks_consul(api, request) ? NULL : api_identity(request),
                                        result, &visible);
-        uint64_t last_contact_ms;
+        // A client agent, whose answer comes from Consul's servers, does not know the index.
+        struct read_meta meta = {
+            .index = api->agent->server != NULL ? store_applied_index(api->agent->store) : 1};
         struct json_writer w;
-        bool known_leader;
 
-        api_contact(api, request, &known_leader, &last_contact_ms);
-        json_writer_init(&w, http_request_pretty(request));
-        json_writer_begin_object(&w);
-        write_results(api, &w, &visible);
-        free(rows);
-        write_errors(&w, result);
         if (is_read) {
                 if (visible.txn_row_count < result->txn_row_count)
                         api_mark_filtered(request);
-                // A client agent, whose answer comes from Consul's servers, does not know the
-                // index.
-                json_writer_put_uint(
-                    &w, "Index",
-                    api->agent->server != NULL ? store_applied_index(api->agent->store) : 1);
-                json_writer_put_uint(&w, "LastContact", last_contact_ms * 1000000);
-                json_writer_put_bool(&w, "KnownLeader", known_leader);
-                json_writer_put_string(&w, "ConsistencyLevel", "");
-                json_writer_put_bool(&w, "NotModified", false);
-                json_writer_put_uint(&w, "Backend", 0);
-                json_writer_put_bool(&w, "ResultsFilteredByACLs", api_is_marked_filtered(request));
+                meta.is_filtered = api_is_marked_filtered(request);
+                api_contact(api, request, &meta.known_leader, &meta.last_contact_ms);
                 api_reply_contact(api, request);
         }
-        json_writer_end_object(&w);
+        json_writer_init(&w, http_request_pretty(request));
+        write_answer(&api->view, &w, &visible, is_read ? &meta : NULL);
+        free(rows);
         http_reply_json(request, result->txn_error_count > 0 ? 409 : 200, &w);
 }
+
+// --- Transactions that only read this server's store.
+
+// A transaction with the memory that it borrows from.
+struct reading {
+        struct command command;
+        json_t *body;
+        struct arena arena;
+        struct read_meta meta;
+};
+
+static void write_read(struct api_writing *writing)
+{
+        const struct reading *reading = writing->given;
+        struct read_meta meta = reading->meta;
+        struct fsm_result result, visible;
+        void *rows;
+
+        fsm_read_txn(writing->view.store, &reading->command.txn, &result);
+        rows = acl_filter_result(writing->read.identity, &result, &visible);
+        writing->found.is_filtered = visible.txn_row_count < result.txn_row_count;
+        writing->outcome.status = result.txn_error_count > 0 ? 409 : 200;
+        writing->is_settled = true;
+        meta.index = result.index;
+        meta.is_filtered = writing->found.is_filtered && writing->read.tells_filtered;
+        write_answer(&writing->view, &writing->w, &visible, &meta);
+        free(rows);
+        fsm_result_fini(&result);
+}
+
+static bool add_contact(const struct api_read *read, const struct api_outcome *outcome)
+{
+        (void)outcome;
+        api_reply_contact(read->api, read->request);
+        return true;
+}
+
+static void release_reading(void *take_reading)
+{
+        struct reading *reading = take_reading;
+
+        json_decref(reading->body);
+        arena_fini(&reading->arena);
+        free(reading);
+}
+
+// Takes the arena of @from.
+static void read_here(struct api *api, struct http_request *request, struct reading *from)
+{
+        static const struct api_query query = {
+            .write = write_read, .head = add_contact, .release = release_reading, .is_own = true};
+        struct reading *reading = memory_get(sizeof(*reading));
+
+        *reading = *from;
+        from->arena = (struct arena)ARENA_INIT;
+        json_incref(reading->body);
+        api_contact(api, request, &reading->meta.known_leader, &reading->meta.last_contact_ms);
+        api_read_own(api, request, &query, "", reading);
+}
+
+// --- The endpoint.
 
 static void answer_write(const struct api *api, struct http_request *request,
                          const struct fsm_result *result)
@@ -144,8 +226,9 @@ static bool refuse_delayed(const struct api *api, struct http_request *request,
         return refused;
 }
 
-static void run(struct api *api, struct http_request *request, struct command *command)
+static void run(struct api *api, struct http_request *request, struct reading *decoded)
 {
+        struct command *command = &decoded->command;
         bool is_read = txn_only_reads(&command->txn);
         bool is_remote = api->agent->server == NULL || api_asks_consul(api, request);
         struct fsm_result result;
@@ -158,8 +241,8 @@ static void run(struct api *api, struct http_request *request, struct command *c
         }
         fsm_result_init(&result);
         if (acl_check_command(api_identity(request), api->agent->store, command, &result) == 0)
-                fsm_read_txn(api->agent->fsm, &command->txn, &result);
-        if (result.error.text[0] != '\0')
+                read_here(api, request, decoded);
+        else if (result.error.text[0] != '\0')
                 http_reply_text(request, 500, "%s", result.error.text);
         else
                 reply(api, request, &result, true);
@@ -204,22 +287,22 @@ bool api_txn_only_reads(const struct api *api, const struct http_request *reques
         return reads;
 }
 
-static void decode_and_run(struct api *api, struct http_request *request, const json_t *body)
+static void decode_and_run(struct api *api, struct http_request *request, json_t *body)
 {
-        struct arena arena = ARENA_INIT;
+        struct reading decoded = {.body = body};
+        const struct command_txn *txn = &decoded.command.txn;
         char error[SCHEMA_ERROR_MAX];
-        struct command command;
 
         if (api_decode_txn(body,
                            api_asks_consul(api, request) ? api_datacenter(api, request)
                                                          : api->agent->config->datacenter,
-                           &arena, &command, error) < 0)
+                           &decoded.arena, &decoded.command, error) < 0)
                 http_reply_text(request, 400, "Failed to parse body: %s", error);
-        else if (check_sizes(api, request, &command.txn) &&
-                 (!txn_only_reads(&command.txn) || api_check_read(api, request)) &&
+        else if (check_sizes(api, request, txn) &&
+                 (!txn_only_reads(txn) || api_check_read(api, request)) &&
                  api_check_datacenter(api, request))
-                run(api, request, &command);
-        arena_fini(&arena);
+                run(api, request, &decoded);
+        arena_fini(&decoded.arena);
 }
 
 void api_txn(struct http_request *request, void *app)

@@ -82,7 +82,7 @@ static void write_imported(const struct via_consul_reply *reply, struct json_wri
         char *text;
 
         json_writer_init(&local, false);
-        write(reply->api, &local, record);
+        write(&reply->api->view, &local, record);
         row = json_read(local.data, local.len, 0, NULL);
         json_object_set_new(row, "PeerName", json_string(reply->peer));
         text = json_dumps(row, JSON_COMPACT);
@@ -103,7 +103,7 @@ static int write_record(struct via_consul_reply *reply, struct json_writer *w, a
         if (*reply->peer != '\0')
                 write_imported(reply, w, write, take_record);
         else
-                write(reply->api, w, take_record);
+                write(&reply->api->view, w, take_record);
         record_release(take_record);
         return 0;
 }
@@ -155,7 +155,7 @@ static int write_service_node(struct via_consul_reply *reply, struct msgpack_rea
         consul_get_service_node_records(r, &reply->arena, &node, &service);
         if (node == NULL)
                 return -EBADMSG;
-        api_write_flat_instance(reply->api, w, node, service);
+        api_write_flat_instance(&reply->api->view, w, node, service);
         record_release(&node->head);
         record_release(&service->head);
         return 0;

@@ -1,9 +1,18 @@
 #include <errno.h>
 #include <string.h>
 
-#include "control/api/v1/kv_stream.h"
+#include "control/api/v1/rows.h"
 #include "control/api/via_consul/via_consul_internal.h"
+#include "control/base/bytes/memory.h"
 #include "control/wire/consul_codec/records.h"
+
+static void reply_value(struct http_request *request, const struct kv_record *row)
+{
+        char *copy = memcpy(memory_get(row->value_len), kv_record_value(row), row->value_len);
+
+        api_reply_raw_headers(request);
+        http_reply_bytes(request, 200, "text/plain", copy, row->value_len);
+}
 
 static int write_kv(struct via_consul_reply *reply, struct msgpack_reader *r, struct json_writer *w)
 {
@@ -27,7 +36,7 @@ static void reply_raw(struct via_consul_reply *reply, struct pack_slice list)
                 via_consul_refuse(reply, NULL);
                 return;
         }
-        api_reply_raw_kv(reply->request, record);
+        reply_value(reply->request, record);
         record_release(&record->head);
 }
 
@@ -52,7 +61,7 @@ static int write_session(struct via_consul_reply *reply, struct msgpack_reader *
 
         if (record == NULL)
                 return -EBADMSG;
-        api_write_session(reply->api, w, record);
+        api_write_session(&reply->api->view, w, record);
         record_release(&record->head);
         return 0;
 }

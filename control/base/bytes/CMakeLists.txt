@@ -3,6 +3,7 @@ lictor_core(ct_bytes
     arena.c
     ascii.c
     byte_buffer.c
+    byte_chain.c
     error.c
     id_table.c
     memory.c

@@ -59,6 +59,40 @@ void filter_destroy(struct filter *take_filter);
  */
 bool filter_matches(const struct filter *filter, const json_t *object);
 
+/** Whether it has regular expressions; false for NULL. */
+bool filter_has_patterns(const struct filter *filter);
+
+// --- Rows that are not JSON. Their owner finds the field of each test once, and then tests it.
+
+struct filter_test;
+
+// Where a test's field is, in the owner's own terms.
+struct filter_binding {
+        const void *field;
+        unsigned owner, depth;
+};
+
+/** Bind each test. NULL is allowed for @filter. */
+void filter_bind(struct filter *filter,
+                 struct filter_binding (*bind)(const void *arg, const struct filter_test *test),
+                 const void *arg);
+/** As filter_matches(). @run  gives a test's result, by the functions below. */
+bool filter_matches_by(const struct filter *filter,
+                       bool (*run)(void *arg, const struct filter_test *test,
+                                   const struct filter_binding *binding),
+                       void *arg);
+
+/** A part of a test's selector; NULL behind the last. */
+const char *filter_test_part(const struct filter_test *test, unsigned depth);
+/** The item or key that a test looks for; NULL if it asks whether there are any. */
+const char *filter_test_wanted(const struct filter_test *test);
+/** Test a text, NULL for a key that a map lacks; a number or boolean; a list or map. */
+bool filter_test_text(const struct filter_test *test, const char *text);
+bool filter_test_number(const struct filter_test *test, long long number);
+bool filter_test_set(const struct filter_test *test, bool has_wanted, bool is_empty);
+/** Test what the selector's parts from @first on name in an object, which may be NULL. */
+bool filter_test_json(const struct filter_test *test, const json_t *object, unsigned first);
+
 /** Why filter_matches() could not decide, and has been false since; else NULL, also for NULL. */
 const char *filter_failure(const struct filter *filter);
 

@@ -47,6 +47,7 @@ struct filter_node {
         long long number;
         bool flag;
         struct pattern *regexp;
+        struct filter_binding binding;
 };
 
 // What matching changes. It lies outside the filter, which callers hold as const.

@@ -4,5 +4,5 @@ lictor_shell(ct_process
     file_access.c
     process.c
     program.c
-    reaper.c
+    reaper.c thread.c
   DEPENDS PkgConfig::UV)

@@ -86,6 +86,7 @@ void subscribed_forget_snapshot(struct subscribed *subscribed)
         if (subscribed->snapshot != NULL)
                 grpc_message_release(subscribed->snapshot);
         subscribed->snapshot = NULL;
+        subscribed->making = NULL;
         acl_identity_release(subscribed->snapshot_identity);
         subscribed->snapshot_identity = NULL;
 }

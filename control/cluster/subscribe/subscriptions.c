@@ -2,22 +2,67 @@
 
 #include <errno.h>
 #include <stdlib.h>
+#include <string.h>
 
+#include "control/base/bytes/memory.h"
 #include "control/cluster/subscribe/subscriptions_internal.h"
 #include "control/state/acl/visible.h"
 #include "control/state/query/query.h"
+#include "control/state/reader/reader.h"
 
 // A subscriber with more unread bytes is ended; its snapshot does not count.
 #define BACKLOG_MAX ((size_t)4 << 20)
 // All messages together; with more than that every subscriber that has unread ones is ended.
 #define KEPT_MAX ((size_t)512 << 20)
 
+// A snapshot that is being made, for all with the same rights who come before the next change.
+struct making {
+        struct read_job job;
+        LIST_HEAD(, subscriber) subscribers;
+        struct acl_identity *identity;
+        uint64_t index;
+        struct byte_buffer frames;
+        bool connect;
+        char key[SUBSCRIBE_KEY_MAX];
+};
+
 // --- Subscribers.
+
+static void stop_awaiting(struct subscriber *subscriber)
+{
+        struct making *making = subscriber->awaited;
+
+        if (making == NULL)
+                return;
+        subscriber->awaited = NULL;
+        LIST_REMOVE(subscriber, of_making);
+        if (!LIST_EMPTY(&making->subscribers))
+                return;
+        if (subscriber->subscribed->making == making)
+                subscriber->subscribed->making = NULL;
+        read_job_cancel(&making->job);
+}
+
+// Sends the events that were held back unless @ret is an error, and forgets them. returns  as a
+// sink.
+static int end_holding(struct subscriber *subscriber, int ret)
+{
+        struct grpc_message **messages = (void *)subscriber->held.bytes;
+
+        for (size_t i = 0; i < subscriber->held.len / sizeof(void *); i++) {
+                ret = ret == 0 ? subscriber->sink.send(subscriber->arg, messages[i]) : ret;
+                grpc_message_release(messages[i]);
+        }
+        byte_buffer_fini(&subscriber->held);
+        return ret;
+}
 
 void subscriber_remove(struct subscriber *take_subscriber)
 {
         struct subscribed *subscribed = take_subscriber->subscribed;
 
+        stop_awaiting(take_subscriber);
+        end_holding(take_subscriber, -ECANCELED);
         LIST_REMOVE(take_subscriber, entry);
         subscribed->owner->stats.subscribers--;
         acl_identity_release(take_subscriber->identity);
@@ -57,52 +102,118 @@ static uint64_t index_of(const struct subscribed *subscribed)
 }
 
 // Each instance is an event of its own, as subscribers limit a message's size.
-static struct grpc_message *make_snapshot(const struct subscribed *subscribed,
-                                          const struct acl_identity *identity)
+static void write_snapshot(void *arg, const struct store *store)
 {
-        struct subscriptions *subscriptions = subscribed->owner;
+        struct making *m = arg;
         struct subscribe_change change = {.op = SUBSCRIBE_REGISTER};
-        struct byte_buffer frames = BYTE_BUFFER_INIT;
-        const bool is_barred = !acl_sees_any_instance(identity);
-        uint64_t index = index_of(subscribed);
+        const bool is_barred = !acl_sees_any_instance(m->identity);
         struct store_iter it;
         size_t begun;
 
-        if (subscribed->connect)
-                store_mesh_instances(subscriptions->store, subscribed->key, &it);
-        else
-                store_instances(subscriptions->store, subscribed->key, &it);
+        m->frames.len = 0;
+        (m->connect ? store_mesh_instances : store_instances)(store, m->key, &it);
         while (!is_barred && (change.record = store_next_service(&it)) != NULL) {
-                if (subscribed->connect && !query_is_mesh_of(change.record, subscribed->key))
+                if (m->connect && !query_is_mesh_of(change.record, m->key))
                         continue;
-                if (!acl_sees(identity, &change.record->head))
+                if (!acl_sees(m->identity, &change.record->head))
                         continue;
-                begun = grpc_frame_begin(&frames);
-                subscribe_event_encode(subscriptions->store, index, &change, 1, &frames);
-                grpc_frame_end(&frames, begun);
+                begun = grpc_frame_begin(&m->frames);
+                subscribe_event_encode(store, m->index, &change, 1, &m->frames);
+                grpc_frame_end(&m->frames, begun);
         }
-        begun = grpc_frame_begin(&frames);
-        subscribe_end_of_snapshot_encode(index, &frames);
-        grpc_frame_end(&frames, begun);
-        return grpc_message_create(&frames, &subscriptions->kept);
+        begun = grpc_frame_begin(&m->frames);
+        subscribe_end_of_snapshot_encode(m->index, &m->frames);
+        grpc_frame_end(&m->frames, begun);
+}
+
+static void free_making(struct making *take_making)
+{
+        acl_identity_release(take_making->identity);
+        byte_buffer_fini(&take_making->frames);
+        free(take_making);
+}
+
+// returns  a reference. The service keeps one too if nothing has changed meanwhile.
+static struct grpc_message *take_snapshot(struct subscribed *subscribed, struct making *making)
+{
+        struct grpc_message *message =
+            grpc_message_create(&making->frames, &subscribed->owner->kept);
+
+        if (subscribed->making == making) {
+                subscribed_forget_snapshot(subscribed);
+                subscribed->snapshot = grpc_message_share(message);
+                subscribed->snapshot_identity = acl_identity_hold(making->identity);
+        }
+        return message;
+}
+
+static int send_made(struct subscriber *subscriber, struct grpc_message *snapshot)
+{
+        size_t len;
+
+        grpc_message_bytes(snapshot, &len);
+        subscriber->allowance = BACKLOG_MAX + len;
+        subscriber->subscribed->owner->stats.snapshots++;
+        return end_holding(subscriber, subscriber->sink.send(subscriber->arg, snapshot));
+}
+
+static void on_made(void *arg)
+{
+        struct making *making = arg;
+        struct subscriber *subscriber = LIST_FIRST(&making->subscribers);
+        struct grpc_message *message =
+            subscriber != NULL ? take_snapshot(subscriber->subscribed, making) : NULL;
+
+        while ((subscriber = LIST_FIRST(&making->subscribers)) != NULL) {
+                LIST_REMOVE(subscriber, of_making); // NOLINT(*.Malloc): unlinked before it is freed
+                subscriber->awaited = NULL;
+                if (send_made(subscriber, message) < 0)
+                        abort_subscriber(subscriber, "the subscriber does not keep up");
+        }
+        if (message != NULL)
+                grpc_message_release(message);
+        free_making(making);
+}
+
+// Afterwards the service has a snapshot for these rights, or one in the making.
+static void begin_snapshot(struct subscribed *subscribed, const struct acl_identity *identity)
+{
+        struct reader *reader = subscribed->owner->reader;
+        struct making *making = memory_get(sizeof(*making));
+
+        *making = (struct making){.job = {.run = write_snapshot, .done = on_made, .arg = making},
+                                  .identity = acl_identity_hold(identity),
+                                  .index = index_of(subscribed),
+                                  .connect = subscribed->connect};
+        memcpy(making->key, subscribed->key, strlen(subscribed->key) + 1);
+        subscribed_forget_snapshot(subscribed);
+        subscribed->making = making;
+        if (reader == NULL) {
+                write_snapshot(making, subscribed->owner->store);
+        } else if (!reader_try(reader, write_snapshot, making)) {
+                reader_start(reader, &making->job, acl_rights_hash(identity));
+                return;
+        }
+        grpc_message_release(take_snapshot(subscribed, making));
+        free_making(making);
 }
 
 // returns  0 or a negative errno, as its sink.
 static int send_snapshot(struct subscriber *subscriber)
 {
         struct subscribed *subscribed = subscriber->subscribed;
-        size_t len;
+        const struct acl_identity *made_for = subscribed->making != NULL
+                                                  ? subscribed->making->identity
+                                                  : subscribed->snapshot_identity;
 
-        if (!acl_same_rights(subscribed->snapshot_identity, subscriber->identity))
-                subscribed_forget_snapshot(subscribed);
-        if (subscribed->snapshot == NULL) {
-                subscribed->snapshot = make_snapshot(subscribed, subscriber->identity);
-                subscribed->snapshot_identity = acl_identity_hold(subscriber->identity);
-        }
-        grpc_message_bytes(subscribed->snapshot, &len);
-        subscriber->allowance = BACKLOG_MAX + len;
-        subscribed->owner->stats.snapshots++;
-        return subscriber->sink.send(subscriber->arg, subscribed->snapshot);
+        if ((subscribed->making == NULL && subscribed->snapshot == NULL) ||
+            !acl_same_rights(made_for, subscriber->identity))
+                begin_snapshot(subscribed, subscriber->identity);
+        if (subscribed->making == NULL)
+                return send_made(subscriber, subscribed->snapshot);
+        subscriber->awaited = subscribed->making;
+        LIST_INSERT_HEAD(&subscriber->awaited->subscribers, subscriber, of_making);
+        return 0;
 }
 
 static int send_new_snapshot(struct subscriber *subscriber)
@@ -129,9 +240,16 @@ static void send_event(struct subscriber *subscriber, struct grpc_message *messa
         size_t len, backlog = subscriber->sink.backlog(subscriber->arg);
 
         grpc_message_bytes(message, &len);
+        if (subscriber->awaited != NULL && subscriber->held_len + len <= BACKLOG_MAX) {
+                message = grpc_message_share(message);
+                byte_buffer_append(&subscriber->held, &message, sizeof(void *));
+                subscriber->held_len += len;
+                subscriptions->stats.events++;
+                return;
+        }
         if (backlog < BACKLOG_MAX)
                 subscriber->allowance = BACKLOG_MAX;
-        if (backlog + len > subscriber->allowance ||
+        if (subscriber->awaited != NULL || backlog + len > subscriber->allowance ||
             (backlog > 0 && subscriptions->kept > KEPT_MAX) ||
             subscriber->sink.send(subscriber->arg, message) < 0)
                 abort_subscriber(subscriber, "the subscriber does not keep up");
@@ -261,6 +379,11 @@ int subscriptions_create(struct store *store, struct subscriptions **out)
         else
                 *out = subscriptions;
         return ret;
+}
+
+void subscriptions_set_reader(struct subscriptions *subscriptions, struct reader *reader)
+{
+        subscriptions->reader = reader;
 }
 
 void subscriptions_destroy(struct subscriptions *take_subscriptions)

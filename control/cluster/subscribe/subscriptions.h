@@ -15,6 +15,7 @@
 #include "control/cluster/subscribe/subscribe_codec.h"
 #include "control/wire/grpc/grpc_call.h"
 
+struct reader;
 struct subscriptions;
 struct subscriber;
 
@@ -29,6 +30,9 @@ struct subscriber_sink {
 
 /** @store  borrowed; is listened to. returns  0 or a negative errno. */
 int subscriptions_create(struct store *store, struct subscriptions **out);
+
+/** Have long snapshots made in threads. Without a reader all are made at once. */
+void subscriptions_set_reader(struct subscriptions *subscriptions, struct reader *reader);
 
 /** Subscribers must have been removed. NULL is allowed and does nothing. */
 void subscriptions_destroy(struct subscriptions *take_subscriptions);

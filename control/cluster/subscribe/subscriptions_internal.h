@@ -11,7 +11,11 @@ struct subscriber {
         struct subscriber_sink sink;
         void *arg;
         struct acl_identity *identity;
-        size_t allowance; // how much may be unread: a snapshot's bytes beside BACKLOG_MAX
+        size_t allowance;       // how much may be unread: a snapshot's bytes beside BACKLOG_MAX
+        struct making *awaited; // its snapshot, while a thread makes that
+        LIST_ENTRY(subscriber) of_making;
+        struct byte_buffer held; // pointers to the events that come after that snapshot
+        size_t held_len;         // their bytes
 };
 
 // A change of an instance, for one of the services it counts for.
@@ -26,12 +30,14 @@ struct subscribed {
         LIST_HEAD(subscriber_list, subscriber) subscribers;
         struct grpc_message *snapshot;          // the latest one, while it is fresh; NULL: none
         struct acl_identity *snapshot_identity; // whose view that is
+        struct making *making;                  // of a snapshot that is still fresh; or NULL
         bool connect;
         char key[]; // in lower case
 };
 
 struct subscriptions {
         struct store *store;
+        struct reader *reader;      // may be NULL
         struct subscribed **sorted; // by connect and key
         size_t count, capacity;
         size_t connect_count;

@@ -132,6 +132,15 @@ struct local_check {
 const struct catalog_service *local_next_service(const struct local_state *local, size_t *cursor);
 /** Walk checks, by id; as local_next_service(). */
 const struct local_check *local_next_check(const struct local_state *local, size_t *cursor);
+/**
+ * The records of up to @max services, or checks, in the order of their IDs.
+ * @after   an ID that need not exist; NULL: from the first.
+ * returns  how many; they are borrowed until a change.
+ */
+size_t local_services_after(const struct local_state *local, const char *after,
+                            const struct record *out[], size_t max);
+size_t local_checks_after(const struct local_state *local, const char *after,
+                          const struct record *out[], size_t max);
 /** One service or NULL; borrowed until a change. */
 const struct catalog_service *local_service(const struct local_state *local, const char *id);
 /** One check or NULL; borrowed until a change. */

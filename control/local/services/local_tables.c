@@ -211,6 +211,32 @@ const struct local_check *local_next_check(const struct local_state *local, size
         return *cursor < local->check_count ? &local->checks[(*cursor)++]->view : NULL;
 }
 
+size_t local_services_after(const struct local_state *local, const char *after,
+                            const struct record *out[], size_t max)
+{
+        bool found = false;
+        size_t at =
+            after != NULL ? search(local, local->service_count, service_id_at, after, &found) : 0;
+        size_t count = 0;
+
+        for (at += found; at < local->service_count && count < max; at++)
+                out[count++] = &local->services[at]->record->head;
+        return count;
+}
+
+size_t local_checks_after(const struct local_state *local, const char *after,
+                          const struct record *out[], size_t max)
+{
+        bool found = false;
+        size_t at =
+            after != NULL ? search(local, local->check_count, check_id_at, after, &found) : 0;
+        size_t count = 0;
+
+        for (at += found; at < local->check_count && count < max; at++)
+                out[count++] = &local->checks[at]->record->head;
+        return count;
+}
+
 const struct catalog_service *local_service(const struct local_state *local, const char *id)
 {
         const struct local_service_entry *entry = local_find_service(local, id);

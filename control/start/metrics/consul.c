@@ -20,6 +20,7 @@
 #include "control/start/metrics/metric_list.h"
 #include "control/start/metrics/telemetry/telemetry.h"
 #include "control/state/mesh/entries/entry.h"
+#include "control/state/query/usage.h"
 #include "lictor/bytes.h"
 #include "lictor/version.h"
 #include "raft/node/round_trips.h"
@@ -46,22 +47,16 @@ static void add_twice(struct metric_list *list, const struct agent *agent, const
 
 static void add_entries(struct metric_list *list, const struct agent *agent)
 {
-        for (size_t i = 0; i < entry_kind_count; i++) {
-                struct store_iter it;
-                uint64_t count = 0;
-
-                store_documents(agent->store, entry_kinds[i]->name, &it);
-                while (store_next_document(&it) != NULL)
-                        count++;
+        for (size_t i = 0; i < entry_kind_count; i++)
                 add_twice(list, agent, TWICE("state.config_entries"), "Config entries, by kind.",
-                          count, entry_kinds[i]->name);
-        }
+                          usage_count_documents(agent->usage, entry_kinds[i]->name),
+                          entry_kinds[i]->name);
 }
 
 static void add_state(struct metric_list *list, const struct agent *agent)
 {
         const struct store *store = agent->store;
-        json_t *usage = telemetry_usage(agent), *count;
+        json_t *usage = usage_count(agent->usage), *count;
         const struct {
                 const char *name, *help;
                 uint64_t value;

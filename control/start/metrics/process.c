@@ -7,6 +7,7 @@
 #include "control/start/metrics/loop_meter.h"
 #include "control/start/metrics/metric_list.h"
 #include "control/start/metrics/telemetry/telemetry.h"
+#include "control/state/reader/reader.h"
 
 static void add_loop(struct metric_list *list, const struct loop_meter *meter)
 {
@@ -19,6 +20,16 @@ static void add_loop(struct metric_list *list, const struct loop_meter *meter)
         metric->value = (double)turns.longest_lately_ns / 1e6;
         metric_add(list, METRIC_COUNTER, "lictor.loop.turns", "Turns of the control loop.",
                    turns.count);
+}
+
+static void add_reads(struct metric_list *list, const struct agent *agent)
+{
+        metric_add(list, METRIC_COUNTER, "lictor.loop.rows",
+                   "Rows of the store that the control loop has visited.",
+                   store_meter(agent->store)->rows);
+        metric_add(list, METRIC_COUNTER, "lictor.reads.in_threads",
+                   "Pieces of work that were too long for the control loop and ran in a thread.",
+                   reader_job_count(agent->reader));
 }
 
 static void add_local(struct metric_list *list, const struct local_state *local)
@@ -80,6 +91,8 @@ void metrics_add_process(struct metric_list *list, const struct agent *agent)
                 add_local(list, agent->local);
         if (agent->loop_meter != NULL)
                 add_loop(list, agent->loop_meter);
+        if (agent->reader != NULL)
+                add_reads(list, agent);
         metric_add(list, METRIC_GAUGE, "lictor.runtime.uptime_seconds", "Seconds since the start.",
                    (uv_now(&agent->loop) - agent->start_ms) / 1000);
 }

@@ -3,6 +3,7 @@
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
+#include <xxhash.h>
 
 #include "control/base/bytes/memory.h"
 
@@ -14,6 +15,7 @@
 struct acl_authorizer {
         unsigned references;
         struct acl_rules rules;
+        uint64_t hash;                          // of what acl_authorizer_equal() compares
         uint32_t *parents;                      // of each rule: the longest prefix rule covering it
         uint32_t first[ACL_RESOURCE_COUNT + 1]; // of each resource
 };
@@ -83,6 +85,18 @@ static uint32_t climb(const struct acl_authorizer *a, uint32_t at, const char *n
         return at;
 }
 
+static uint64_t add_to_hash(uint64_t hash, const struct acl_rule *rule)
+{
+        return XXH3_64bits_withSeed(rule->name, strlen(rule->name),
+                                    hash + ((uint64_t)rule->resource << 16) +
+                                        ((uint64_t)rule->access << 8) + rule->is_prefix);
+}
+
+uint64_t acl_authorizer_hash(const struct acl_authorizer *authorizer)
+{
+        return authorizer != NULL ? authorizer->hash : 0;
+}
+
 struct acl_authorizer *acl_authorizer_compile(const struct acl_rules *rules)
 {
         struct acl_authorizer *a = memory_get_zeroed(1, sizeof(*a));
@@ -95,6 +109,7 @@ struct acl_authorizer *acl_authorizer_compile(const struct acl_rules *rules)
                 uint32_t previous = NO_RULE;
 
                 while (at < a->rules.count && a->rules.items[at].resource == resource) {
+                        a->hash = add_to_hash(a->hash, &a->rules.items[at]);
                         a->parents[at] = climb(a, previous, a->rules.items[at].name);
                         previous = at++;
                 }

@@ -15,6 +15,8 @@ struct acl_authorizer *acl_authorizer_hold(struct acl_authorizer *authorizer);
 void acl_authorizer_release(struct acl_authorizer *take_authorizer);
 /** Whether two hold the same rules, whatever their sources. */
 bool acl_authorizer_equal(const struct acl_authorizer *a, const struct acl_authorizer *b);
+/** Equal for equal ones; not keyed. NULL is allowed. */
+uint64_t acl_authorizer_hash(const struct acl_authorizer *authorizer);
 
 /** The exact rule for a name, or else the one with the longest prefix; NULL without either. */
 const struct acl_rule *acl_authorizer_match(const struct acl_authorizer *authorizer,

@@ -69,6 +69,12 @@ bool acl_same_rights(const struct acl_identity *a, const struct acl_identity *b)
         return a->fallback == b->fallback && acl_authorizer_equal(a->authorizer, b->authorizer);
 }
 
+uint64_t acl_rights_hash(const struct acl_identity *identity)
+{
+        return identity != NULL ? acl_authorizer_hash(identity->authorizer) + identity->fallback
+                                : 0;
+}
+
 uint64_t acl_rights_digest(const struct acl_identity *identity, uint64_t key)
 {
         const uint8_t fallback = (uint8_t)identity->fallback;

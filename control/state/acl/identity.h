@@ -33,6 +33,8 @@ const char *acl_identity_accessor(const struct acl_identity *identity);
 bool acl_allows_by_default(const struct acl_identity *identity);
 /** Whether two identities have the same rules and default. */
 bool acl_same_rights(const struct acl_identity *a, const struct acl_identity *b);
+/** A hash of those for tables, in constant time. */
+uint64_t acl_rights_hash(const struct acl_identity *identity);
 /** A keyed hash of those, the same on every server. @identity  not NULL. */
 uint64_t acl_rights_digest(const struct acl_identity *identity, uint64_t key);
 

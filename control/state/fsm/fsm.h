@@ -69,6 +69,7 @@ void fsm_restore_decoded(struct fsm *fsm, int result, struct store_state *take_s
 void fsm_forget_restore(struct fsm *fsm);
 
 /** Run a transaction that only reads, without the log. @result  as of fsm_apply(). */
-void fsm_read_txn(struct fsm *fsm, const struct command_txn *txn, struct fsm_result *result);
+void fsm_read_txn(const struct store *store, const struct command_txn *txn,
+                  struct fsm_result *result);
 
 #endif

@@ -175,14 +175,15 @@ void fsm_run_txn(struct store *s, const struct command_txn *txn, struct fsm_resu
         result->txn_row_count = 0;
 }
 
-void fsm_read_txn(struct fsm *fsm, const struct command_txn *txn, struct fsm_result *result)
+void fsm_read_txn(const struct store *store, const struct command_txn *txn,
+                  struct fsm_result *result)
 {
         fsm_result_init(result);
-        result->index = store_applied_index(fsm->store);
+        result->index = store_applied_index(store);
         for (uint32_t i = 0; i < txn->op_count; i++)
                 if (!txn_op_is_read(&txn->ops[i])) {
                         error_format(&result->error, "operation %u is not a read", i);
                         return;
                 }
-        fsm_run_txn(fsm->store, txn, result);
+        fsm_run_txn((struct store *)store, txn, result);
 }

@@ -306,7 +306,6 @@ struct store_snapshot *store_snapshot_gather(struct store *s);
 
 /**
  * A store that reads a snapshot, for all the functions above that take a const one, but watches.
- * Its records must not be taken or released, as another thread counts their references.
  * @meter   for its walks, or NULL. With one it serves one thread at a time.
  * context  any thread, also while the control thread writes the store.
  * returns  to be freed with store_view_close() before the snapshot is released.

@@ -270,30 +270,32 @@ void rpc_call_on_cancel(struct rpc_call *call, void (*fn)(void *arg, struct rpc_
 
 static void send_bytes(struct call_stream *stream, const uint8_t *bytes, size_t len)
 {
-        struct consul_connection *link = stream->link;
-
-        if (link->is_closing || stream->is_gone)
-                return;
         if (stream->yamux == NULL)
-                byte_buffer_append(&link->single_out, bytes, len);
-        else if (yamux_send(stream->yamux, bytes, len) == -ENOBUFS)
-                consul_connection_break(link, "does not read its answers");
-        consul_connection_touch(link);
+                byte_chain_append(&stream->link->single_out, bytes, len);
+        else
+                (void)yamux_send(stream->yamux, bytes, len);
 }
 
-static void end_call(struct rpc_call *take_call, const char *error, const uint8_t *body,
-                     size_t length)
+// The result is @shared, which may be NULL, followed by @body.
+static void end_call(struct rpc_call *take_call, const char *error, struct shared_bytes *shared,
+                     const uint8_t *body, size_t length)
 {
         struct call_stream *stream = take_call->stream;
         struct byte_buffer *head = &stream->link->rpc->scratch;
 
         head->len = 0;
         rpc_put_answer_head(head, rpc_call_method(take_call), take_call->seq, error);
-        if (body == NULL)
+        if (body == NULL && shared == NULL)
                 rpc_put_no_result(head);
-        send_bytes(stream, head->bytes, head->len);
-        if (body != NULL)
+        if (!stream->is_gone && consul_connection_takes_answer(stream->link)) {
+                send_bytes(stream, head->bytes, head->len);
+                if (shared != NULL && stream->yamux == NULL)
+                        byte_chain_share(&stream->link->single_out, shared);
+                else if (shared != NULL)
+                        (void)yamux_send_shared(stream->yamux, shared);
                 send_bytes(stream, body, length);
+                consul_connection_touch(stream->link);
+        }
         remove_call(take_call);
         if (!stream->is_gone && (stream->is_ended || stream->peer_finished))
                 make_due(stream);
@@ -301,11 +303,17 @@ static void end_call(struct rpc_call *take_call, const char *error, const uint8_
 
 void rpc_call_answer(struct rpc_call *take_call, const uint8_t *body, size_t length)
 {
-        end_call(take_call, "", body, length);
+        end_call(take_call, "", NULL, body, length);
+}
+
+void rpc_call_answer_shared(struct rpc_call *take_call, struct shared_bytes *beginning,
+                            const uint8_t *rest, size_t length)
+{
+        end_call(take_call, "", beginning, rest, length);
 }
 
 void rpc_call_refuse(struct rpc_call *take_call, const char *error)
 {
         take_call->stream->link->rpc->counters.failed++;
-        end_call(take_call, error, NULL, 0);
+        end_call(take_call, error, NULL, NULL, 0);
 }

@@ -8,8 +8,10 @@
 
 /* With more bytes of answers waiting no more calls are read. */
 #define BACKLOG_FULL ((size_t)16 << 20)
-/* The most bytes of answers on a connection without a yamux session, which has its own limit. */
-#define BACKLOG_MAX     ((size_t)256 << 20)
+/* With more an answer ends the connection, instead of waiting behind them. */
+#define BACKLOG_MAX ((size_t)256 << 20)
+/* Bytes that a connection writes in one turn. */
+#define FLUSH_MAX       ((size_t)512 << 10)
 #define SETTLE_ROUNDS   4u
 #define TCP_KEEPALIVE_S 60u
 
@@ -27,8 +29,14 @@ void consul_connection_break(struct consul_connection *link, const char *why)
 
 static size_t backlog(const struct consul_connection *link)
 {
-        return link->yamux != NULL ? yamux_backlog(link->yamux)
-                                   : link->single_out.len - link->single_out_at;
+        return link->yamux != NULL ? yamux_backlog(link->yamux) : link->single_out.len;
+}
+
+bool consul_connection_takes_answer(struct consul_connection *link)
+{
+        if (backlog(link) > BACKLOG_MAX)
+                consul_connection_break(link, "does not read its answers");
+        return !link->is_closing && backlog(link) <= BACKLOG_MAX;
 }
 
 bool consul_connection_is_full(const struct consul_connection *link)
@@ -138,20 +146,17 @@ static void take_stash(struct consul_connection *link)
 static size_t take_output(void *arg, uint8_t *out, size_t size)
 {
         struct consul_connection *link = arg;
-        struct byte_buffer *b = &link->single_out;
-        size_t len = b->len - link->single_out_at;
+        size_t len = link->single_out.len < size ? link->single_out.len : size;
 
-        if (link->yamux != NULL)
-                return yamux_take_output(link->yamux, out, size);
-        if (len > size)
-                len = size;
-        if (len > 0)
-                memcpy(out, b->bytes + link->single_out_at, len);
-        link->single_out_at += len;
-        if (link->single_out_at == b->len) {
-                byte_buffer_fini(b);
-                link->single_out_at = 0;
+        if (link->flushed_len >= FLUSH_MAX) {
+                consul_connection_touch(link);
+                return 0;
         }
+        if (link->yamux != NULL)
+                len = yamux_take_output(link->yamux, out, size);
+        else
+                byte_chain_take(&link->single_out, out, len);
+        link->flushed_len += len;
         return len;
 }
 
@@ -178,10 +183,11 @@ static bool is_settled(const struct consul_connection *link)
 }
 
 // Settles streams and writes output. May close the connection.
-static void on_flush(void *arg)
+static void flush(void *arg)
 {
         struct consul_connection *link = arg;
 
+        link->flushed_len = 0;
         for (unsigned i = 0; i < SETTLE_ROUNDS && link->broken == NULL; i++) {
                 settle_streams(link);
                 if (link->broken == NULL)
@@ -191,13 +197,9 @@ static void on_flush(void *arg)
                 if (is_settled(link))
                         break;
         }
-        if (link->broken == NULL && link->yamux == NULL) {
-                if (backlog(link) > BACKLOG_MAX)
-                        consul_connection_break(link, "does not read its answers");
-                else if (link->single == NULL && backlog(link) == 0 &&
-                         connection_backlog(link->connection) == 0)
-                        consul_connection_break(link, "");
-        }
+        if (link->broken == NULL && link->yamux == NULL && link->single == NULL &&
+            backlog(link) == 0 && connection_backlog(link->connection) == 0)
+                consul_connection_break(link, "");
         if (link->broken != NULL) {
                 consul_connection_close(link);
                 return;
@@ -205,6 +207,14 @@ static void on_flush(void *arg)
         connection_pause(link->connection, !wants_input(link));
         if (!is_settled(link))
                 consul_connection_touch(link);
+}
+
+// One change may give answers to thousands of connections.
+static void on_flush(void *arg)
+{
+        struct consul_connection *link = arg;
+
+        turn_queue_run(link->rpc->turns, &link->turn);
 }
 
 void consul_connection_tick(struct consul_connection *link, uint64_t now_ms)
@@ -235,7 +245,8 @@ void consul_connection_tick(struct consul_connection *link, uint64_t now_ms)
 
 static int make_sides(struct consul_connection *link, bool is_multiplexed)
 {
-        struct yamux_options options = {.keepalive_ms = link->rpc->options.keepalive_ms,
+        struct yamux_options options = {.send_max = SIZE_MAX,
+                                        .keepalive_ms = link->rpc->options.keepalive_ms,
                                         .patience_ms = link->rpc->options.patience_ms,
                                         .streams_max = link->rpc->options.calls_max};
 
@@ -254,7 +265,7 @@ static void on_closed(void *arg)
         struct consul_rpc *rpc = link->rpc;
 
         byte_buffer_fini(&link->stash);
-        byte_buffer_fini(&link->single_out);
+        byte_chain_fini(&link->single_out);
         free(link);
         consul_handle_closed(rpc);
 }
@@ -275,6 +286,7 @@ void consul_connection_start(struct consul_rpc *rpc, uv_tcp_t *take_tcp, const c
                 return;
         }
         link->rpc = rpc;
+        link->turn = (struct turn_item){.run = flush, .arg = link};
         link->connection = connection_adopt(take_tcp, &events);
         LIST_INIT(&link->streams);
         TAILQ_INIT(&link->held);
@@ -300,10 +312,12 @@ void consul_connection_close(struct consul_connection *take_link)
                 consul_complain(rpc, take_link->source_text, take_link->broken);
         }
         // Send the GO_AWAY frame that says why.
+        take_link->flushed_len = 0;
         if (take_link->yamux != NULL)
                 connection_pull(take_link->connection, take_output);
         connection_close(take_link->connection);
         take_link->is_closing = true;
+        turn_item_cancel(&take_link->turn);
         LIST_REMOVE(take_link, entry);
         rpc->counters.connections_open--;
         while (!LIST_EMPTY(&take_link->streams))

@@ -11,6 +11,7 @@
 
 #include "control/base/msgpack/pack.h"
 
+struct shared_bytes;
 struct sockaddr;
 
 struct rpc_call;
@@ -43,6 +44,10 @@ const char *rpc_call_source_text(const struct rpc_call *call);
  * @body  one msgpack value, copied.
  */
 void rpc_call_answer(struct rpc_call *take_call, const uint8_t *body, size_t length);
+
+/** Likewise with a value whose @beginning, which may be NULL, is shared and not copied. */
+void rpc_call_answer_shared(struct rpc_call *take_call, struct shared_bytes *beginning,
+                            const uint8_t *rest, size_t length);
 
 /**
  * Refuse a call, which ends it.

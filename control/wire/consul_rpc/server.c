@@ -183,6 +183,7 @@ int consul_rpc_create(const struct consul_rpc_options *options, struct consul_rp
         rpc->log_limit.interval_ms = LOG_INTERVAL_MS;
         LIST_INIT(&rpc->links);
         uv_timer_init(options->loop, &rpc->timer);
+        rpc->turns = turn_queue_create(options->loop);
         rpc->timer.data = rpc;
         rpc->handles_open = 1;
         register_bytes(rpc, on_single, on_multiplexed);
@@ -218,6 +219,7 @@ void consul_rpc_close(struct consul_rpc *take_rpc, void (*closed)(void *arg), vo
         register_bytes(take_rpc, NULL, NULL);
         while (!LIST_EMPTY(&take_rpc->links))
                 consul_connection_close(LIST_FIRST(&take_rpc->links));
+        turn_queue_close(take_rpc->turns);
         uv_close((uv_handle_t *)&take_rpc->timer, on_handle_closed);
 }
 

@@ -3,6 +3,8 @@
 
 #include <sys/queue.h>
 
+#include "control/base/bytes/byte_chain.h"
+#include "control/base/turns/turn_queue.h"
 #include "control/wire/consul_rpc/rpc_codec.h"
 #include "control/wire/consul_rpc/rpc_methods.h"
 #include "control/wire/consul_rpc/server.h"
@@ -57,8 +59,9 @@ struct consul_connection {
         struct connection *connection;
         struct yamux *yamux;        /* NULL: one stream of calls */
         struct call_stream *single; /* that one */
-        struct byte_buffer single_out;
-        size_t single_out_at;
+        struct byte_chain single_out;
+        struct turn_item turn;
+        size_t flushed_len; /* in this turn */
         struct call_streams streams;
         struct call_stream_queue held, partial, due;
         unsigned call_count;
@@ -76,6 +79,7 @@ struct consul_rpc {
         struct rpc_methods methods;
         struct consul_links links;
         uv_timer_t timer;
+        struct turn_queue *turns; /* of connections that write */
         struct consul_rpc_counters counters;
         struct log_limit log_limit;
         size_t kept; /* bytes of all connections */
@@ -106,6 +110,8 @@ void consul_connection_close(struct consul_connection *take_link);
 void consul_connection_tick(struct consul_connection *link, uint64_t now_ms);
 /** Whether calls must be answered, or answers sent, before more calls are read. */
 bool consul_connection_is_full(const struct consul_connection *link);
+/* Whether one more answer may be queued; if too many wait, the connection is broken. */
+bool consul_connection_takes_answer(struct consul_connection *link);
 
 /** returns  NULL without memory. */
 struct call_stream *call_stream_create(struct consul_connection *link, struct yamux_stream *yamux);

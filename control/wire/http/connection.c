@@ -7,8 +7,9 @@
 
 #include "control/wire/http/http_internal.h"
 
-// Steps of one connection before the loop's other work gets a turn.
+// Steps and bytes of one connection before the loop's other work gets a turn.
 #define STEPS_MAX 64
+#define SENT_MAX  ((size_t)256 << 10)
 // Signs of life are told apart by this much.
 #define TOUCH_MS 1000
 // Most requests wait for a commit alone. Only those that wait longer have their client watched.
@@ -65,16 +66,6 @@ void http_connection_touch(struct http_connection *connection)
         link_newest(connection);
 }
 
-static void unlink_ready(struct http_connection *connection)
-{
-        if (connection->ready_link == NULL)
-                return;
-        *connection->ready_link = connection->next_ready;
-        if (connection->next_ready != NULL)
-                connection->next_ready->ready_link = connection->ready_link;
-        connection->ready_link = NULL;
-}
-
 static void on_closed(uv_handle_t *handle)
 {
         struct http_connection *connection = handle->data;
@@ -90,7 +81,7 @@ static void end(struct http_connection *connection)
 
         if (connection->request != NULL)
                 http_request_destroy(connection->request);
-        unlink_ready(connection);
+        turn_item_cancel(&connection->turn);
         unlink_by_time(connection);
         http_client_counts_release(&server->peers, connection->peer);
         free(connection->in);
@@ -134,9 +125,10 @@ static void run(struct http_connection *connection)
         unsigned steps = 0;
 
         // A later turn must not go on with a request that waits again by then.
-        unlink_ready(connection);
+        turn_item_cancel(&connection->turn);
+        connection->sent_len = 0;
         while (steps < STEPS_MAX && take_step(connection))
-                steps++;
+                steps = connection->sent_len < SENT_MAX ? steps + 1 : STEPS_MAX;
         if (connection->phase == HTTP_ENDED)
                 end(connection);
         else if (is_waiting(connection))
@@ -166,38 +158,21 @@ static void on_event(uv_poll_t *poll, int status, int events)
                 connection->phase = HTTP_ENDED;
         if ((events & UV_READABLE) != 0)
                 connection->may_read = true;
-        run(connection);
+        if (!turn_queue_run(connection->server->turns, &connection->turn))
+                ask_events(connection, 0);
 }
 
-static void on_ready(uv_timer_t *timer)
+static void on_turn(void *connection)
 {
-        struct http_server *server = timer->data;
-        struct http_connection *ready = server->ready;
-
-        // Those that become ready meanwhile are for the next turn.
-        server->ready = NULL;
-        if (ready != NULL)
-                ready->ready_link = &ready;
-        while (ready != NULL)
-                run(ready);
+        run(connection);
 }
 
 void http_connection_wake(struct http_connection *connection)
 {
-        struct http_server *server = connection->server;
-
-        if (connection->ready_link != NULL)
-                return;
         // Else it could be ended as idle in this turn, before its answer is sent.
         http_connection_touch(connection);
-        connection->next_ready = server->ready;
-        connection->ready_link = &server->ready;
-        if (server->ready != NULL)
-                server->ready->ready_link = &connection->next_ready;
-        server->ready = connection;
-        // By a timer, since the caller may still use the request.
-        if (!server->stopping)
-                uv_timer_start(&server->ready_timer, on_ready, 0, 0);
+        // Not at once, since the caller may still use the request.
+        turn_queue_add(connection->server->turns, &connection->turn);
 }
 
 // The newest waiting requests are first in the list: watch those that are not watched yet.
@@ -282,7 +257,7 @@ static void begin_handshake(struct http_connection *connection)
 
 void http_server_end_unverified(struct http_server *server)
 {
-        on_ready(&server->ready_timer);
+        turn_queue_flush(server->turns);
         for (struct http_connection *at = server->oldest; at != NULL; at = at->newer) {
                 if (at->is_unverified)
                         shutdown(at->fd, SHUT_RDWR);
@@ -305,6 +280,7 @@ int http_connection_take(struct http_server *server, int fd, const struct sockad
         if (address->ss_family != AF_UNIX)
                 setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
         connection->poll.data = connection;
+        connection->turn = (struct turn_item){.run = on_turn, .arg = connection};
         connection->server = server;
         connection->fd = fd;
         connection->peer = take_peer;
@@ -320,7 +296,7 @@ int http_connection_take(struct http_server *server, int fd, const struct sockad
         if (is_tls)
                 begin_handshake(connection);
         else
-                run(connection);
+                turn_queue_run(server->turns, &connection->turn);
         return 0;
 }
 

@@ -41,7 +41,7 @@ static bool is_in_use(const struct http_connection *connection)
 
         // A stream that waits may never end.
         if (request != NULL)
-                return !request->is_stream || !request->suspended;
+                return !request->is_stream || !request->suspended || request->will_end;
         // A client repeats a request only if the connection had been used before.
         return !connection->was_answered ||
                uv_now(server->loop) - server->drain_began_ms < QUIET_MS;

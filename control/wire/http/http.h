@@ -16,6 +16,8 @@
 struct http_server;
 struct http_request;
 struct http_answer;
+struct http_body;
+struct z_stream_s;
 struct spool;
 struct tls_context;
 struct uri;
@@ -76,7 +78,7 @@ struct http_server_config {
 
         // An answer kept for this target, borrowed, or NULL. Asked before anything else is looked
         // at, for plain requests only; NULL: nothing is kept.
-        struct http_answer *(*recall)(void *app, const char *target, bool gzip);
+        struct http_answer *(*recall)(void *app, const char *target);
 
         const struct sockaddr_storage *tls_addresses; // for HTTPS; numbered after the others
         size_t tls_address_count;
@@ -232,7 +234,7 @@ const char *http_request_target(const struct http_request *request);
 /** Whether the answer may be in gzip. */
 bool http_request_takes_gzip(const struct http_request *request);
 /**
- * Whether the answer depends on the target and http_request_takes_gzip() alone: a GET without body,
+ * Whether the answer depends on the target alone: a GET without body,
  * token and Cache-Control.
  */
 bool http_request_is_plain(const struct http_request *request);
@@ -283,6 +285,17 @@ void http_reply_json(struct http_request *request, unsigned status, struct json_
 void http_reply_bytes(struct http_request *request, unsigned status, const char *content_type,
                       char *take_data, size_t len);
 
+/** A body for several answers, compressed once for all. returns  a reference; NULL without memory.
+ */
+struct http_body *http_body_create(char *take_data, size_t len);
+/** NULL is allowed. */
+void http_body_release(struct http_body *take_body);
+/** Answer with such a body, of which the answer takes a reference of its own. */
+void http_reply_body(struct http_request *request, unsigned status, const char *content_type,
+                     struct http_body *body);
+/** Begin a zlib stream with the settings of answers. context  any thread. */
+bool http_gzip_init(struct z_stream_s *stream);
+
 /**
  * Gives the next piece of a body as the connection takes it.
  * @out     at most @size bytes to be written.
@@ -298,6 +311,8 @@ typedef long (*http_stream_fn)(void *arg, char *out, size_t size);
  */
 void http_reply_stream(struct http_request *request, unsigned status, const char *content_type,
                        http_stream_fn read, void (*end)(void *arg), void *arg);
+/** Say that a stream will end by itself, so that http_server_drain() waits for it. */
+void http_request_promise_end(struct http_request *request);
 /** Read on in a stream that returned HTTP_STREAM_WAIT, until its end function has been called. */
 void http_reply_stream_continue(struct http_request *request);
 

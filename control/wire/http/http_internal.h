@@ -3,6 +3,7 @@
 
 #include "control/base/bytes/byte_buffer.h"
 #include "control/base/text/uri.h"
+#include "control/base/turns/turn_queue.h"
 #include "control/wire/http/client_counts.h"
 #include "control/wire/http/head.h"
 #include "control/wire/http/http.h"
@@ -62,14 +63,16 @@ struct http_connection {
 
         char *out; // head, or a part of a body that is made while it is sent
         size_t out_at, out_len, out_capacity;
-        size_t body_at;
+        const char *body; // the answer's, perhaps in gzip
+        size_t body_len, body_at;
+        size_t sent_len;   // since it was last its turn
         bool was_answered; // at least once
         bool has_body;
         bool is_last; // nothing comes behind what is in out
 
         uint64_t active_ms;
         struct http_connection *older, *newer; // by that time
-        struct http_connection *next_ready, **ready_link;
+        struct turn_item turn;
         struct sockaddr_storage address;
 };
 
@@ -84,11 +87,10 @@ struct http_server {
         unsigned connection_count;
         uint64_t spooled;                        // by all requests
         struct http_connection *oldest, *newest; // by their last sign of life
-        struct http_connection *ready;           // with an answer to be sent
+        struct turn_queue *turns;                // of connections
         struct http_client_counts peers;
         struct listener *listeners; // plain, then TLS, then those inside the process
         uv_timer_t answered_timer;  // frees answered requests without a connection
-        uv_timer_t ready_timer;     // sends answers
         uv_timer_t idle_timer;      // ends connections without a sign of life
         uv_timer_t gone_timer;      // watches clients that have waited for a while
         unsigned open_handle_count; // memory is freed when they are closed
@@ -106,6 +108,14 @@ struct http_server {
         char date[48];  // a header line, made once a second
 };
 
+struct http_body {
+        unsigned ref_count;
+        char *data, *packed; // the second is NULL if gzip is not worth it
+        size_t len, packed_len;
+        bool has_begun, is_settled; // compressing; until it has settled, packed is a thread's
+        LIST_HEAD(, http_request) waiting;
+};
+
 // Reference-counted.
 struct http_answer {
         const struct http_route *route; // of the request that it was made for
@@ -113,9 +123,9 @@ struct http_answer {
         unsigned status;
         char *headers; // lines
         size_t headers_len, headers_capacity;
-        char *body;
-        size_t body_len;
-        http_stream_fn read; // instead, for a body made while it is sent
+        struct http_body *body; // NULL: none
+        bool is_encoded;        // by its handler
+        http_stream_fn read;    // instead, for a body made while it is sent
         void (*end)(void *arg);
         void *arg;
 };
@@ -135,11 +145,14 @@ struct http_request {
         bool suspended;
         bool drain;        // the body is read and dropped
         bool is_stream;    // its answer is made while it is sent
+        bool will_end;     // that stream
         bool is_cancelled; // the stream is to be broken off
         bool is_gone_watched;
         bool is_cut_short; // it waited until its client had gone or the server stopped
         bool is_plain;
         bool takes_gzip;
+        bool awaits_gzip;
+        LIST_ENTRY(http_request) of_body;
         bool expects_continue;
         enum http_screening screening;
         enum http_method method;
@@ -215,7 +228,7 @@ void http_request_cancel(struct http_request *request);
 // internal_request.c: requests without a connection
 struct http_injected;
 void http_injected_answer(struct http_request *request, unsigned status, const char *content_type,
-                          char *take_data, size_t len);
+                          struct http_body *body);
 void http_injected_stream(struct http_request *request, unsigned status, const char *content_type,
                           http_stream_fn read, void (*end)(void *arg), void *arg);
 // A stream that waits may have more to read.
@@ -240,8 +253,9 @@ void http_reply_recalled(struct http_request *request, struct http_answer *answe
 void http_reply_tell(const struct http_request *request);
 
 // compress.c
-// Gzip when it is worth it: replaces *data and *len and returns true, or leaves them.
-bool http_compress(struct http_server *server, char **data, size_t *len);
+// Has a body compressed. returns  false when the request has been suspended until that is done.
+bool http_compress(struct http_request *request, struct http_body *body);
+void http_compress_forget(struct http_request *request);
 void http_compress_fini(struct http_server *server);
 
 #endif

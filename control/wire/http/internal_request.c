@@ -12,6 +12,8 @@
 #define STREAM_MAX       ((size_t)512 << 20)
 // Longer answers are streamed to callers that want it (splits).
 #define WHOLE_MAX ((size_t)256 << 10)
+// And these to all that can take a stream, as a copy would hold the loop.
+#define COPIED_MAX ((size_t)4 << 20)
 
 struct http_injected {
         void (*done)(void *arg, const struct http_injected_answer *answer);
@@ -187,16 +189,16 @@ static struct http_injected_answer head_of(const struct http_request *request, u
 
 // A body that is in memory.
 struct made_body {
-        char *data;
-        size_t len, at;
+        struct http_body *shared;
+        size_t at;
 };
 
 static long read_made(void *arg, char *out, size_t size)
 {
         struct made_body *body = arg;
-        size_t len = body->len - body->at < size ? body->len - body->at : size;
+        const size_t left = body->shared->len - body->at, len = left < size ? left : size;
 
-        memcpy(out, body->data + body->at, len);
+        memcpy(out, body->shared->data + body->at, len);
         body->at += len;
         return (long)len;
 }
@@ -205,39 +207,41 @@ static void free_made(void *arg)
 {
         struct made_body *body = arg;
 
-        free(body->data);
+        http_body_release(body->shared);
         free(body);
 }
 
 static bool stream_made(struct http_request *request, unsigned status, const char *content_type,
-                        char *take_data, size_t len)
+                        struct http_body *shared)
 {
         struct made_body *body = malloc(sizeof(*body));
 
         if (body == NULL)
                 return false;
-        *body = (struct made_body){.data = take_data, .len = len};
+        *body = (struct made_body){.shared = shared};
+        shared->ref_count++;
         http_injected_stream(request, status, content_type, read_made, free_made, body);
         return true;
 }
 
 void http_injected_answer(struct http_request *request, unsigned status, const char *content_type,
-                          char *take_data, size_t len)
+                          struct http_body *body)
 {
         struct http_injected_answer answer = head_of(request, status, content_type);
         struct http_injected *injected = request->injected;
 
         assert(!injected->is_answered);
-        if (len > WHOLE_MAX && injected->splits &&
-            stream_made(request, status, content_type, take_data, len))
+        if (body != NULL && injected->stream != NULL &&
+            body->len > (injected->splits ? WHOLE_MAX : COPIED_MAX) &&
+            stream_made(request, status, content_type, body))
                 return;
-        if (take_data != NULL)
-                answer.body = take_data;
-        answer.body_len = len;
+        if (body != NULL && body->len > 0) {
+                answer.body = body->data;
+                answer.body_len = body->len;
+        }
         finish(request);
         if (injected->done != NULL)
                 injected->done(injected->arg, &answer);
-        free(take_data);
 }
 
 static void gather(struct http_request *request, unsigned status, const char *content_type,
@@ -262,7 +266,7 @@ static void gather(struct http_request *request, unsigned status, const char *co
         }
         end(arg);
         if (got == 0) {
-                http_injected_answer(request, status, content_type, data, len);
+                http_reply_bytes(request, status, content_type, data, len);
                 return;
         }
         free(data);

@@ -128,7 +128,7 @@ void http_answer_release(struct http_answer *take_answer)
         if (take_answer->end != NULL)
                 take_answer->end(take_answer->arg);
         free(take_answer->headers);
-        free(take_answer->body);
+        http_body_release(take_answer->body);
         free(take_answer);
 }
 
@@ -149,35 +149,41 @@ static bool is_encoded(const struct http_request *request)
                memmem(request->headers, request->headers_len, name, sizeof(name)) != NULL;
 }
 
-void http_reply_bytes(struct http_request *request, unsigned status, const char *content_type,
-                      char *take_data, size_t len)
+void http_reply_body(struct http_request *request, unsigned status, const char *content_type,
+                     struct http_body *body)
 {
         struct http_answer *answer;
-        bool compressed, ok;
 
         if (request->injected != NULL) {
-                http_injected_answer(request, status, content_type, take_data, len);
+                http_injected_answer(request, status, content_type, body);
                 return;
         }
         if (status >= 400 && strncmp(content_type, "text/", 5) == 0)
-                request->error = strndup(take_data, len < ERROR_LEN_MAX ? len : ERROR_LEN_MAX);
-        compressed = request->takes_gzip && !is_encoded(request) &&
-                     http_compress(request->server, &take_data, &len);
+                request->error =
+                    strndup(body->data, body->len < ERROR_LEN_MAX ? body->len : ERROR_LEN_MAX);
         answer = create(status);
-        if (answer == NULL) {
-                free(take_data);
-                set_answer(request, NULL);
-                return;
+        if (answer != NULL) {
+                body->ref_count++;
+                answer->body = body;
+                answer->is_encoded = is_encoded(request);
         }
-        answer->body = take_data;
-        answer->body_len = len;
-        ok = add_header(answer, "Content-Type", content_type) &&
-             (!compressed || add_header(answer, "Content-Encoding", "gzip"));
-        if (!ok) {
+        if (answer != NULL && !add_header(answer, "Content-Type", content_type)) {
                 http_answer_release(answer);
                 answer = NULL;
         }
         set_answer(request, answer);
+}
+
+void http_reply_bytes(struct http_request *request, unsigned status, const char *content_type,
+                      char *take_data, size_t len)
+{
+        struct http_body *body = http_body_create(take_data, len);
+
+        if (body != NULL)
+                http_reply_body(request, status, content_type, body);
+        else
+                http_reply_empty(request, 500);
+        http_body_release(body);
 }
 
 void http_reply_stream(struct http_request *request, unsigned status, const char *content_type,
@@ -206,6 +212,11 @@ void http_reply_stream(struct http_request *request, unsigned status, const char
         set_answer(request, answer);
 }
 
+void http_request_promise_end(struct http_request *request)
+{
+        request->will_end = true;
+}
+
 void http_reply_stream_continue(struct http_request *request)
 {
         if (request->injected != NULL)
@@ -217,7 +228,7 @@ void http_reply_stream_continue(struct http_request *request)
 void http_reply_empty(struct http_request *request, unsigned status)
 {
         if (request->injected != NULL)
-                http_injected_answer(request, status, "", NULL, 0);
+                http_injected_answer(request, status, "", NULL);
         else
                 set_answer(request, create(status));
 }

@@ -35,6 +35,7 @@ void http_request_destroy(struct http_request *request)
                 request->release_attached(request->attached);
         if (request->uri_parsed)
                 uri_fini(&request->uri);
+        http_compress_forget(request);
         http_answer_release(request->answer);
         free(request->headers);
         free(request->error);
@@ -288,7 +289,7 @@ static bool recall(struct http_request *request)
         struct http_answer *answer = NULL;
 
         if (request->is_plain && config->recall != NULL)
-                answer = config->recall(config->app, request->target, request->takes_gzip);
+                answer = config->recall(config->app, request->target);
         if (answer != NULL)
                 http_reply_recalled(request, answer);
         return answer != NULL;

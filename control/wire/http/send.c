@@ -19,6 +19,8 @@
 #define OUT_KEPT_MAX 1024u
 // Up to this size, copying an answer's parts together costs less than sendmsg() gathering them.
 #define JOINED_MAX 8192u
+// Of a body in one system call, which copies them.
+#define SENT_MAX ((size_t)256 << 10)
 
 static const char *reason(unsigned status)
 {
@@ -118,14 +120,17 @@ static void put_status(struct http_connection *connection, unsigned status)
         put_text(connection, "\r\n");
 }
 
-static void put_head(struct http_connection *connection, const struct http_answer *answer)
+static void put_head(struct http_connection *connection, const struct http_answer *answer,
+                     bool is_gzip)
 {
         put_status(connection, answer->status);
         put_date(connection);
         put(connection, answer->headers, answer->headers_len);
+        if (is_gzip)
+                put_text(connection, "Content-Encoding: gzip\r\n");
         if (answer->read == NULL && answer->status != 204 && answer->status != 304) {
                 put_text(connection, "Content-Length: ");
-                put_number(connection, answer->body_len);
+                put_number(connection, connection->body_len);
                 put_text(connection, "\r\n");
         } else if (answer->read != NULL && !connection->is_old) {
                 put_text(connection, "Transfer-Encoding: chunked\r\n");
@@ -137,12 +142,29 @@ static void put_head(struct http_connection *connection, const struct http_answe
         put_text(connection, "\r\n");
 }
 
+// returns  false when its form in gzip must be waited for.
+static bool choose_body(struct http_connection *connection, bool *is_gzip)
+{
+        struct http_request *request = connection->request;
+        struct http_body *body = request->answer->body;
+
+        *is_gzip = body != NULL && request->takes_gzip && !request->answer->is_encoded &&
+                   !request->is_cut_short && !request->server->stopping;
+        if (*is_gzip && !http_compress(request, body))
+                return false;
+        *is_gzip = *is_gzip && body->packed != NULL;
+        connection->body = body == NULL ? NULL : *is_gzip ? body->packed : body->data;
+        connection->body_len = body == NULL ? 0 : *is_gzip ? body->packed_len : body->len;
+        return true;
+}
+
 bool http_send_begin(struct http_connection *connection)
 {
         struct http_request *request = connection->request;
         const struct http_answer *answer = request->answer;
+        bool is_gzip = false;
 
-        if (!request->is_answered)
+        if (!request->is_answered || (answer != NULL && !choose_body(connection, &is_gzip)))
                 return false;
         if (answer == NULL || !reserve(connection, answer->headers_len + HEAD_ROOM)) {
                 connection->phase = HTTP_ENDED;
@@ -153,7 +175,7 @@ bool http_send_begin(struct http_connection *connection)
                              connection->server->draining ||
                              (answer->read != NULL && connection->is_old);
         connection->was_answered = true;
-        put_head(connection, answer);
+        put_head(connection, answer, is_gzip);
         http_reply_tell(request);
         connection->body_at = 0;
         connection->has_body = !has_no_body(request, answer->status);
@@ -267,9 +289,8 @@ static ssize_t send_parts(int fd, struct iovec parts[2])
 
 bool http_send_more(struct http_connection *connection)
 {
-        const struct http_answer *answer =
-            connection->has_body ? connection->request->answer : NULL;
-        const size_t body_left = answer != NULL ? answer->body_len - connection->body_at : 0;
+        const size_t body_left =
+            connection->has_body ? connection->body_len - connection->body_at : 0;
         const size_t out_left = connection->out_len - connection->out_at;
         struct iovec parts[2] = {{connection->out + connection->out_at, out_left}};
         size_t from_out;
@@ -282,7 +303,8 @@ bool http_send_more(struct http_connection *connection)
                 return true;
         }
         if (body_left > 0)
-                parts[1] = (struct iovec){answer->body + connection->body_at, body_left};
+                parts[1] = (struct iovec){(char *)connection->body + connection->body_at,
+                                          body_left < SENT_MAX ? body_left : SENT_MAX};
         sent = connection->tls != NULL ? tls_socket_send(connection->tls, connection->fd, parts, 2)
                                        : send_parts(connection->fd, parts);
         if (sent < 0) {
@@ -291,6 +313,7 @@ bool http_send_more(struct http_connection *connection)
                 return false;
         }
         from_out = (size_t)sent < out_left ? (size_t)sent : out_left;
+        connection->sent_len += (size_t)sent;
         connection->out_at += from_out;
         connection->body_at += (size_t)sent - from_out;
         http_connection_touch(connection);

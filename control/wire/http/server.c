@@ -40,14 +40,13 @@ static void set_defaults(struct http_server_config *config)
                 config->header_limit = DEFAULT_HEADER_LIMIT;
 }
 
-#define TIMER_COUNT 4
+#define TIMER_COUNT 3
 
 static void list_timers(struct http_server *server, uv_timer_t *out[TIMER_COUNT])
 {
         out[0] = &server->answered_timer;
-        out[1] = &server->ready_timer;
-        out[2] = &server->idle_timer;
-        out[3] = &server->gone_timer;
+        out[1] = &server->idle_timer;
+        out[2] = &server->gone_timer;
 }
 
 static int init_timers(struct http_server *server)
@@ -96,6 +95,7 @@ int http_server_create(struct http_server **out, uv_loop_t *loop,
         }
         server->loop = loop;
         server->config = *config;
+        server->turns = turn_queue_create(loop);
         set_defaults(&server->config);
         ret = http_router_create(&server->router, config->routes, config->route_count);
         if (ret == 0)
@@ -148,6 +148,7 @@ void http_server_destroy(struct http_server *take_server)
         http_request_cancel_all(server);
         http_injected_free_answered(server);
         http_connections_stop(server);
+        turn_queue_close(server->turns);
         list_timers(server, timers);
         for (size_t i = 0; i < TIMER_COUNT; i++) {
                 if (timers[i]->data != NULL)

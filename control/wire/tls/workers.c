@@ -1,18 +1,13 @@
 #include "control/wire/tls/workers.h"
 
 #include <errno.h>
-#include <pthread.h>
-#include <sched.h>
-#include <signal.h>
 #include <stdlib.h>
 #include <sys/eventfd.h>
-#include <sys/resource.h>
-#include <sys/syscall.h>
 #include <unistd.h>
 
+#include "control/base/process/thread.h"
+
 #define THREAD_COUNT 2
-#define NICENESS     5
-#define SLICE_NS     10000000
 
 STAILQ_HEAD(jobs, tls_job);
 
@@ -49,32 +44,12 @@ static struct tls_job *await_job(struct tls_workers *workers)
         return job;
 }
 
-// A batch thread does not preempt the loop that wakes it. With a longer slice than the loop's, it
-// is preempted as soon as the loop wakes (Linux 6.12); older kernels ignore the slice.
-static void give_way(void)
-{
-        // As in sched_setattr(2), for which the C library has no declarations.
-        const struct {
-                uint32_t size, policy;
-                uint64_t flags;
-                int32_t nice;
-                uint32_t priority;
-                uint64_t runtime_ns, deadline_ns, period_ns;
-        } attributes = {.size = sizeof(attributes),
-                        .policy = SCHED_BATCH,
-                        .nice = getpriority(PRIO_PROCESS, 0) + NICENESS,
-                        .runtime_ns = SLICE_NS};
-
-        (void)syscall(SYS_sched_setattr, 0, &attributes, 0);
-}
-
 static void *run(void *arg)
 {
         struct tls_workers *workers = arg;
         struct tls_job *job;
 
-        pthread_setname_np(pthread_self(), "lictor-tls");
-        give_way();
+        thread_give_way("lictor-tls");
         while ((job = await_job(workers)) != NULL) {
                 job->work(job);
                 pthread_mutex_lock(&workers->lock);
@@ -107,14 +82,9 @@ static void on_wake(uv_poll_t *wake, int status, int events)
 
 static void start_threads(struct tls_workers *workers)
 {
-        sigset_t all, before;
-
-        sigfillset(&all);
-        pthread_sigmask(SIG_SETMASK, &all, &before);
         while (workers->thread_count < THREAD_COUNT &&
-               pthread_create(&workers->threads[workers->thread_count], NULL, run, workers) == 0)
+               thread_start(&workers->threads[workers->thread_count], run, workers) == 0)
                 workers->thread_count++;
-        pthread_sigmask(SIG_SETMASK, &before, NULL);
 }
 
 int tls_workers_queue(struct tls_workers *workers, struct tls_job *job, bool is_urgent)

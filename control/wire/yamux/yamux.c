@@ -43,7 +43,7 @@ void yamux_destroy(struct yamux *take_session)
         for (size_t i = 0; i < (size_t)1 << take_session->slot_bits; i++)
                 while (take_session->slots[i] != NULL)
                         yamux_table_remove(take_session->slots[i]);
-        byte_queue_fini(&take_session->control);
+        byte_chain_fini(&take_session->control);
         free(take_session->slots);
         free(take_session);
 }

@@ -30,6 +30,7 @@
 #define YAMUX_WINDOW     (256u << 10)
 #define YAMUX_OUTPUT_MIN 64u
 
+struct shared_bytes;
 struct yamux;
 struct yamux_stream;
 
@@ -122,6 +123,9 @@ uint32_t yamux_stream_id(const struct yamux_stream *stream);
  * returns  0; -ENOBUFS when the session has send_max queued; -ESHUTDOWN after yamux_finish.
  */
 int yamux_send(struct yamux_stream *stream, const void *bytes, size_t len);
+
+/** Queue bytes by a reference, also beyond send_max. returns  0 or -ESHUTDOWN. */
+int yamux_send_shared(struct yamux_stream *stream, struct shared_bytes *bytes);
 
 /** Let the other side send as many bytes more as were received and handled. */
 void yamux_consume(struct yamux_stream *stream, size_t len);

@@ -1,7 +1,7 @@
 #ifndef CONTROL_WIRE_YAMUX_YAMUX_INTERNAL_H
 #define CONTROL_WIRE_YAMUX_YAMUX_INTERNAL_H
 
-#include "control/base/bytes/byte_buffer.h"
+#include "control/base/bytes/byte_chain.h"
 #include "control/wire/yamux/yamux.h"
 
 #define YAMUX_HEAD_SIZE 12u
@@ -20,18 +20,12 @@ struct frame_head {
         uint32_t length;
 };
 
-/* Bytes appended at one end and taken at the other; nothing is kept while it is empty. */
-struct byte_queue {
-        struct byte_buffer buffer;
-        size_t at;
-};
-
 struct yamux_stream {
         struct yamux_stream *table_next;
         struct yamux *session;
         void *tag;
         struct yamux_stream *ready_next, **ready_link; /* in session->ready; NULL: not there */
-        struct byte_queue queue;
+        struct byte_chain queue;
         uint32_t id;
         uint32_t send_window;
         uint32_t receive_window;
@@ -54,7 +48,7 @@ struct yamux {
         uint32_t next_id;
 
         struct yamux_stream *ready, **ready_last;
-        struct byte_queue control; /* small frames */
+        struct byte_chain control; /* small frames */
         size_t queued;             /* bytes of all streams' queues */
 
         uint8_t head[YAMUX_HEAD_SIZE];
@@ -91,6 +85,5 @@ void yamux_make_ready(struct yamux_stream *stream);
 void yamux_make_unready(struct yamux_stream *stream);
 /** Free a stream that both sides have finished. */
 void yamux_release_if_over(struct yamux_stream *stream);
-void byte_queue_fini(struct byte_queue *queue);
 
 #endif

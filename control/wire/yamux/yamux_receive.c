@@ -248,7 +248,7 @@ int yamux_receive(struct yamux *session, const uint8_t *bytes, size_t len, size_
                         at += take_data(session, bytes + at, len - at, event);
                         continue;
                 }
-                if (session->control.buffer.len - session->control.at >= YAMUX_CONTROL_MAX) {
+                if (session->control.len >= YAMUX_CONTROL_MAX) {
                         event->kind = YAMUX_BLOCKED;
                         break;
                 }

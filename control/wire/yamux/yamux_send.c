@@ -4,38 +4,6 @@
 #include <errno.h>
 #include <string.h>
 
-static size_t byte_queue_len(const struct byte_queue *queue)
-{
-        return queue->buffer.len - queue->at;
-}
-
-void byte_queue_fini(struct byte_queue *queue)
-{
-        byte_buffer_fini(&queue->buffer);
-        queue->at = 0;
-}
-
-static void byte_queue_append(struct byte_queue *queue, const void *bytes, size_t len)
-{
-        struct byte_buffer *b = &queue->buffer;
-
-        // Make room by dropping taken bytes, but only when that is half of the buffer.
-        if (b->capacity - b->len < len && queue->at > b->len / 2) {
-                b->len -= queue->at;
-                memmove(b->bytes, b->bytes + queue->at, b->len);
-                queue->at = 0;
-        }
-        byte_buffer_append(b, bytes, len);
-}
-
-static void byte_queue_take(struct byte_queue *queue, uint8_t *out, size_t len)
-{
-        memcpy(out, queue->buffer.bytes + queue->at, len);
-        queue->at += len;
-        if (queue->at == queue->buffer.len)
-                byte_queue_fini(queue);
-}
-
 static void put_u32(uint8_t *out, uint32_t value)
 {
         for (unsigned i = 0; i < 4; i++)
@@ -59,12 +27,12 @@ void yamux_put_control(struct yamux *session, enum frame_type type, unsigned fla
         uint8_t head[YAMUX_HEAD_SIZE];
 
         put_head(head, type, flags, id, length);
-        byte_queue_append(&session->control, head, sizeof(head));
+        byte_chain_append(&session->control, head, sizeof(head));
 }
 
 static bool has_to_send(const struct yamux_stream *stream)
 {
-        if (byte_queue_len(&stream->queue) > 0)
+        if (stream->queue.len > 0)
                 return stream->send_window > 0;
         return stream->finish_wanted && !stream->finish_sent;
 }
@@ -107,10 +75,22 @@ int yamux_send(struct yamux_stream *stream, const void *bytes, size_t len)
 
         if (stream->finish_wanted || session->error != 0)
                 return -ESHUTDOWN;
-        if (len > session->options.send_max - session->queued)
+        if (session->queued + len > session->options.send_max)
                 return -ENOBUFS;
-        byte_queue_append(&stream->queue, bytes, len);
+        byte_chain_append(&stream->queue, bytes, len);
         session->queued += len;
+        yamux_make_ready(stream);
+        return 0;
+}
+
+int yamux_send_shared(struct yamux_stream *stream, struct shared_bytes *bytes)
+{
+        struct yamux *session = stream->session;
+
+        if (stream->finish_wanted || session->error != 0)
+                return -ESHUTDOWN;
+        byte_chain_share(&stream->queue, bytes);
+        session->queued += bytes->buffer.len;
         yamux_make_ready(stream);
         return 0;
 }
@@ -124,7 +104,7 @@ void yamux_finish(struct yamux_stream *stream)
 // Writes one frame of a stream that has something to send. returns  its size.
 static size_t put_frame(struct yamux_stream *stream, uint8_t *out, size_t size)
 {
-        size_t len = byte_queue_len(&stream->queue);
+        size_t len = stream->queue.len;
 
         if (len == 0) {
                 put_head(out, FRAME_WINDOW, FLAG_FIN, stream->id, 0);
@@ -138,7 +118,7 @@ static size_t put_frame(struct yamux_stream *stream, uint8_t *out, size_t size)
         if (len > size - YAMUX_HEAD_SIZE)
                 len = size - YAMUX_HEAD_SIZE;
         put_head(out, FRAME_DATA, 0, stream->id, (uint32_t)len);
-        byte_queue_take(&stream->queue, out + YAMUX_HEAD_SIZE, len);
+        byte_chain_take(&stream->queue, out + YAMUX_HEAD_SIZE, len);
         stream->send_window -= (uint32_t)len;
         stream->session->queued -= len;
         return YAMUX_HEAD_SIZE + len;
@@ -147,12 +127,12 @@ static size_t put_frame(struct yamux_stream *stream, uint8_t *out, size_t size)
 // Takes whole small frames. They go first, as some of them open streams.
 static size_t take_control(struct yamux *session, uint8_t *out, size_t size)
 {
-        size_t len = byte_queue_len(&session->control);
+        size_t len = session->control.len;
 
         if (len > size)
                 len = size - size % YAMUX_HEAD_SIZE;
         if (len > 0)
-                byte_queue_take(&session->control, out, len);
+                byte_chain_take(&session->control, out, len);
         return len;
 }
 
@@ -162,7 +142,7 @@ size_t yamux_take_output(struct yamux *session, uint8_t *out, size_t size)
 
         assert(size >= YAMUX_OUTPUT_MIN);
         at = take_control(session, out, size);
-        if (session->error != 0 || byte_queue_len(&session->control) > 0)
+        if (session->error != 0 || session->control.len > 0)
                 return at;
         while (session->ready != NULL && size - at > YAMUX_HEAD_SIZE) {
                 struct yamux_stream *stream = session->ready;
@@ -177,11 +157,10 @@ size_t yamux_take_output(struct yamux *session, uint8_t *out, size_t size)
 
 bool yamux_has_output(const struct yamux *session)
 {
-        return byte_queue_len(&session->control) > 0 ||
-               (session->error == 0 && session->ready != NULL);
+        return session->control.len > 0 || (session->error == 0 && session->ready != NULL);
 }
 
 size_t yamux_backlog(const struct yamux *session)
 {
-        return byte_queue_len(&session->control) + session->queued;
+        return session->control.len + session->queued;
 }

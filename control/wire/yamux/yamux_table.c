@@ -90,7 +90,7 @@ void yamux_table_remove(struct yamux_stream *take_stream)
                 session->pending = 0;
         }
         yamux_make_unready(take_stream);
-        session->queued -= take_stream->queue.buffer.len - take_stream->queue.at;
-        byte_queue_fini(&take_stream->queue);
+        session->queued -= take_stream->queue.len;
+        byte_chain_fini(&take_stream->queue);
         free(take_stream);
 }

@@ -192,11 +192,13 @@ static void set_up(void)
         local_log = local_log_create(agent.fsm, 0);
         agent.proposer = local_log_proposer(local_log);
         cr_assert_eq(uv_loop_init(&agent.loop), 0);
+        agent.turns = turn_queue_create(&agent.loop);
 }
 
 static void tear_down(void)
 {
         task_cancel_all(&agent.scheduler);
+        turn_queue_close(agent.turns);
         uv_run(&agent.loop, UV_RUN_DEFAULT);
         cr_assert_eq(uv_loop_close(&agent.loop), 0);
         cr_assert_null(agent.last_queued_calls[CALL_QUEUE_MESH]);

@@ -12,8 +12,11 @@
 #include <unistd.h>
 
 #include "control/base/hosts/lookup.h"
+#include "control/base/turns/turn_queue.h"
 #include "control/cluster/server/server.h"
 #include "control/gossip/member/members.h"
+#include "control/state/query/usage.h"
+#include "control/state/reader/reader.h"
 
 static void on_members_changed(void *arg, enum member_pool pool)
 {
@@ -114,6 +117,9 @@ void fixture_start(struct fixture *f, const char *settings)
         uv_loop_init(&f->agent.loop);
         cr_assert_eq(hosts_create(&f->agent.loop, &f->agent.hosts), 0);
         f->agent.store = store_create();
+        f->agent.usage = usage_tally_create(f->agent.store);
+        f->agent.turns = turn_queue_create(&f->agent.loop);
+        cr_assert_eq(reader_create(&f->agent.loop, f->agent.store, &f->agent.reader), 0);
         f->agent.fsm = fsm_create(f->agent.store);
         start_server(f);
         options = (struct local_options){.loop = &f->agent.loop,
@@ -146,8 +152,12 @@ void fixture_stop(struct fixture *f)
         server_close(f->agent.server, NULL, NULL);
         members_destroy(f->agent.members);
         hosts_destroy(f->agent.hosts);
+        turn_queue_close(f->agent.turns);
+        reader_close(f->agent.reader);
+        f->agent.reader = NULL;
         uv_run(&f->agent.loop, UV_RUN_DEFAULT);
         cr_expect_eq(uv_loop_close(&f->agent.loop), 0, "handles are left");
+        usage_tally_destroy(f->agent.usage);
         fsm_destroy(f->agent.fsm);
         store_destroy(f->agent.store);
         config_destroy(f->agent.config);

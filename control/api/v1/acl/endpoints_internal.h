@@ -17,6 +17,7 @@ struct acl_exchange;
 typedef void acl_reply_fn(const struct acl_exchange *exchange, json_t *answer);
 
 struct acl_exchange {
+        struct api *api;
         struct http_request *request;
         const struct acl_method *method;
         acl_reply_fn *reply;

@@ -101,7 +101,7 @@ void acl_http_call(struct api *api, struct http_request *request, const char *me
             json_pack("{soso}", "Token", json_string_nocheck(api_secret(api, request)),
                       "Datacenter", json_string_nocheck(api_options(request)->datacenter)));
         exchange = memory_get(sizeof(*exchange));
-        *exchange = (struct acl_exchange){request, acl_method_find(method), reply, NULL};
+        *exchange = (struct acl_exchange){api, request, acl_method_find(method), reply, NULL};
         exchange->call = acl_call(api->agent, exchange->method, take_args, on_answer, exchange);
         http_request_on_cancel(request, on_cancel, exchange);
 }

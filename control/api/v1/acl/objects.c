@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 
+#include "control/api/request/call.h"
 #include "control/api/v1/acl/endpoints_internal.h"
 #include "control/base/text/timestamp.h"
 
@@ -81,21 +82,26 @@ static void reply_one(const struct acl_exchange *exchange, json_t *answer)
         api_reply_value(exchange->request, value);
 }
 
-static void reply_list(const struct acl_exchange *exchange, json_t *answer)
+static void write_list(struct json_writer *w, const json_t *answer, const json_t *names,
+                       const void *method)
 {
-        enum acl_kind kind = exchange->method->kind;
-        const char *text = json_text(answer, "Text");
-        struct json_writer w;
+        const enum acl_kind kind = ((const struct acl_method *)method)->kind;
+        const json_t *text = json_object_get(answer, "Text");
         json_t *list;
 
-        if (*text != '\0') {
-                json_writer_init(&w, false);
-                json_writer_raw(&w, text, strlen(text));
-                http_reply_json(exchange->request, 200, &w);
+        (void)names;
+        if (json_string_length(text) > 0) {
+                json_writer_raw(w, json_string_value(text), json_string_length(text));
                 return;
         }
         list = shape_all(kind, json_object_get(answer, acl_kinds[kind].many), acl_render_item);
-        api_reply_value(exchange->request, list != NULL ? list : json_array());
+        api_write_value(w, list != NULL ? list : json_array());
+}
+
+static void reply_list(const struct acl_exchange *exchange, json_t *answer)
+{
+        api_call_reply(exchange->api, exchange->request, write_list, answer, NULL,
+                       exchange->method);
 }
 
 void api_acl_list(struct http_request *request, void *app)

@@ -3,53 +3,58 @@
 #include "control/api/request/acl/local_state.h"
 #include "control/api/request/read.h"
 #include "control/api/request/write.h"
+#include "control/api/v1/agent/listing.h"
 #include "control/api/v1/handlers.h"
-#include "control/base/filter/filter.h"
 #include "control/base/json/schema_fields.h"
 #include "control/local/services/definition/definition.h"
 #include "control/local/services/local.h"
 #include "control/state/acl/visible.h"
 
-// A check of this agent in the catalog's form; its indexes are 0, as only the catalog has them.
-static void write_listed(const struct api *api, struct json_writer *w, const void *item)
+static bool may_list(struct selection *found, const struct catalog_check *check)
 {
-        const struct local_check *local = item;
-        const struct check_record record = {.check = local->check};
-
-        api_write_check(api, w, &record);
+        return *check->service_id != '\0'
+                   ? selection_may_list(found, ACL_SERVICE, check->service_name)
+                   : selection_may_list(found, ACL_NODE, check->node);
 }
 
-static bool may_list(struct http_request *request, const struct catalog_check *check)
+static void write_checks(struct api_writing *writing)
 {
-        return *check->service_id != '\0' ? api_may_list(request, ACL_SERVICE, check->service_name)
-                                          : api_may_list(request, ACL_NODE, check->node);
+        const struct listed_rows *rows = &((const struct agent_listing *)writing->given)->checks;
+        struct selection *found = &writing->found;
+
+        found->is_barred = !acl_sees_any_of_catalog(writing->read.identity);
+        json_writer_begin_object(&writing->w);
+        for (size_t i = 0;
+             i < rows->count && selection_wants_more(found) && api_writing_goes_on(writing, 0);
+             i++) {
+                // Its indexes are 0, as only the catalog has them.
+                const struct check_record listed = {
+                    .check = ((const struct check_record *)rows->records[i])->check};
+
+                if (!may_list(found, &listed.check) ||
+                    !read_row_passes(&writing->read, rows->records[i]))
+                        continue;
+                json_writer_key(&writing->w, listed.check.id);
+                api_write_check(&writing->view, &writing->w, &listed);
+        }
+        json_writer_end_object(&writing->w);
+}
+
+static bool takes_any(const struct catalog_check *check, const char *name)
+{
+        (void)check, (void)name;
+        return true;
 }
 
 void api_agent_checks(struct http_request *request, void *app)
 {
-        const bool is_barred = !acl_sees_any_of_catalog(api_identity(request));
-        const struct api *api = app;
-        const struct local_check *check;
-        struct filter *filter;
-        struct json_writer w;
-        size_t cursor = 0;
+        static const struct listing_query query = {{{.rows = ROWS_CHECKS},
+                                                    .write = write_checks,
+                                                    .release = agent_listing_release,
+                                                    .is_own = true},
+                                                   .takes_check = takes_any};
 
-        if (!api_compile_filter(request, api_check_selectors, &filter))
-                return;
-        json_writer_init(&w, http_request_pretty(request));
-        json_writer_begin_object(&w);
-        while (!api_list_is_settled(request, is_barred) &&
-               (check = local_next_check(api->agent->local, &cursor)) != NULL) {
-                if (!may_list(request, &check->check) ||
-                    !api_filter_keeps(api, filter, write_listed, check))
-                        continue;
-                json_writer_key(&w, check->check.id);
-                write_listed(api, &w, check);
-        }
-        json_writer_end_object(&w);
-        if (api_check_filtered(request, filter, &w))
-                http_reply_json(request, 200, &w);
-        filter_destroy(filter);
+        agent_listing_start(app, request, &query, false);
 }
 
 void api_agent_check_register(struct http_request *request, void *app)

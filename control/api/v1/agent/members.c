@@ -4,6 +4,7 @@
 #include "control/api/request/read.h"
 #include "control/api/v1/handlers.h"
 #include "control/base/filter/filter.h"
+#include "control/base/json/json_read.h"
 #include "control/gossip/member/members.h"
 
 static int status_number(enum serf_status status)
@@ -78,10 +79,21 @@ void api_write_self(const struct api *api, struct json_writer *w)
                 json_writer_null(w);
 }
 
-static void write_listed(const struct api *api, struct json_writer *w, const void *item)
+static bool passes(const struct filter *filter, const struct serf_member *member)
 {
-        (void)api;
-        write_member(w, item);
+        struct json_writer w;
+        json_t *shown;
+        bool matches;
+
+        if (filter == NULL)
+                return true;
+        json_writer_init(&w, false);
+        write_member(&w, member);
+        shown = !w.failed ? json_read(w.data, w.len, 0, NULL) : NULL;
+        matches = shown != NULL && filter_matches(filter, shown);
+        json_decref(shown);
+        json_writer_fini(&w);
+        return matches;
 }
 
 static bool may_list(struct http_request *request, const struct serf_member *member)
@@ -127,7 +139,7 @@ void api_agent_members(struct http_request *request, void *app)
                            !api_list_is_settled(request, is_barred);
              i++) {
                 if (may_list(request, serf_member_at(serf, i)) &&
-                    api_filter_keeps(api, filter, write_listed, serf_member_at(serf, i)))
+                    passes(filter, serf_member_at(serf, i)))
                         write_member(&w, serf_member_at(serf, i));
         }
         json_writer_end_array(&w);

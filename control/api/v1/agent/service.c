@@ -7,6 +7,7 @@
 #include "control/api/request/acl/local_state.h"
 #include "control/api/request/read.h"
 #include "control/api/request/write.h"
+#include "control/api/v1/agent/listing.h"
 #include "control/api/v1/handlers.h"
 #include "control/base/filter/filter.h"
 #include "control/base/json/json_read.h"
@@ -27,7 +28,7 @@ static bool is_native(const struct catalog_service *service)
         return native;
 }
 
-void api_write_agent_service(const struct api *api, struct json_writer *w,
+void api_write_agent_service(const struct api_view *view, struct json_writer *w,
                              const struct catalog_service *service, const char *hash)
 {
         json_writer_begin_object(w);
@@ -50,7 +51,7 @@ void api_write_agent_service(const struct api *api, struct json_writer *w,
                 api_put_json(w, "Connect", "", "{\"Native\":true}");
         if (hash != NULL)
                 json_writer_put_string(w, "ContentHash", hash);
-        json_writer_put_string(w, "Datacenter", api->agent->config->datacenter);
+        json_writer_put_string(w, "Datacenter", view->datacenter);
         // Unlike the catalog, the agent shows an empty region or zone.
         if (*service->locality.region != '\0' || *service->locality.zone != '\0') {
                 json_writer_key(w, "Locality");
@@ -62,36 +63,43 @@ void api_write_agent_service(const struct api *api, struct json_writer *w,
         json_writer_end_object(w);
 }
 
-static void write_listed(const struct api *api, struct json_writer *w, const void *item)
+static void write_services(struct api_writing *writing)
 {
-        api_write_agent_service(api, w, item, NULL);
+        const struct listed_rows *rows = &((const struct agent_listing *)writing->given)->services;
+        struct selection *found = &writing->found;
+
+        found->is_barred = !acl_allows_any(writing->read.identity, ACL_SERVICE, ACL_READ);
+        json_writer_begin_object(&writing->w);
+        for (size_t i = 0;
+             i < rows->count && selection_wants_more(found) && api_writing_goes_on(writing, 0);
+             i++) {
+                const struct catalog_service *service =
+                    &((const struct service_record *)rows->records[i])->service;
+
+                if (!selection_may_list(found, ACL_SERVICE, service->name) ||
+                    !read_row_passes(&writing->read, rows->records[i]))
+                        continue;
+                json_writer_key(&writing->w, service->id);
+                api_write_agent_service(&writing->view, &writing->w, service, NULL);
+        }
+        json_writer_end_object(&writing->w);
+}
+
+static bool takes_any(const struct catalog_service *service, const char *name)
+{
+        (void)service, (void)name;
+        return true;
 }
 
 void api_agent_services(struct http_request *request, void *app)
 {
-        const bool is_barred = api_is_barred(request, ACL_SERVICE);
-        const struct api *api = app;
-        const struct catalog_service *service;
-        struct filter *filter;
-        struct json_writer w;
-        size_t cursor = 0;
+        static const struct listing_query query = {{{.rows = ROWS_NODE_SERVICE_MAP},
+                                                    .write = write_services,
+                                                    .release = agent_listing_release,
+                                                    .is_own = true},
+                                                   .takes_service = takes_any};
 
-        if (!api_compile_filter(request, api_service_selectors, &filter))
-                return;
-        json_writer_init(&w, http_request_pretty(request));
-        json_writer_begin_object(&w);
-        while (!api_list_is_settled(request, is_barred) &&
-               (service = local_next_service(api->agent->local, &cursor)) != NULL) {
-                if (!api_may_list(request, ACL_SERVICE, service->name) ||
-                    !api_filter_keeps(api, filter, write_listed, service))
-                        continue;
-                json_writer_key(&w, service->id);
-                write_listed(api, &w, service);
-        }
-        json_writer_end_object(&w);
-        if (api_check_filtered(request, filter, &w))
-                http_reply_json(request, 200, &w);
-        filter_destroy(filter);
+        agent_listing_start(app, request, &query, false);
 }
 
 // A hash of the service's JSON, so that it changes with anything shown.
@@ -102,7 +110,7 @@ static void content_hash(const struct api *api, const struct catalog_service *se
         size_t len = 0;
 
         json_writer_init(&w, false);
-        api_write_agent_service(api, &w, service, NULL);
+        api_write_agent_service(&api->view, &w, service, NULL);
         text = json_writer_take(&w, &len);
         snprintf(out, 17, "%016llx", (unsigned long long)XXH3_64bits(text, text != NULL ? len : 0));
         free(text);
@@ -142,7 +150,7 @@ static void reply_service(const struct api_read *read)
         }
         content_hash(api, service, hash);
         json_writer_init(&w, http_request_pretty(request));
-        api_write_agent_service(api, &w, service, hash);
+        api_write_agent_service(&api->view, &w, service, hash);
         http_reply_header(request, "X-Consul-ContentHash", hash);
         http_reply_json(request, 200, &w);
 }

@@ -36,11 +36,11 @@ static json_t *show_entry(struct http_request *request, const json_t *reply)
         return NULL;
 }
 
-static json_t *show_entries(struct http_request *request, const json_t *reply)
+static json_t *show_entries(const json_t *reply, const json_t *names)
 {
         json_t *list = json_array(), *entry;
 
-        (void)request;
+        (void)names;
         for (size_t i = 0; (entry = mesh_at(reply, "Entries", i)) != NULL; i++)
                 json_array_append_new(list, entry_show(entry));
         return list;
@@ -48,12 +48,13 @@ static json_t *show_entries(struct http_request *request, const json_t *reply)
 
 void api_config_get(struct http_request *request, void *app)
 {
+        static const struct api_mesh_list entries = {show_entries};
         json_t *args = named_by(request);
 
         if (mesh_has(args, "Name"))
                 api_mesh_ask(app, request, &mesh_entry_get, args, show_entry);
         else
-                api_mesh_ask(app, request, &mesh_entry_list, args, show_entries);
+                api_mesh_ask_list(app, request, &mesh_entry_list, args, &entries);
 }
 
 static json_t *show_outcome(struct http_request *request, const json_t *reply)

@@ -15,7 +15,8 @@ struct exchange {
         struct api *api;
         struct http_request *request;
         const struct mesh_method *method;
-        api_mesh_show_fn show;
+        api_mesh_show_fn show; // or
+        const struct api_mesh_list *list;
         struct task *call;
 };
 
@@ -43,6 +44,25 @@ static void put_headers(const struct api *api, struct http_request *request, con
         }
 }
 
+static void write_list(struct json_writer *w, const json_t *reply, const json_t *names,
+                       const void *list)
+{
+        json_t *body = ((const struct api_mesh_list *)list)->show(reply, names);
+
+        mesh_write(w, body);
+        json_decref(body);
+}
+
+static json_t *names_of(const struct http_request *request)
+{
+        json_t *names = json_array();
+        const char *name;
+
+        for (size_t i = 0; (name = http_request_param_at(request, "name", i)) != NULL; i++)
+                json_array_append_new(names, json_string_nocheck(name));
+        return names;
+}
+
 static void on_done(void *arg, const struct error *error, json_t *reply)
 {
         const struct exchange exchange = *(struct exchange *)arg;
@@ -58,6 +78,11 @@ static void on_done(void *arg, const struct error *error, json_t *reply)
         }
         if (exchange.method->flags & MESH_BLOCKS)
                 put_headers(exchange.api, request, reply);
+        if (exchange.list != NULL) {
+                api_call_reply(exchange.api, request, write_list, reply, names_of(request),
+                               exchange.list);
+                return;
+        }
         body = exchange.show(request, reply);
         if (body == NULL)
                 return;
@@ -75,8 +100,8 @@ static void on_cancelled(void *arg)
         free(exchange);
 }
 
-void api_mesh_ask(struct api *api, struct http_request *request, const struct mesh_method *method,
-                  json_t *take_args, api_mesh_show_fn show)
+static void ask(struct api *api, struct http_request *request, const struct mesh_method *method,
+                json_t *take_args, api_mesh_show_fn show, const struct api_mesh_list *list)
 {
         struct exchange *exchange;
 
@@ -89,9 +114,23 @@ void api_mesh_ask(struct api *api, struct http_request *request, const struct me
         mesh_put_text(take_args, "Datacenter", api_options(request)->datacenter);
         mesh_put_text(take_args, "Token", api_secret(api, request));
         exchange = memory_get(sizeof(*exchange));
-        *exchange = (struct exchange){api, request, method, show,
-                                      mesh_call(api->agent, method, take_args, on_done, exchange)};
+        *exchange = (struct exchange){
+            api,  request, method,
+            show, list,    mesh_call(api->agent, method, take_args, on_done, exchange)};
         http_request_on_cancel(request, on_cancelled, exchange);
+}
+
+void api_mesh_ask(struct api *api, struct http_request *request, const struct mesh_method *method,
+                  json_t *take_args, api_mesh_show_fn show)
+{
+        ask(api, request, method, take_args, show, NULL);
+}
+
+void api_mesh_ask_list(struct api *api, struct http_request *request,
+                       const struct mesh_method *method, json_t *take_args,
+                       const struct api_mesh_list *list)
+{
+        ask(api, request, method, take_args, NULL, list);
 }
 
 json_t *api_mesh_body(const struct http_request *request, const struct schema_field *schema,

@@ -3,11 +3,11 @@
 #include "control/api/v1/config_entries/exchange.h"
 #include "control/base/bytes/ascii.h"
 
-static json_t *show_list(struct http_request *request, const json_t *reply)
+static json_t *show_list(const json_t *reply, const json_t *names)
 {
         json_t *list = json_array(), *item;
 
-        (void)request;
+        (void)names;
         for (size_t i = 0; (item = mesh_at(reply, "Intentions", i)) != NULL; i++)
                 json_array_append_new(list, schema_show(intention_schema, item));
         return list;
@@ -26,17 +26,17 @@ static json_t *show_change(struct http_request *request, const json_t *reply)
         return json_pack("{ss}", "ID", json_text(reply, "Value"));
 }
 
-static json_t *show_matches(struct http_request *request, const json_t *reply)
+static json_t *show_matches(const json_t *reply, const json_t *names)
 {
         json_t *matches = json_object();
         const char *name;
 
-        for (size_t i = 0; (name = http_request_param_at(request, "name", i)) != NULL; i++) {
+        for (size_t i = 0; (name = json_string_value(json_array_get(names, i))) != NULL; i++) {
                 const json_t *match = mesh_at(reply, "Matches", i);
 
-                json_object_set_new_nocheck(
-                    matches, name,
-                    mesh_has(match, "Intentions") ? show_list(request, match) : json_null());
+                json_object_set_new_nocheck(matches, name,
+                                            mesh_has(match, "Intentions") ? show_list(match, NULL)
+                                                                          : json_null());
         }
         return matches;
 }
@@ -133,7 +133,9 @@ static void change(struct api *api, struct http_request *request, const char *op
 
 void api_intention_list(struct http_request *request, void *app)
 {
-        api_mesh_ask(app, request, &mesh_intention_list, json_object(), show_list);
+        static const struct api_mesh_list intentions = {show_list};
+
+        api_mesh_ask_list(app, request, &mesh_intention_list, json_object(), &intentions);
 }
 
 void api_intention_create(struct http_request *request, void *app)
@@ -143,6 +145,7 @@ void api_intention_create(struct http_request *request, void *app)
 
 void api_intention_match(struct http_request *request, void *app)
 {
+        static const struct api_mesh_list matches = {show_matches};
         const char *by = required(request, "by"), *name;
         json_t *entries;
         bool ok = true;
@@ -163,9 +166,9 @@ void api_intention_match(struct http_request *request, void *app)
                     read_name(request, "name", name, INTENTION_MATCHED, json_array_get(entries, i));
         }
         if (ok)
-                api_mesh_ask(app, request, &mesh_intention_match,
-                             json_pack("{s{sssO}}", "Match", "Type", by, "Entries", entries),
-                             show_matches);
+                api_mesh_ask_list(app, request, &mesh_intention_match,
+                                  json_pack("{s{sssO}}", "Match", "Type", by, "Entries", entries),
+                                  &matches);
         json_decref(entries);
 }
 

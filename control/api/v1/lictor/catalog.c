@@ -12,6 +12,7 @@
 #include "control/api/request/dispatch.h"
 #include "control/api/request/forward.h"
 #include "control/api/request/read.h"
+#include "control/base/bytes/memory.h"
 #include "control/cluster/consul_client/client.h"
 
 #define LOOK_INTERVAL_MS 250u
@@ -43,37 +44,82 @@ static bool parse_cursor(const char *text, struct catalog_cursor *out)
         return true;
 }
 
+// One answer, with nothing of the request.
+struct summing {
+        enum summary_kind kind;
+        bool is_list, has_cursor;
+        const struct summary_changes *changes; // NULL: all rows are wanted
+        uint64_t seen_position;
+        struct catalog_cursor now;
+};
+
+static struct summing summing_of(const struct catalog_read *read, struct catalog_cursor now)
+{
+        return (struct summing){.kind = read->kind,
+                                .is_list = read->name == NULL,
+                                .has_cursor = read->has_cursor,
+                                .seen_position = read->seen.position,
+                                .now = now};
+}
+
+// Writes all members but Datacenter and Filtered, into an object that it leaves open.
+static void write_summary(struct summing sum, const char *name, struct summary_view *view,
+                          uint64_t begun_ns, struct json_writer *w)
+{
+        char cursor[64];
+
+        json_writer_begin_object(w);
+        if (sum.changes != NULL)
+                summary_write_changes(view, sum.kind, sum.changes, sum.seen_position, w);
+        else if (sum.is_list)
+                summary_write_list(view, sum.kind, w);
+        else if (sum.kind == SUMMARY_SERVICES)
+                summary_write_service(view, name, w);
+        else
+                summary_write_node(view, name, w);
+        if (sum.has_cursor)
+                sum.now.pause_ms = (catalog_cpu_ns() - begun_ns) * PAUSE_FACTOR / 1000000;
+        snprintf(cursor, sizeof(cursor), "%" PRIx64 ".%" PRIx64 ".%" PRIx64 ".%d", sum.now.epoch,
+                 sum.now.position, sum.now.pause_ms, sum.now.has_leader);
+        json_writer_put_string(w, "Cursor", cursor);
+        json_writer_put_uint(w, "Now", api_lictor_unix_ms());
+        json_writer_put_bool(w, "Leader", sum.now.has_leader);
+}
+
+static void end_summary(struct json_writer *w, const char *datacenter, bool is_filtered)
+{
+        json_writer_put_string(w, "Datacenter", datacenter);
+        if (is_filtered)
+                json_writer_put_bool(w, "Filtered", true);
+        json_writer_end_object(w);
+}
+
 void catalog_reply(const struct catalog_read *read, struct summary_view *view,
-                   const struct summary_changes *changes, struct catalog_cursor now)
+                   struct catalog_cursor now)
 {
         struct http_request *request = read->request;
         struct json_writer w;
-        char cursor[64];
 
         json_writer_init(&w, http_request_pretty(request));
-        json_writer_begin_object(&w);
-        if (changes != NULL)
-                summary_write_changes(view, read->kind, changes, read->seen.position, &w);
-        else if (read->name == NULL)
-                summary_write_list(view, read->kind, &w);
-        else if (read->kind == SUMMARY_SERVICES)
-                summary_write_service(view, read->name, &w);
-        else
-                summary_write_node(view, read->name, &w);
-        if (read->has_cursor)
-                now.pause_ms = (catalog_cpu_ns() - read->begun_ns) * PAUSE_FACTOR / 1000000;
-        snprintf(cursor, sizeof(cursor), "%" PRIx64 ".%" PRIx64 ".%" PRIx64 ".%d", now.epoch,
-                 now.position, now.pause_ms, now.has_leader);
-        json_writer_put_string(&w, "Cursor", cursor);
-        json_writer_put_uint(&w, "Now", api_lictor_unix_ms());
-        json_writer_put_string(&w, "Datacenter", api_datacenter(read->api, request));
-        json_writer_put_bool(&w, "Leader", now.has_leader);
+        write_summary(summing_of(read, now), read->name, view, read->begun_ns, &w);
         if (view->is_filtered)
                 api_mark_filtered(request);
-        if (api_is_marked_filtered(request))
-                json_writer_put_bool(&w, "Filtered", true);
-        json_writer_end_object(&w);
+        end_summary(&w, api_datacenter(read->api, request), api_is_marked_filtered(request));
         http_reply_json(request, 200, &w);
+}
+
+static void write_of_store(struct api_writing *writing)
+{
+        struct summary_view view = {writing->view.store, writing->read.identity, false};
+        struct summing sum = *(const struct summing *)writing->given;
+
+        // The ring of changes is the loop's. When they are too many for it, all rows are sent.
+        if (!writing->is_on_loop)
+                sum.changes = NULL;
+        write_summary(sum, writing->read.name, &view, catalog_cpu_ns(), &writing->w);
+        writing->found.is_filtered = view.is_filtered;
+        end_summary(&writing->w, writing->view.datacenter,
+                    view.is_filtered && writing->read.tells_filtered);
 }
 
 static void on_closed(uv_handle_t *timer)
@@ -118,17 +164,17 @@ static void on_admitted(void *arg, bool is_admitted)
         struct catalog_read *read = arg;
 
         if (is_admitted) {
+                static const struct api_query query = {
+                    .write = write_of_store, .release = free, .is_own = true};
                 const struct summary_changes *changes = api_lictor_changes(read->api->lictor);
-                struct summary_view view = {read->api->agent->store, api_identity(read->request),
-                                            false};
-                struct catalog_cursor now = present_cursor(read);
+                struct summing *sum = memory_get(sizeof(*sum));
 
-                read->begun_ns = catalog_cpu_ns();
-                now.epoch = epoch_of(read);
-                if (read->name != NULL || now.epoch != read->seen.epoch ||
-                    !summary_changes_reach(changes, read->seen.position))
-                        changes = NULL;
-                catalog_reply(read, &view, changes, now);
+                *sum = summing_of(read, present_cursor(read));
+                sum->now.epoch = epoch_of(read);
+                if (sum->is_list && sum->now.epoch == read->seen.epoch &&
+                    summary_changes_reach(changes, read->seen.position))
+                        sum->changes = changes;
+                api_read_own(read->api, read->request, &query, sum->is_list ? "" : read->name, sum);
         }
         catalog_read_end(read);
 }

@@ -30,9 +30,9 @@ struct catalog_read {
 /** The processor time that this thread has used. */
 uint64_t catalog_cpu_ns(void);
 
-/** Answer. @changes  if not NULL, only with the rows that changed since the read's cursor. */
+/** Answer from a store that holds what Consul's servers have sent. */
 void catalog_reply(const struct catalog_read *read, struct summary_view *view,
-                   const struct summary_changes *changes, struct catalog_cursor now);
+                   struct catalog_cursor now);
 void catalog_read_end(struct catalog_read *take_read);
 
 /** Ask Consul's servers with the request's token, answer, and end the read. */

@@ -62,7 +62,7 @@ static void reply(struct catalog_read *read, struct pack_slice body)
         ret = (is_of_service(read) ? load_instances : load_nodes)(store, body, &arena);
         store_commit(store);
         if (ret == 0 && consul_meta_get(body, &meta) == 0)
-                catalog_reply(read, &(struct summary_view){store, NULL, meta.is_filtered}, NULL,
+                catalog_reply(read, &(struct summary_view){store, NULL, meta.is_filtered},
                               (struct catalog_cursor){.position = meta.index,
                                                       .has_leader = meta.known_leader});
         else

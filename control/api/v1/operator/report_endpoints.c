@@ -44,12 +44,17 @@ void api_operator_usage(struct http_request *request, void *app)
         api_read(app, request, &query, "");
 }
 
+static void write_overview(struct api_writing *writing)
+{
+        api_write_value(&writing->w, usage_count_health(writing->view.store));
+}
+
 void api_ui_catalog_overview(struct http_request *request, void *app)
 {
-        struct api *api = app;
+        static const struct api_query query = {.write = write_overview, .is_own = true};
 
-        if (api_check_read(api, request))
-                api_reply_value(request, usage_count_health(api->agent->store));
+        if (api_check_read(app, request))
+                api_read_own(app, request, &query, "", NULL);
 }
 
 void api_operator_raft_configuration(struct http_request *request, void *app)

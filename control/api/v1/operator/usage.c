@@ -78,7 +78,7 @@ void report_usage(const struct agent *agent, const struct usage_wish *wish, repo
             (struct gathering){.log = agent->log, .waiting_for = 1, .done = done, .arg = arg};
         gathering->report = json_pack(
             "{s:{s:o}, s:I, s:I, s:b, s:s, s:b, s:i, s:b}", "Usage", agent->config->datacenter,
-            usage_count(agent->store), "Index", (json_int_t)wish->meta->index, "LastContact",
+            usage_count(agent->usage), "Index", (json_int_t)wish->meta->index, "LastContact",
             (json_int_t)wish->meta->last_contact_ms * NS_PER_MS, "KnownLeader",
             wish->meta->known_leader, "ConsistencyLevel", wish->consistency, "NotModified", false,
             "Backend", 0, "ResultsFilteredByACLs", false);

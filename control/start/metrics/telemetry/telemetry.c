@@ -10,7 +10,6 @@
 #include "control/start/metrics/metrics.h"
 #include "control/start/metrics/telemetry/sink.h"
 #include "control/start/metrics/telemetry/statsd.h"
-#include "control/state/query/usage.h"
 #include "control/state/store/store.h"
 #include "lictor/bytes.h"
 
@@ -36,8 +35,6 @@ struct telemetry {
         struct metric_reading sent;
         struct dns_work dns; // at the last tick
         struct telemetry_metrics figures;
-        json_t *usage; // NULL, or as of the next two
-        uint64_t usage_index, usage_restores;
         char hostname[HOST_NAME_MAX + 1];
 };
 
@@ -176,7 +173,6 @@ static void free_telemetry(uv_handle_t *timer)
         struct telemetry *t = timer->data;
 
         free(t->sent.metrics);
-        json_decref(t->usage);
         free(t);
 }
 
@@ -191,25 +187,6 @@ void telemetry_stop(struct agent *agent)
         configure(t, NULL);
         agent->telemetry = NULL;
         uv_close((uv_handle_t *)&t->timer, free_telemetry);
-}
-
-json_t *telemetry_usage(const struct agent *agent)
-{
-        const struct store *store = agent->store;
-        const uint64_t index =
-            store_table_index(store, STORE_SERVICES) + store_table_index(store, STORE_NODES);
-        struct telemetry *t = agent->telemetry;
-
-        if (t == NULL)
-                return usage_count(store);
-        if (t->usage == NULL || t->usage_index != index ||
-            t->usage_restores != store_restore_count(store)) {
-                json_decref(t->usage);
-                t->usage = usage_count(store);
-                t->usage_index = index;
-                t->usage_restores = store_restore_count(store);
-        }
-        return json_incref(t->usage);
 }
 
 const struct telemetry_metrics *telemetry_metrics(const struct agent *agent)

@@ -29,7 +29,4 @@ void telemetry_stop(struct agent *agent);
 /** All zero while it does not run. */
 const struct telemetry_metrics *telemetry_metrics(const struct agent *agent);
 
-/** As usage_count(), but instances are counted again only after a change of the catalog. */
-json_t *telemetry_usage(const struct agent *agent);
-
 #endif

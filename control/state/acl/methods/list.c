@@ -1,4 +1,5 @@
-// Lists. A cluster may have a token for each of its pods, and parsing all would hold the loop up.
+// Lists. They read the store alone, so that long ones can be made in a thread.
+// A cluster may have a token for each of its pods, and parsing all takes long.
 // Two arguments of Lictor's own avoid it: "Brief" asks for IDs and modify indexes only, and "Text"
 // for the tokens as one JSON text, which is spliced from the stored ones.
 
@@ -29,6 +30,7 @@ struct listing {
         const char *method;
         bool local, global, is_brief, as_text, hides_secrets;
         json_t *items;
+        json_t *names[ACL_KIND_COUNT]; // of the policies and roles met so far, by ID; null: none
         struct byte_buffer text;
 };
 
@@ -37,25 +39,41 @@ static void put(struct byte_buffer *out, const char *text)
         byte_buffer_append(out, text, strlen(text));
 }
 
+static const char *name_of(void *arg, enum acl_kind kind, const char *id)
+{
+        struct listing *l = arg;
+
+        if (l->names[kind] == NULL)
+                l->names[kind] = json_object();
+        if (json_object_get(l->names[kind], id) == NULL) {
+                const struct document_record *row =
+                    store_document_get(l->request->store, acl_kinds[kind].document, id);
+                json_t *value = row != NULL ? acl_parse(row) : NULL;
+
+                json_object_set(l->names[kind], id,
+                                value != NULL ? json_object_get(value, "Name") : json_null());
+                json_decref(value);
+        }
+        return json_string_value(json_object_get(l->names[kind], id));
+}
+
 // The text of acl_show(). returns  false, with a part of it written, if a link is dead.
-static bool splice(struct acl_model *model, const struct document_record *row,
-                   struct byte_buffer *out)
+static bool splice(struct listing *l, const struct document_record *row, struct byte_buffer *out)
 {
         const char *rest = row->document.json, *roles = strstr(rest, ",\"Roles\":["), *link;
         char id[UUID_SIZE], indexes[80];
 
         while ((link = strstr(rest, LINK)) != NULL) {
-                const struct acl_entry *target;
+                const char *name;
 
                 snprintf(id, sizeof(id), "%.36s", link + strlen(LINK));
-                target = acl_model_get(
-                    model, roles != NULL && link > roles ? ACL_ROLES : ACL_POLICIES, id);
-                if (target == NULL || strpbrk(target->key, "\"\\") != NULL)
+                name = name_of(l, roles != NULL && link > roles ? ACL_ROLES : ACL_POLICIES, id);
+                if (name == NULL || strpbrk(name, "\"\\") != NULL)
                         return false;
                 link += strlen(LINK) + strlen(id);
                 byte_buffer_append(out, rest, (size_t)(link - rest));
                 put(out, "\",\"Name\":\"");
-                put(out, target->key);
+                put(out, name);
                 rest = link;
         }
         if (*rest == '\0')
@@ -91,9 +109,9 @@ static bool passes_filter(const struct listing *l, const json_t *value)
         return false;
 }
 
-static void add_parsed(struct listing *l, const struct acl_entry *entry)
+static void add_parsed(struct listing *l, const struct document_record *row)
 {
-        json_t *value = acl_show(l->request->model, entry);
+        json_t *value = acl_show_row(row, name_of, l);
 
         json_object_del(value, "Rules");
         json_object_del(value, "Config");
@@ -108,24 +126,42 @@ static void add_parsed(struct listing *l, const struct acl_entry *entry)
         json_decref(value);
 }
 
-static void add(struct listing *l, const struct acl_entry *entry)
+// Most documents are not parsed for this: within a string the quotes would be escaped.
+static bool is_listed(const struct listing *l, const struct document_record *row)
 {
-        const struct document_record *row = entry->row;
+        const char *text = row->document.json;
+        uint64_t expiry_ms;
+        bool has_method;
+        json_t *value;
+
+        if (strstr(text, l->wanted) == NULL ||
+            (l->local != l->global && l->local != (strstr(text, ",\"Local\":true") != NULL)))
+                return false;
+        if (*l->method == '\0' && strstr(text, "\"ExpirationTime\":") == NULL)
+                return true;
+        value = acl_parse(row);
+        expiry_ms = acl_expiry_ms(value);
+        has_method =
+            *l->method == '\0' || text_equal_fold(l->method, json_text(value, "AuthMethod"));
+        json_decref(value);
+        return has_method && (expiry_ms == 0 || expiry_ms > acl_now_ms(l->request));
+}
+
+static void add(struct listing *l, const struct document_record *row)
+{
         size_t before = l->text.len;
 
-        if ((*l->method != '\0' && !text_equal_fold(l->method, entry->method)) ||
-            (l->local != l->global && l->local != entry->is_local) ||
-            acl_has_expired(entry, acl_now_ms(l->request)) ||
-            strstr(row->document.json, l->wanted) == NULL)
+        if (!is_listed(l, row))
                 return;
         if (l->is_brief) {
-                json_array_append_new(l->items, json_pack("{sssI}", acl_kinds[entry->kind].id,
-                                                          row->document.name, "ModifyIndex",
-                                                          (json_int_t)row->head.modify_index));
+                json_array_append_new(l->items,
+                                      json_pack("{sssI}", acl_kinds[l->request->method->kind].id,
+                                                row->document.name, "ModifyIndex",
+                                                (json_int_t)row->head.modify_index));
         } else if (!l->as_text || l->hides_secrets || l->filter != NULL ||
-                   !splice(l->request->model, row, &l->text)) {
+                   !splice(l, row, &l->text)) {
                 l->text.len = before;
-                add_parsed(l, entry);
+                add_parsed(l, row);
         }
 }
 
@@ -164,7 +200,7 @@ enum acl_outcome acl_read_list(struct acl_request *r)
             .as_text = kind == ACL_TOKENS && json_schema_bool(r->args, "Text"),
             .hides_secrets = acl_hides_secrets(r),
         };
-        const struct acl_entry *entry;
+        const struct document_record *row;
         struct store_iter it;
         json_t *answer;
 
@@ -173,8 +209,10 @@ enum acl_outcome acl_read_list(struct acl_request *r)
         l.items = json_array();
         put(&l.text, "[");
         store_documents(r->store, acl_kinds[kind].document, &it);
-        while ((entry = acl_next(r, kind, &it)) != NULL)
-                add(&l, entry);
+        while ((row = store_next_document(&it)) != NULL)
+                add(&l, row);
+        for (size_t i = 0; i < ARRAY_LEN(l.names); i++)
+                json_decref(l.names[i]);
         l.text.len -= l.text.len > 1; // the last comma
         put(&l.text, "]");
         answer =

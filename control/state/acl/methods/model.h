@@ -103,6 +103,9 @@ json_t *acl_render(enum acl_kind kind, const json_t *value);
 json_t *acl_render_item(enum acl_kind kind, const json_t *value);
 /** An entry as the API shows it: with indexes, names in links, and no dead links. NULL for NULL. */
 json_t *acl_show(struct acl_model *model, const struct acl_entry *entry);
+/** Likewise for a document. @name_of  gives a policy's or role's name, NULL if there is none. */
+typedef const char *acl_name_fn(void *arg, enum acl_kind kind, const char *id);
+json_t *acl_show_row(const struct document_record *row, acl_name_fn *name_of, void *arg);
 /** The text to store for a value in the API's form; to be freed. NULL without memory. */
 char *acl_document_text(enum acl_kind kind, const json_t *value);
 

@@ -93,16 +93,16 @@ json_t *acl_render_item(enum acl_kind kind, const json_t *value)
         return item;
 }
 
-static void name_links(struct acl_model *model, json_t *value, enum acl_kind kind)
+static void name_links(acl_name_fn *name_of, void *arg, json_t *value, enum acl_kind kind)
 {
         json_t *links = json_object_get(value, acl_kinds[kind].many);
 
         for (size_t i = json_array_size(links); i-- > 0;) {
                 json_t *link = json_array_get(links, i);
-                const struct acl_entry *target = acl_model_get(model, kind, json_text(link, "ID"));
+                const char *name = name_of(arg, kind, json_text(link, "ID"));
 
-                if (target != NULL)
-                        json_object_set_new(link, "Name", json_string(target->key));
+                if (name != NULL)
+                        json_object_set_new(link, "Name", json_string(name));
                 else
                         json_array_remove(links, i);
         }
@@ -110,20 +110,27 @@ static void name_links(struct acl_model *model, json_t *value, enum acl_kind kin
                 json_object_del(value, acl_kinds[kind].many);
 }
 
+json_t *acl_show_row(const struct document_record *row, acl_name_fn *name_of, void *arg)
+{
+        json_t *value = acl_parse(row);
+
+        name_links(name_of, arg, value, ACL_POLICIES);
+        name_links(name_of, arg, value, ACL_ROLES);
+        json_object_set_new(value, "CreateIndex", json_integer((json_int_t)row->head.create_index));
+        json_object_set_new(value, "ModifyIndex", json_integer((json_int_t)row->head.modify_index));
+        return value;
+}
+
+static const char *name_in_model(void *model, enum acl_kind kind, const char *id)
+{
+        const struct acl_entry *entry = acl_model_get(model, kind, id);
+
+        return entry != NULL ? entry->key : NULL;
+}
+
 json_t *acl_show(struct acl_model *model, const struct acl_entry *entry)
 {
-        json_t *value;
-
-        if (entry == NULL)
-                return NULL;
-        value = acl_parse(entry->row);
-        name_links(model, value, ACL_POLICIES);
-        name_links(model, value, ACL_ROLES);
-        json_object_set_new(value, "CreateIndex",
-                            json_integer((json_int_t)entry->row->head.create_index));
-        json_object_set_new(value, "ModifyIndex",
-                            json_integer((json_int_t)entry->row->head.modify_index));
-        return value;
+        return entry != NULL ? acl_show_row(entry->row, name_in_model, model) : NULL;
 }
 
 char *acl_document_text(enum acl_kind kind, const json_t *value)

@@ -8,7 +8,8 @@
 
 static const struct acl_method methods[] = {
     {"ACL.TokenRead", acl_read_token, ACL_TOKENS, ACL_WITH_TOKENS, ACL_READ, .reads = true},
-    {"ACL.TokenList", acl_read_list, ACL_TOKENS, ACL_WITH_TOKENS, ACL_READ, .reads = true},
+    {"ACL.TokenList", acl_read_list, ACL_TOKENS, ACL_WITH_TOKENS, ACL_READ, .reads = true,
+     .is_list = true},
     {"ACL.TokenBatchRead", acl_read_batch, ACL_TOKENS, ACL_WITH_TOKENS, ACL_READ, .reads = true},
     {"ACL.TokenSet", acl_set_token, ACL_TOKENS, ACL_IN_ANY, .right = ACL_WRITE},
     {"ACL.TokenClone", acl_clone_token, ACL_TOKENS, ACL_WITH_TOKENS, .right = ACL_WRITE},
@@ -18,14 +19,16 @@ static const struct acl_method methods[] = {
     {"ACL.Logout", acl_logout, ACL_TOKENS, .place = ACL_WITH_LOGINS},
 
     {"ACL.PolicyRead", acl_read, ACL_POLICIES, ACL_IN_ANY, ACL_READ, .reads = true},
-    {"ACL.PolicyList", acl_read_list, ACL_POLICIES, ACL_IN_ANY, ACL_READ, .reads = true},
+    {"ACL.PolicyList", acl_read_list, ACL_POLICIES, ACL_IN_ANY, ACL_READ, .reads = true,
+     .is_list = true},
     {"ACL.PolicyBatchRead", acl_read_batch, ACL_POLICIES, ACL_IN_ANY, ACL_READ, .reads = true},
     {"ACL.PolicyResolve", acl_read_linked, ACL_POLICIES, ACL_WITH_SECRET, .reads = true},
     {"ACL.PolicySet", acl_set_policy, ACL_POLICIES, ACL_IN_PRIMARY, .right = ACL_WRITE},
     {"ACL.PolicyDelete", acl_delete, ACL_POLICIES, ACL_IN_PRIMARY, .right = ACL_WRITE},
 
     {"ACL.RoleRead", acl_read, ACL_ROLES, ACL_IN_ANY, ACL_READ, .reads = true},
-    {"ACL.RoleList", acl_read_list, ACL_ROLES, ACL_IN_ANY, ACL_READ, .reads = true},
+    {"ACL.RoleList", acl_read_list, ACL_ROLES, ACL_IN_ANY, ACL_READ, .reads = true,
+     .is_list = true},
     {"ACL.RoleBatchRead", acl_read_batch, ACL_ROLES, ACL_IN_ANY, ACL_READ, .reads = true},
     {"ACL.RoleResolve", acl_read_linked, ACL_ROLES, ACL_WITH_SECRET, .reads = true},
     {"ACL.RoleSet", acl_set_role, ACL_ROLES, ACL_IN_PRIMARY, .right = ACL_WRITE},
@@ -33,14 +36,14 @@ static const struct acl_method methods[] = {
 
     {"ACL.BindingRuleRead", acl_read, ACL_BINDING_RULES, ACL_WITH_LOGINS, ACL_READ, .reads = true},
     {"ACL.BindingRuleList", acl_read_list, ACL_BINDING_RULES, ACL_WITH_LOGINS, ACL_READ,
-     .reads = true},
+     .reads = true, .is_list = true},
     {"ACL.BindingRuleSet", acl_set_binding_rule, ACL_BINDING_RULES, ACL_WITH_LOGINS,
      .right = ACL_WRITE},
     {"ACL.BindingRuleDelete", acl_delete, ACL_BINDING_RULES, ACL_WITH_LOGINS, .right = ACL_WRITE},
 
     {"ACL.AuthMethodRead", acl_read, ACL_AUTH_METHODS, ACL_WITH_LOGINS, ACL_READ, .reads = true},
     {"ACL.AuthMethodList", acl_read_list, ACL_AUTH_METHODS, ACL_WITH_LOGINS, ACL_READ,
-     .reads = true},
+     .reads = true, .is_list = true},
     {"ACL.AuthMethodSet", acl_set_auth_method, ACL_AUTH_METHODS, ACL_WITH_LOGINS,
      .right = ACL_WRITE},
     {"ACL.AuthMethodDelete", acl_delete, ACL_AUTH_METHODS, ACL_WITH_LOGINS, .right = ACL_WRITE},

@@ -45,6 +45,7 @@ struct acl_method {
         enum acl_place place;
         enum acl_access right; /* on the resource `acl` */
         bool reads;            /* it changes nothing, and may block */
+        bool is_list;          /* it reads the store without the model, so in any thread */
         bool on_leader;
         bool needs_identity; /* even without a right */
 };

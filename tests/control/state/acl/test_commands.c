@@ -177,7 +177,7 @@ Test(acl_commands, a_tree_without_a_readable_key_is_not_gathered)
                 struct fsm_result result = {0}, visible;
 
                 cr_assert_eq(acl_check_command(reader, store, &command, &result), 0);
-                fsm_read_txn(fsm, &command.txn, &result);
+                fsm_read_txn(store, &command.txn, &result);
                 free(acl_filter_result(reader, &result, &visible));
                 cr_expect_eq(result.txn_row_count, cases[i].gathered, "%s", cases[i].prefix);
                 cr_expect_eq(visible.txn_row_count, cases[i].visible, "%s", cases[i].prefix);

@@ -84,7 +84,7 @@ Test(txn, a_missing_key_may_be_read_as_an_empty_one)
         struct txn_op ops[] = {op_key(TXN_GET_OR_EMPTY, "a", ""),
                                op_key(TXN_GET_OR_EMPTY, "ab", ""), op_key(TXN_SET, "c", "2")};
         expect_ok(machine_kv(&m, TXN_SET, "ab", "1", "", 0));
-        fsm_read_txn(m.fsm, &(struct command_txn){ops, 2}, &result);
+        fsm_read_txn(m.store, &(struct command_txn){ops, 2}, &result);
         cr_assert(fsm_result_ok(&result));
         cr_assert_eq(result.txn_row_count, 2);
         cr_expect_str_eq(kv_record_key(result.txn_rows[0].row.kv), "a");
@@ -242,12 +242,12 @@ Test(txn, reading_needs_no_log_and_refuses_writes)
         machine_init(&m);
         expect_ok(machine_node(&m, "tx", "10.6.0.1"));
         struct txn_op ops[] = {op_node(TXN_GET, "tx", "", 0), op_node(TXN_SET, "tx", "1.1.1.1", 0)};
-        fsm_read_txn(m.fsm, &(struct command_txn){ops, 1}, &result);
+        fsm_read_txn(m.store, &(struct command_txn){ops, 1}, &result);
         cr_assert(fsm_result_ok(&result));
         cr_assert_eq(result.txn_row_count, 1);
         cr_expect_str_eq(result.txn_rows[0].row.node->node.address, "10.6.0.1");
         fsm_result_fini(&result);
-        fsm_read_txn(m.fsm, &(struct command_txn){ops, 2}, &result);
+        fsm_read_txn(m.store, &(struct command_txn){ops, 2}, &result);
         cr_expect(!fsm_result_ok(&result));
         cr_expect_str_eq(store_node_get(m.store, "tx")->node.address, "10.6.0.1");
         fsm_result_fini(&result);
