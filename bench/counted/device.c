@@ -2,11 +2,13 @@
 #include <err.h>
 #include <linux/if_ether.h>
 #include <string.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "bench/counted/transport.h"
 #include "dataplane/port/ethdev/eal.h"
 #include "dataplane/port/ethdev/port_ethdev.h"
+#include "dataplane/port/port_loss.h"
 
 #define FIRST_CLIENT_PORT 10000u
 #define ARP_LENGTH        28u
@@ -104,8 +106,13 @@ static unsigned receive(struct transport *t, struct reply replies[TRANSPORT_BURS
 static uint64_t overruns(struct transport *t)
 {
         struct device *device = (struct device *)t;
+        const uint64_t *lost = device->queue->lost;
+        struct timespec now;
 
-        return device->queue->receive_dropped != NULL ? *device->queue->receive_dropped : 0;
+        clock_gettime(CLOCK_MONOTONIC, &now);
+        (void)ethdev_port_keep(device->port,
+                               (uint64_t)now.tv_sec * 1000u + (uint64_t)now.tv_nsec / 1000000u);
+        return lost != NULL ? lost[PORT_LOSS_RING_FULL] : 0;
 }
 
 // The request is tagged as the questions are.
@@ -139,6 +146,22 @@ static void resolve(struct device *device, const struct datagram *question, cons
         errx(1, "%s does not answer ARP; see to the link, the addresses and the VLAN", next_hop);
 }
 
+// A card that is shared with the kernel delivers only what is asked for.
+static void ask_for_answers(struct device *device, const struct datagram *question,
+                            const struct port_error *error)
+{
+        const struct frame_host *host = &device->host;
+        const uint16_t vlan =
+            question->ip_offset > ETH_HLEN ? load_be16(question->frame + ETH_HLEN) & 0xfff : 0;
+        struct ethdev_destination wanted[] = {{.is_ipv4 = true, .vlan = vlan}, {.vlan = vlan}};
+
+        memcpy(wanted[0].address, host->ipv4[0], sizeof(host->ipv4[0]));
+        memcpy(wanted[1].address, host->ipv6[0], sizeof(host->ipv6[0]));
+        if (ethdev_port_set_filters(device->port, &wanted[1 - host->ipv4_count],
+                                    (size_t)host->ipv4_count + host->ipv6_count, error) < 0)
+                warnx("%s", error->text);
+}
+
 struct transport *device_open(const struct capture *questions, const struct device_options *options)
 {
         static struct device device;
@@ -163,6 +186,7 @@ struct transport *device_open(const struct capture *questions, const struct devi
                 memcpy(device.host.ipv4[device.host.ipv4_count++], datagram_source(ipv4), 4);
         if (ipv6 != NULL)
                 memcpy(device.host.ipv6[device.host.ipv6_count++], datagram_source(ipv6), 16);
+        ask_for_answers(&device, questions->datagrams, &error);
         if (ipv4 != NULL && options->next_hop != NULL)
                 resolve(&device, ipv4, options->next_hop);
         return &device.base;
