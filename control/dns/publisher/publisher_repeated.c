@@ -32,8 +32,8 @@ struct name {
 };
 
 struct repeated {
-        TAILQ_HEAD(, name) by_age[ARRAY_LEN(rules)];
-        LIST_HEAD(, name) by_hash[BUCKETS], by_service[BUCKETS];
+        TAILQ_HEAD(name_queue, name) by_age[ARRAY_LEN(rules)];
+        LIST_HEAD(name_list, name) by_hash[BUCKETS], by_service[BUCKETS];
         size_t count, bytes;
 };
 

@@ -127,7 +127,8 @@ static void add_services(void)
         static const unsigned sizes[] = {0, 1, 1, 1, 1, 2, 3, 3, 4, 8, 10, 16, 40, INSTANCES_MAX};
 
         for (unsigned i = 0; i < SERVICES; i++) {
-                const unsigned oddities = i % 2 == 0 ? 0 : below(128) & below(128);
+                const unsigned some = i % 2 == 0 ? 0 : below(128);
+                const unsigned oddities = some & below(128);
                 struct lictor_service service = {.name = names[i], .ttl_s = i};
 
                 snprintf(names[i], sizeof(names[i]), "%c%0*u", i % 40 == 39 ? '_' : 'a',
