@@ -6,7 +6,7 @@ lictor_shell(dp_port
           kernel/interface_monitor.c kernel/interface_watch.c kernel/kernel_interface.c
           kernel/kernel_network.c kernel/netlink.c kernel/packet_guard.c kernel/hugepages.c
           memif/memif_device.c memif/memif_queue.c memif/port_memif.c
-          kernel/kernel_relay.c
+          relay/kernel_relay.c
           shm/peer_memory.c shm/peer_socket.c shm/slots.c shm/socket_path.c
           socket/datagram.c socket/moderation.c socket/port_socket.c socket/socket_batch.c
           vhost/port_vhost.c vhost/vhost_device.c vhost/vhost_queue.c

@@ -6,8 +6,8 @@
 #include <unistd.h>
 
 #include "dataplane/port/handover/devices.h"
-#include "dataplane/port/kernel/frame_ring.h"
-#include "dataplane/port/kernel/kernel_relay.h"
+#include "dataplane/port/relay/frame_ring.h"
+#include "dataplane/port/relay/kernel_relay.h"
 #include "dataplane/port/rx_interrupt.h"
 
 #define PATIENCE_MS 60000

@@ -1,4 +1,4 @@
-#include "dataplane/port/kernel/kernel_relay.h"
+#include "dataplane/port/relay/kernel_relay.h"
 
 #include <errno.h>
 #include <poll.h>
@@ -11,7 +11,7 @@
 
 #include "dataplane/port/ethdev/ethdev_queue.h"
 #include "dataplane/port/handover/devices.h"
-#include "dataplane/port/kernel/frame_ring.h"
+#include "dataplane/port/relay/frame_ring.h"
 #include "dataplane/port/rx_interrupt.h"
 #include "dataplane/port/thread.h"
 #include "dataplane/table/svc_reader.h"
