@@ -7,6 +7,7 @@ lictor_shell(ct_agent
     agent_loads.c
     call.c
     consul_servers.c
+    copies.c
     metric.c
     rpc_client.c
   DEPENDS PkgConfig::JANSSON PkgConfig::UV PkgConfig::URCU PkgConfig::XXHASH PkgConfig::CURL)

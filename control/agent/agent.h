@@ -24,6 +24,7 @@ struct fsm;
 struct relay;
 struct api_relay_server;
 struct consul_service;
+struct copies;
 struct feed_client;
 struct follow;
 struct loads;
@@ -109,7 +110,8 @@ struct agent {
         struct members *members;               /* gossip */
         struct server *server;                 /* NULL for a client */
         struct feed_client *feed_client;       /* the copy of the catalog; NULL for a server */
-        struct follow *follow;                 /* with -follow, in place of the three above */
+        struct copies *copies;                 /* that one, and those of parts */
+        struct follow *follow;                 /* with -follow, in place of the four above */
         struct relay *relay;                   /* calls to servers elsewhere */
         struct consul_client *federation;      /* a server's calls to Consul's datacenters */
         struct loads *loads;                   /* NULL until one is heard of */

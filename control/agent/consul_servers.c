@@ -7,6 +7,7 @@
 #include <strings.h>
 
 #include "control/agent/acl/caller.h"
+#include "control/agent/copies.h"
 #include "control/agent/rpc_client.h"
 #include "control/cluster/consul_mirror/rpc/dump.h"
 #include "control/cluster/consul_mirror/rpc/source.h"
@@ -23,6 +24,7 @@ struct consul_servers {
         struct rpc_source *rpc_source;
         struct log_proposer proposer;
         struct local_catalog catalog;
+        struct local_store_catalog nodes; // tells of changes in copies_node_store()
         bool in_use;
         bool have_acls;
 };
@@ -194,7 +196,8 @@ static struct consul_servers *servers_of(struct local_catalog *self)
 // With ACLs the copy has only what the DNS token may read.
 static bool has_whole_copy(const struct consul_servers *servers)
 {
-        return !servers->in_use && !acl_need_tokens(servers->agent);
+        return !servers->in_use && !acl_need_tokens(servers->agent) &&
+               !servers->agent->config->cluster.copies_on_demand;
 }
 
 static void read_node_as(struct local_catalog *self, const char *token, const char *node,
@@ -213,6 +216,7 @@ static void read_node_as(struct local_catalog *self, const char *token, const ch
                 own->read_node_as(own, token, node, done, arg);
                 return;
         }
+        copies_want_node(servers->agent->copies, node);
         reading = malloc(sizeof(*reading));
         if (reading != NULL) {
                 *reading = (struct reading){done, arg, consul_client_datacenter(servers->client)};
@@ -245,6 +249,8 @@ static void listen_store(struct local_catalog *self, local_catalog_change_fn fn,
         struct local_catalog *own = &servers->agent->local_catalog.catalog;
 
         own->listen(own, fn, arg);
+        if (servers->nodes.store != servers->agent->store)
+                servers->nodes.catalog.listen(&servers->nodes.catalog, fn, arg);
 }
 
 struct local_catalog *consul_servers_catalog(struct consul_servers *servers)
@@ -293,6 +299,7 @@ struct consul_servers *consul_servers_create(struct agent *agent, const struct r
         servers->proposer.take = propose;
         servers->catalog = (struct local_catalog){
             .read_node = read_node, .listen = listen_store, .read_node_as = read_node_as};
+        local_store_catalog_init(&servers->nodes, copies_node_store(agent), NULL, NULL);
         servers->client = consul_client_create(calls, agent->config->datacenter);
         options.client = servers->client;
         if (servers->client != NULL)

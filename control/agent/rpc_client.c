@@ -8,6 +8,7 @@
 #include "control/agent/acl/caller.h"
 #include "control/agent/acl/local_tokens.h"
 #include "control/agent/consul_servers.h"
+#include "control/agent/copies.h"
 #include "control/agent/dns/max_stale.h"
 #include "control/agent/follow/follow.h"
 #include "control/cluster/consul_client/client.h"
@@ -236,18 +237,10 @@ static void on_synced(void *arg)
                 dns_max_stale_check(agent->dns_max_stale);
 }
 
-static const char *feed_token(void *agent)
-{
-        return acl_relay_secret(agent, OWN_TOKEN_DNS);
-}
-
 static int follow_servers(struct agent *agent, struct relay_options calls,
                           struct feed_client_options options)
 {
-        options.relay = agent->relay;
-        options.token = feed_token;
-        agent->feed_client = feed_client_create(&options);
-        if (agent->feed_client == NULL)
+        if (copies_start(agent, on_synced) < 0)
                 return -ENOMEM;
         calls.servers = rpc_client_tell_consul_servers;
         agent->consul_servers = consul_servers_create(agent, &calls, &options);
@@ -273,7 +266,7 @@ void rpc_client_stop(struct agent *agent)
         agent->consul_servers = NULL;
         consul_client_close(agent->federation);
         agent->federation = NULL;
-        feed_client_destroy(agent->feed_client);
+        copies_stop(agent->copies);
         if (agent->relay != NULL)
                 relay_close(agent->relay, NULL, NULL);
 }
@@ -317,7 +310,7 @@ size_t rpc_client_members_changed(struct agent *agent)
 
         if (agent->consul_servers == NULL)
                 return 0;
-        feed_client_wake(agent->feed_client);
+        copies_wake(agent->copies);
         alive = consul_servers_look(agent->consul_servers);
         agent_identity_refresh(agent->agent_identity);
         if (acl_need_tokens(agent) != needed_tokens)

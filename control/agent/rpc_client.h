@@ -14,7 +14,7 @@
 struct acl_hold;
 
 /**
- * Make agent->relay, and a client's agent->proposer with agent->feed_client and
+ * Make agent->relay, and a client's agent->proposer with agent->copies and
  * agent->consul_servers, or with agent->front. returns  0 or a negative errno.
  */
 int rpc_client_start(struct agent *agent);

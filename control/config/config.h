@@ -104,7 +104,8 @@ struct config_cluster {
         uint64_t rpc_client_timeout_ms;      /* of a client's calls, beyond their wait; 0: none */
         uint64_t rpc_hold_timeout_ms;        /* how long a request waits for a leader */
         uint64_t leave_drain_time_ms;
-        bool consul_rpc; /* Lictor's servers and datacenters are asked by Consul's RPC, too */
+        bool copies_on_demand; /* catalog_copy = "on_demand" */
+        bool consul_rpc;       /* Lictor's servers and datacenters are asked by Consul's RPC, too */
         struct config_autopilot autopilot;
 };
 

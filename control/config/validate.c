@@ -235,11 +235,66 @@ static int check_unique_ports(struct build *build)
         return 0;
 }
 
+// Whether an entry of a list in a block has a text or a list under a key.
+static bool any_has(const json_t *merged, const char *block, const char *name, const char *key)
+{
+        const json_t *list = json_object_get(json_object_get(merged, block), name);
+
+        for (size_t i = 0; i < json_array_size(list); i++) {
+                const json_t *value = json_object_get(json_array_get(list, i), key);
+
+                if (json_string_length(value) > 0 || json_array_size(value) > 0)
+                        return true;
+        }
+        return false;
+}
+
+// These answer from the copy without asking for a service first.
+static int check_catalog_copy(struct build *build)
+{
+        const struct config *config = build->config;
+        const json_t *dataplane = json_object_get(build->merged, "dataplane");
+        const char *value = setting_string(build->merged, "catalog_copy", "whole");
+        const struct {
+                bool is_set;
+                const char *what;
+        } needs[] = {
+            {config->server, "a server"},
+            {config->follow.url != NULL, "follow"},
+            {setting_int(build->merged, "ports.health", -1) > 0, "ports.health"},
+            {any_has(build->merged, "dataplane", "reflect", "service"), "dataplane.reflect"},
+            {json_number_value(json_object_get(dataplane, "panic_share")) > 0,
+             "dataplane.panic_share"},
+            {any_has(dataplane, "bfd", "sessions", "service"),
+             "a service in dataplane.bfd.sessions"},
+            {any_has(build->merged, "dns_config", "zones", "services"),
+             "services in dns_config.zones"},
+        };
+
+        if (strcmp(value, "whole") == 0)
+                return 0;
+        if (strcmp(value, "on_demand") != 0)
+                return lines_add(
+                    &build->errors,
+                    "catalog_copy cannot be \"%s\". Must be \"whole\" or \"on_demand\"", value);
+        for (size_t i = 0; i < ARRAY_LEN(needs); i++) {
+                if (needs[i].is_set &&
+                    lines_add(
+                        &build->errors,
+                        "catalog_copy = \"on_demand\" cannot be used with %s, which needs the "
+                        "whole catalog",
+                        needs[i].what) < 0)
+                        return -ENOMEM;
+        }
+        return 0;
+}
+
 int build_check(struct build *build)
 {
         static int (*const checks[])(struct build *) = {
-            check_datacenter, check_data_dir,  check_node_name, check_role,        check_meta,
-            check_alt_domain, check_protocols, check_encrypt,   check_unique_ports};
+            check_datacenter,   check_data_dir,    check_node_name, check_role,
+            check_meta,         check_alt_domain,  check_protocols, check_encrypt,
+            check_unique_ports, check_catalog_copy};
 
         for (size_t i = 0; i < ARRAY_LEN(checks); i++) {
                 int ret = checks[i](build);

@@ -11,6 +11,7 @@ lictor_shell(ct_dns
     recursor_servers.c
     resolver.c
     resolver_hosts.c
+    resolver_misses.c
     resolver_queries.c
     slow_path.c
     tcp_connection.c

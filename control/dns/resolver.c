@@ -36,7 +36,8 @@ struct dns_env dns_job_env(const struct dns_job *job, bool answer_all)
             .transport = job->transport,
             .follow_aliases = true,
             .mesh_names = job->query.action == DNS_SAY_VIRTUAL ||
-                          (job->query.action == DNS_SAY_CONNECT && is_refused(job)),
+                          (job->query.action == DNS_SAY_CONNECT &&
+                           (is_refused(job) || dns_job_extent(job) != DNS_WHOLE)),
             .answer_all = answer_all,
             .when_stale = job->when_stale,
             .unreached = job->unreached,
@@ -91,7 +92,7 @@ static bool respond_compiled(struct dns_job *job)
 {
         struct publisher_name name;
 
-        if (job->resolver->config.publisher == NULL)
+        if (job->resolver->config.publisher == NULL || dns_job_extent(job) != DNS_WHOLE)
                 return false;
         return (job->for_wan || job->identity != NULL || job->query.action == DNS_SAY_CONNECT) &&
                !is_stale(job) && dns_question_name(&job->query, &name) &&
@@ -108,26 +109,6 @@ void dns_job_finish(struct dns_job *job)
                 job->next->link = job->link;
         free(job->chase);
         job->done(job);
-}
-
-// The client's limits on the answer's size and number of records.
-struct dns_message_limits dns_job_limits(const struct dns_job *job)
-{
-        const struct dns_zone *zone = zone_of(job);
-        struct dns_message_limits limits = {.size = job->message.capacity,
-                                            .answer_max = UINT16_MAX,
-                                            .compress = !zone->disable_compression};
-        unsigned udp_size = job->query.udp_size;
-
-        if (job->transport != DNS_UDP)
-                return limits;
-        if (udp_size <= DNS_UDP_PLAIN_MAX) {
-                limits.answer_max = zone->udp_answer_limit;
-                udp_size = DNS_UDP_PLAIN_MAX;
-        }
-        if (udp_size < limits.size)
-                limits.size = udp_size;
-        return limits;
 }
 
 // The host names in an answer that other name servers know. returns  how many.
@@ -156,8 +137,7 @@ static void finish_refused(struct dns_job *job)
         dns_job_finish(job);
 }
 
-// Send on another name server's answer, cut to the client's limit.
-static void pass_on(struct dns_job *job, const uint8_t *answer, size_t len)
+void dns_job_pass_on(struct dns_job *job, const uint8_t *answer, size_t len)
 {
         if (len > dns_job_limits(job).size) {
                 // Header and question alone: the client asks again over TCP.
@@ -183,9 +163,24 @@ static void on_answer(void *arg, const uint8_t *answer, size_t len)
 
         job->call = NULL;
         if (answer != NULL)
-                pass_on(job, answer, len);
+                dns_job_pass_on(job, answer, len);
         else
                 finish_alone(job);
+}
+
+void dns_job_recurse(struct dns_job *job)
+{
+        job->call = recursor_ask(job->resolver->recursor, job->message.data, job->message.length,
+                                 job->transport == DNS_TCP, false, on_answer, job);
+        if (job->call == NULL)
+                finish_alone(job);
+}
+
+void dns_job_finish_with(struct dns_job *job, struct svc_entry *take_entry)
+{
+        if (!respond_with(job, take_entry, false))
+                respond(job, true);
+        dns_job_chase_hosts(job);
 }
 
 static void on_failover(void *arg, const struct json_t *answer)
@@ -195,6 +190,7 @@ static void on_failover(void *arg, const struct json_t *answer)
         struct svc_entry *entry = NULL;
 
         job->failover = NULL;
+        job->unreached = answer == NULL && dns_job_extent(job) == DNS_PART_CUT_OFF;
         if (json_object_get(answer, DNS_FAILOVER_REFUSED) != NULL) {
                 finish_refused(job);
                 return;
@@ -238,7 +234,7 @@ static void on_elsewhere(void *arg, const uint8_t *answer, size_t len)
         job->elsewhere = NULL;
         job->unreached = answer == NULL || len < DNS_HEADER_LENGTH;
         if (!job->unreached)
-                pass_on(job, answer, len);
+                dns_job_pass_on(job, answer, len);
         else
                 finish_alone(job);
 }
@@ -279,7 +275,7 @@ static void on_delegated(void *arg, const uint8_t *answer, size_t len)
         job->delegated = NULL;
         job->message.verdict = DNS_DROP_NO_ROOM;
         if (len >= DNS_HEADER_LENGTH)
-                pass_on(job, answer, len);
+                dns_job_pass_on(job, answer, len);
         else
                 dns_job_finish(job);
 }
@@ -297,7 +293,7 @@ static bool needs_servers(const struct dns_job *job)
         struct publisher_name name;
         char datacenter[64];
 
-        return is_stale(job) || job->query.action == DNS_SAY_VIRTUAL ||
+        return is_stale(job) || dns_job_is_miss(job) || job->query.action == DNS_SAY_VIRTUAL ||
                dns_question_datacenter(&job->query, datacenter) ||
                (dns_question_name(&job->query, &name) && name.kind == PUBLISHER_QUERY);
 }
@@ -318,6 +314,8 @@ static void resolve(struct dns_job *job)
                 finish_refused(job);
                 return;
         }
+        if (dns_job_take_miss(job))
+                return;
         if (dns_question_name(&job->query, &name) && name.kind == PUBLISHER_QUERY) {
                 resolve_query(job, &name);
                 return;
@@ -326,14 +324,14 @@ static void resolve(struct dns_job *job)
                 finish_alone(job);
                 return;
         }
-        if (!dns_question_datacenter(&job->query, datacenter))
-                job->call =
-                    recursor_ask(job->resolver->recursor, job->message.data, job->message.length,
-                                 job->transport == DNS_TCP, false, on_answer, job);
-        else if (elsewhere->ask != NULL && job->identity == NULL)
+        if (!dns_question_datacenter(&job->query, datacenter)) {
+                dns_job_recurse(job);
+                return;
+        }
+        if (elsewhere->ask != NULL && job->identity == NULL)
                 job->elsewhere = elsewhere->ask(elsewhere->arg, datacenter, job->transport,
                                                 &job->message, on_elsewhere, job);
-        if (job->call == NULL && job->elsewhere == NULL)
+        if (job->elsewhere == NULL)
                 finish_alone(job);
 }
 
@@ -449,7 +447,9 @@ static void cancel_server_call(const struct dns_resolver *resolver, struct dns_j
                 resolver->config.failover.cancel(job->failover);
         if (job->virtual_ip != NULL)
                 resolver->config.virtual_ips.cancel(job->virtual_ip);
-        job->elsewhere = job->failover = job->virtual_ip = job->wait = NULL;
+        if (job->miss != NULL)
+                resolver->config.misses.cancel(job->miss);
+        job->elsewhere = job->failover = job->virtual_ip = job->miss = job->wait = NULL;
 }
 
 void dns_resolver_delegate(struct dns_resolver *resolver,

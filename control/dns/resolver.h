@@ -55,6 +55,25 @@ struct dns_renewal {
         void (*wait)(void *arg, void (*done)(void *done_arg, const char *error), void *done_arg);
 };
 
+enum dns_extent { DNS_WHOLE, DNS_PART, DNS_PART_CUT_OFF /* from the servers */ };
+
+struct publisher_name;
+
+/* A store that has only the services and nodes that were asked for. */
+struct dns_misses {
+        void *arg;
+        enum dns_extent (*extent)(void *arg);
+        /**
+         * Have the store follow a name.
+         * @has_rows  whether it has all of that name already.
+         * @done      called once unless cancelled, after return, with the same.
+         * returns    the call, or NULL when there is nothing to wait for.
+         */
+        void *(*fetch)(void *arg, const struct publisher_name *name, bool *has_rows,
+                       void (*done)(void *done_arg, bool has_rows), void *done_arg);
+        void (*cancel)(void *take_call);
+};
+
 struct dns_resolver_config {
         struct lictor_dataplane *dataplane; /* borrowed until stopped */
         struct publisher *publisher;        /* for templates; borrowed; may be NULL */
@@ -64,6 +83,7 @@ struct dns_resolver_config {
         struct dns_failover
             virtual_ips;            /* likewise; asked for a service, answers {"Value": address} */
         struct dns_renewal renewal; /* wait may be NULL */
+        struct dns_misses misses;   /* all zero for a store with the whole catalog */
 };
 
 /* One question. The caller sets the first members and zeroes the others. */
@@ -84,6 +104,7 @@ struct dns_job {
         void *elsewhere;           /* a call to another datacenter */
         void *failover;            /* likewise */
         void *virtual_ip;          /* a call to the servers */
+        void *miss;                /* likewise, through misses */
         void *delegated;           /* a call through held_queries */
         struct dns_job_wait *wait; /* for a renewal */
         enum dns_when_stale when_stale;

@@ -5,6 +5,25 @@
 
 #include "control/dns/resolver_internal.h"
 
+struct dns_message_limits dns_job_limits(const struct dns_job *job)
+{
+        const struct dns_zone *zone = zone_of(job);
+        struct dns_message_limits limits = {.size = job->message.capacity,
+                                            .answer_max = UINT16_MAX,
+                                            .compress = !zone->disable_compression};
+        unsigned udp_size = job->query.udp_size;
+
+        if (job->transport != DNS_UDP)
+                return limits;
+        if (udp_size <= DNS_UDP_PLAIN_MAX) {
+                limits.answer_max = zone->udp_answer_limit;
+                udp_size = DNS_UDP_PLAIN_MAX;
+        }
+        if (udp_size < limits.size)
+                limits.size = udp_size;
+        return limits;
+}
+
 // The host names an answer leads to, looked up one after the other.
 struct dns_chase {
         struct dns_message_host hosts[DNS_MESSAGE_HOSTS_MAX];

@@ -5,6 +5,7 @@
 
 #include "control/agent/dns/datacenters.h"
 #include "control/agent/dns/max_stale.h"
+#include "control/agent/dns/misses.h"
 #include "control/agent/dns/query_failover.h"
 #include "control/agent/dns/settings.h"
 #include "control/agent/follow/follow.h"
@@ -86,6 +87,9 @@ int agent_start_resolver(struct agent *agent, char *error, size_t error_size)
                 failover_cache_set_age(agent->failover_cache, agent->config->dns.cache_age_ms);
                 settings.failover = failover_cache_source(agent->failover_cache);
         }
+        dns_misses_of(agent, &settings.misses);
+        if (settings.misses.fetch != NULL)
+                plane_set_partial(agent->dataplane);
         settings.renewal = (struct dns_renewal){agent, rpc_client_wait};
         agent->dns_max_stale = dns_max_stale_start(agent);
         agent->datacenters = datacenters_start(agent);

@@ -13,6 +13,7 @@
 #include "control/agent/auto_config/auto_config.h"
 #include "control/agent/connect/connect.h"
 #include "control/agent/consul_servers.h"
+#include "control/agent/copies.h"
 #include "control/agent/lb_health/health_answers.h"
 #include "control/agent/limits/request_limits.h"
 #include "control/agent/mesh/mesh.h"
@@ -141,7 +142,7 @@ static int start_local(struct agent *agent, char *error, size_t error_size)
             .check_tls = agent->config->tls.is_for_checks ? agent->tls : NULL,
             .inherited = successor_state("Checks"),
             .check_server_name = agent->config->tls.server_name,
-            .store = agent->store,
+            .store = copies_node_store(agent),
             .stamps_reports = true,
         };
         int ret;

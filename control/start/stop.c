@@ -6,6 +6,7 @@
 #include "control/agent/acl/agent_identity.h"
 #include "control/agent/acl/resolver.h"
 #include "control/agent/connect/connect.h"
+#include "control/agent/copies.h"
 #include "control/agent/dns/datacenters.h"
 #include "control/agent/dns/max_stale.h"
 #include "control/agent/lb_health/health_answers.h"
@@ -92,6 +93,7 @@ static void free_parts(struct agent *agent)
                 publisher_destroy(agent->publisher);
         if (agent->dataplane != NULL)
                 lictor_dataplane_destroy(agent->dataplane);
+        copies_free(agent->copies);
         acl_resolver_destroy(agent->acl_resolver);
         usage_tally_destroy(agent->usage);
         if (agent->fsm != NULL)

@@ -156,7 +156,7 @@ static void answer_reverse(const struct dns_env *env, struct dns_message *messag
 {
         struct dns_reply reply;
 
-        if (payload == NULL && env->zone->recursion && !env->answer_all) {
+        if (payload == NULL && (env->zone->recursion || env->zone->partial) && !env->answer_all) {
                 message->verdict = DNS_PUNT;
                 return;
         }
@@ -326,8 +326,8 @@ static void answer_found(const struct dns_env *env, struct dns_message *message,
         default:
                 break;
         }
-        if (payload == NULL && query->kind == DNS_KIND_QUERY && env->zone->query_templates &&
-            !env->answer_all)
+        if (payload == NULL && !env->answer_all &&
+            (env->zone->partial || (query->kind == DNS_KIND_QUERY && env->zone->query_templates)))
                 message->verdict = DNS_PUNT;
         else if (payload == NULL)
                 answer_missing(env, message, query);

@@ -43,6 +43,7 @@ struct dns_zone {
         bool datacenters;
         bool unready;
         bool stale;
+        bool partial;              /* see plane_set_partial() */
         bool has_fast_path;        /* the settings allow the answers that it writes */
         uint16_t answer_flags;     /* QR, and RA with recursion */
         uint32_t udp_answer_limit; /* at most DNS_UDP_ANSWERS_MAX */

@@ -245,10 +245,16 @@ int plane_set_zone(struct lictor_dataplane *dp, const struct lictor_zone *zone)
         ret = published_zone_create(zone, &published);
         if (ret < 0)
                 return ret;
+        published->zone->partial = old->zone->partial;
         atomic_store_explicit(&dp->published, published, memory_order_release);
         TSAN_RELEASE(&old->head);
         call_rcu(&old->head, destroy_after_grace_period);
         return 0;
+}
+
+void plane_set_partial(struct lictor_dataplane *dp)
+{
+        writers_zone(dp)->zone->partial = true;
 }
 
 int lictor_zone_set(struct lictor_dataplane *dp, const struct lictor_zone *zone)

@@ -23,6 +23,9 @@ const struct dns_zone *plane_zone(const struct lictor_dataplane *dp);
 int plane_create(const struct lictor_zone *zone, struct lictor_dataplane **out);
 int plane_set_zone(struct lictor_dataplane *dp, const struct lictor_zone *zone);
 
+/** From now on punt every name that the table lacks. context  writer, before there are readers. */
+void plane_set_partial(struct lictor_dataplane *dp);
+
 /**
  * Compile an entry that no reader sees, for one answer.
  * returns  NULL when there is nothing to answer with, or no memory.

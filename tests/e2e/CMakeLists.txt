@@ -3,7 +3,7 @@ if(TARGET lictor)
   file(GLOB files CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} */test_*.py)
   # These two folders have lists of their own, for what needs more time or the machine alone.
   list(FILTER files EXCLUDE REGEX "^(net|cluster)/")
-  foreach(name client_agent cluster datacenters_in_use members membership_settings translate_wan)
+  foreach(name client_agent client_copy cluster datacenters_in_use members membership_settings translate_wan)
     list(APPEND files cluster/test_${name}.py)
   endforeach()
   foreach(file IN LISTS files)

@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "control/agent/acl/checked_proposer.h"
+#include "control/agent/copies.h"
 #include "control/base/bytes/memory.h"
-#include "control/cluster/feed/feed_client.h"
 #include "control/dns/publisher/publisher.h"
 #include "control/state/acl/methods/model.h"
 
@@ -175,13 +175,13 @@ static void apply_secrets(void *arg)
                 acl_hold_end(&own->node);
                 acl_hold_begin(&own->node, agent, own->secrets[OWN_TOKEN_AGENT], on_node_rights,
                                own);
+                copies_restart(agent->copies, OWN_TOKEN_AGENT);
         }
         if (!take_secret(own, OWN_TOKEN_DNS))
                 return;
         acl_hold_end(&own->dns);
         acl_hold_begin(&own->dns, agent, own->secrets[OWN_TOKEN_DNS], on_dns_rights, own);
-        if (agent->feed_client != NULL)
-                feed_client_restart(agent->feed_client);
+        copies_restart(agent->copies, OWN_TOKEN_DNS);
 }
 
 static void on_timer(uv_timer_t *timer)
@@ -213,7 +213,8 @@ void agent_identity_follow_servers(struct agent *agent)
         if (acl_enforced(agent) || agent->local == NULL)
                 return;
         publish_unchecked(agent);
-        feed_client_restart(agent->feed_client);
+        copies_restart(agent->copies, OWN_TOKEN_DNS);
+        copies_restart(agent->copies, OWN_TOKEN_AGENT);
         local_sync(agent->local);
 }
 

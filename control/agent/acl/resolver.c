@@ -169,11 +169,14 @@ uint64_t acl_resolver_change_index(const struct acl_resolver *resolver)
         return tokens_are_stored(resolver) ? acl_model_change_index(resolver->model) : 0;
 }
 
-bool acl_resolver_is_stand_in(const struct acl_resolver *resolver,
-                              const struct acl_identity *identity)
+enum acl_standing acl_resolver_standing(const struct acl_resolver *resolver,
+                                        const struct acl_identity *identity)
 {
-        return identity == resolver->while_down || identity == resolver->unrestricted ||
-               identity == resolver->recovery;
+        if (identity == resolver->while_down)
+                return ACL_BY_DOWN_POLICY;
+        return identity == resolver->unrestricted || identity == resolver->recovery
+                   ? ACL_ONLY_HERE
+                   : ACL_AS_AT_SERVERS;
 }
 
 struct acl_identity *acl_resolver_compile(struct acl_resolver *resolver, const json_t *grant)

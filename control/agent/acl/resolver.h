@@ -71,9 +71,16 @@ uint64_t acl_resolver_change_index(const struct acl_resolver *resolver);
  * are resolved again before their next use.
  */
 void acl_resolver_announce(struct acl_resolver *resolver, uint64_t index);
-/** Whether an identity is the down policy's or another stand-in, which no server would give. */
-bool acl_resolver_is_stand_in(const struct acl_resolver *resolver,
-                              const struct acl_identity *identity);
+
+enum acl_standing {
+        ACL_AS_AT_SERVERS,
+        ACL_BY_DOWN_POLICY,
+        ACL_ONLY_HERE, /* the recovery token, or any while the servers have ACLs off */
+};
+
+/** Whether servers would give a secret the identity that it has here. @identity  may be NULL. */
+enum acl_standing acl_resolver_standing(const struct acl_resolver *resolver,
+                                        const struct acl_identity *identity);
 
 /** A secret of the agent, "" without one; borrowed until control returns to the loop. */
 const char *acl_agent_token(const struct acl_resolver *resolver, enum own_token which);

@@ -3,6 +3,7 @@ lictor_shell(ct_agent_dns
     datacenter_tables.c
     datacenters.c
     max_stale.c
+    misses.c
     query_failover.c
     settings.c
     via_consul.c

@@ -8,6 +8,7 @@
 #include "control/agent/acl/caller.h"
 #include "control/agent/acl/local_tokens.h"
 #include "control/agent/agent.h"
+#include "control/agent/copies.h"
 #include "control/agent/rpc_client.h"
 #include "control/base/json/json_read.h"
 #include "control/base/json/json_schema.h"
@@ -393,8 +394,8 @@ static void *dns_ask(void *arg, const char *name, void (*done)(void *, const jso
         if (asking == NULL)
                 return NULL;
         *asking = (struct dns_asking){.done = done, .arg = done_arg};
-        // With ACLs a client may lack the query, or the instances that the query's token can read.
-        if (agent->server == NULL && acl_need_tokens(agent) &&
+        // A client may lack the query, or the instances that the query's token can read.
+        if (agent->server == NULL && (acl_need_tokens(agent) || copies_are_partial(agent)) &&
             (record == NULL || *record->query.token != '\0'))
                 asking->query = ask_own_server(agent, name, asking);
         else if (record != NULL)

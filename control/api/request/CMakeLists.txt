@@ -9,6 +9,7 @@ lictor_shell(ct_api_request
     filter.c
     follow_mode.c
     forward.c
+    answer/from_copy.c
     limits.c
     params.c
     query_run.c

@@ -62,7 +62,7 @@ static void on_turn(void *arg)
 
         watch_set_clear(&query->watches);
         if (!query->is_over && blocking_query_must_wait(&query->options) &&
-            query->restores == store_restore_count(query->api->agent->store)) {
+            query->restores == store_restore_count(query->options.scope.store)) {
                 start_watching(query);
                 return;
         }
@@ -78,12 +78,15 @@ static void on_touched(struct watch *watch)
         turn_queue_add(query->api->agent->turns, &query->turn);
 }
 
-static void on_wait_over(uv_timer_t *timer)
+void blocking_query_wake(struct blocking_query *query)
 {
-        struct blocking_query *query = timer->data;
-
         query->is_over = true;
         turn_queue_add(query->api->agent->turns, &query->turn);
+}
+
+static void on_wait_over(uv_timer_t *timer)
+{
+        blocking_query_wake(timer->data);
 }
 
 struct blocking_query *blocking_query_start(struct api *api, const struct blocking_options *options)
@@ -95,7 +98,7 @@ struct blocking_query *blocking_query_start(struct api *api, const struct blocki
                 return NULL;
         *query = (struct blocking_query){.api = api,
                                          .options = *options,
-                                         .restores = store_restore_count(api->agent->store),
+                                         .restores = store_restore_count(options->scope.store),
                                          .turn = {.run = on_turn, .arg = query},
                                          .watches = {.fire = on_touched, .arg = query}};
         query->options.scope.name = memcpy(query->name, options->scope.name, name_size);

@@ -30,6 +30,8 @@ bool blocking_query_must_wait(const struct blocking_options *options);
 struct blocking_query *blocking_query_start(struct api *api,
                                             const struct blocking_options *options);
 void blocking_query_end(struct blocking_query *take_query);
+// End its time now. It must not have woken.
+void blocking_query_wake(struct blocking_query *query);
 
 // How long a blocking query waits, with jitter. @asked_ns  0 or less: the default.
 uint64_t api_wait_ms(struct api *api, int64_t asked_ns);

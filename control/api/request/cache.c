@@ -8,6 +8,7 @@
 
 #include "control/agent/metric.h"
 #include "control/api/request/acl/require.h"
+#include "control/api/request/answer/from_copy.h"
 #include "control/api/request/context.h"
 #include "control/api/request/forward.h"
 #include "control/api/request/read.h"
@@ -105,6 +106,7 @@ static bool was_asked(struct api_cache *cache, uint64_t hash)
 
 void api_reply_cache_outcome(const struct api *api, struct http_request *request, bool hit)
 {
+        const struct api_copy_facts *copy = api_copy_facts_of(request);
         const char *pattern = api_route_of(request)->pattern;
         enum outcome miss = api_options(request)->has_index ? MISS_BLOCK : MISS_NEW;
 
@@ -118,7 +120,7 @@ void api_reply_cache_outcome(const struct api *api, struct http_request *request
         }
         http_reply_header(request, "X-Cache", hit ? "HIT" : "MISS");
         if (hit)
-                http_reply_header(request, "Age", "0");
+                http_reply_header_uint(request, "Age", copy != NULL ? copy->age_ms / 1000 : 0);
 }
 
 void api_cache_report(const struct api *api, void (*add)(void *arg, const struct metric *metric),
@@ -140,12 +142,13 @@ void api_cache_report(const struct api *api, void (*add)(void *arg, const struct
 void api_reply_cached(const struct api *api, struct http_request *request)
 {
         const struct api_route *route = api_route_of(request);
+        const struct api_copy_facts *copy = api_copy_facts_of(request);
         bool hit;
 
         if (!api_options(request)->cached || !api->agent->config->http_use_cache)
                 return;
-        // The agent's own store takes the place of Consul's cache; its answers are never old.
+        // The agent's own store takes the place of Consul's cache; only a client's grows old.
         hit = was_asked(api->cache, hash_question(api, request, route->cache_key)) &&
               ((route->rules & RENEWED) || !wants_fresh(request));
-        api_reply_cache_outcome(api, request, hit);
+        api_reply_cache_outcome(api, request, hit || (copy != NULL && copy->is_cut_off));
 }

@@ -1,6 +1,7 @@
 #include "control/api/request/dispatch.h"
 
 #include "control/api/request/acl/check_token.h"
+#include "control/api/request/answer/from_copy.h"
 #include "control/api/request/context.h"
 #include "control/api/request/follow_mode.h"
 #include "control/api/request/forward.h"
@@ -165,14 +166,22 @@ void api_refuse_path(struct http_request *request, void *app)
 
 bool api_reads_at_once(const struct api *api)
 {
-        return api->agent->server == NULL || server_reads_at_once(api->agent->server);
+        return api->agent->server != NULL ? server_reads_at_once(api->agent->server)
+                                          : api->agent->copies == NULL;
 }
 
 void api_contact(const struct api *api, struct http_request *request, bool *known_leader,
                  uint64_t *last_contact_ms)
 {
+        const struct api_copy_facts *copy = api_copy_facts_of(request);
         struct server_contact contact = {.known_leader = true};
 
+        if (copy != NULL) {
+                *known_leader = copy->known_leader;
+                *last_contact_ms =
+                    api_options(request)->stale || copy->is_cut_off ? copy->age_ms : 0;
+                return;
+        }
         if (api->agent->server != NULL)
                 server_contact(api->agent->server, &contact);
         *known_leader = contact.known_leader;

@@ -1,11 +1,13 @@
 #include "control/api/request/forward.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
 #include "control/agent/acl/local_tokens.h"
 #include "control/api/request/acl/require.h"
+#include "control/api/request/answer/from_copy.h"
 #include "control/api/request/context.h"
 #include "control/api/request/limits.h"
 #include "control/api/request/read.h"
@@ -44,12 +46,29 @@ static struct relay_text without_token(const char *target, struct byte_buffer *c
         return (struct relay_text){(const char *)copy->bytes, copy->len};
 }
 
+// Of a repeated parameter the first counts.
+static struct relay_text with_wait(struct relay_text target, uint64_t wait_ms,
+                                   struct byte_buffer *copy)
+{
+        const char *query = memchr(target.text, '?', target.len);
+        const size_t path_len = query != NULL ? (size_t)(query + 1 - target.text) : 0;
+        char wait[32];
+
+        if (wait_ms == 0 || query == NULL)
+                return target;
+        snprintf(wait, sizeof(wait), "wait=%llums&", (unsigned long long)wait_ms);
+        byte_buffer_append(copy, target.text, path_len);
+        byte_buffer_append(copy, wait, strlen(wait));
+        byte_buffer_append(copy, query + 1, target.len - path_len);
+        return (struct relay_text){(const char *)copy->bytes, copy->len};
+}
+
 static void encode_request(const struct api *api, const struct http_request *request,
-                           enum relay_pieces pieces, struct byte_buffer *out)
+                           enum relay_pieces pieces, uint64_t wait_ms, struct byte_buffer *out)
 {
         const char *origin = http_request_origin(request);
         const char *secret = api_secret(api, request);
-        struct byte_buffer target = BYTE_BUFFER_INIT;
+        struct byte_buffer target = BYTE_BUFFER_INIT, waiting = BYTE_BUFFER_INIT;
         struct relay_request message = {
             .method = http_request_method(request),
             .hops = http_request_hops(request) + 1,
@@ -70,7 +89,9 @@ static void encode_request(const struct api *api, const struct http_request *req
                 relay_request_add_token(&message, secret);
         else
                 message.target = without_token(message.target.text, &target);
+        message.target = with_wait(message.target, wait_ms, &waiting);
         relay_request_encode(&message, out);
+        byte_buffer_fini(&waiting);
         byte_buffer_fini(&target);
 }
 
@@ -269,7 +290,7 @@ static bool is_refusal(const uint8_t *bytes, size_t len)
 }
 
 static void relay_request(const struct api *api, struct http_request *request,
-                          const char *datacenter, bool translate)
+                          const char *datacenter, bool translate, uint64_t wait_ms)
 {
         struct relaying *relaying = malloc(sizeof(*relaying));
         struct byte_buffer bytes = BYTE_BUFFER_INIT;
@@ -283,7 +304,7 @@ static void relay_request(const struct api *api, struct http_request *request,
                 free(relaying);
                 return;
         }
-        encode_request(api, request, pieces_for(request, translate), &bytes);
+        encode_request(api, request, pieces_for(request, translate), wait_ms, &bytes);
         question.bytes = bytes.bytes;
         question.len = bytes.len;
         if (relaying != NULL && bytes.len <= RELAY_REQUEST_MAX) {
@@ -322,7 +343,7 @@ bool api_is_own_datacenter(const struct api *api, struct http_request *request, 
         if (!api_is_elsewhere(api, datacenter) || agent_asks_consul(api->agent, datacenter))
                 return true;
         if (knows_datacenter(api, datacenter))
-                relay_request(api, request, datacenter, false);
+                relay_request(api, request, datacenter, false, 0);
         else
                 http_reply_text(request, 500, "%s", error_of(ERROR_NO_PATH)->text);
         return false;
@@ -338,13 +359,20 @@ bool api_forward(struct api *api, struct http_request *request)
                 return false;
         if (api_asks_consul(api, request))
                 return api_via_consul(api, request);
+        if (api->agent->server == NULL && !is_elsewhere && api_try_copy(api, request))
+                return true;
         if (api->agent->server == NULL)
                 datacenter = "";
         // The handler refuses an unknown datacenter, after other mistakes in the request.
         else if (!is_elsewhere || (rules & ANY_DC) || !knows_datacenter(api, datacenter))
                 return false;
-        relay_request(api, request, datacenter, api_may_translate(api, request));
+        relay_request(api, request, datacenter, api_may_translate(api, request), 0);
         return true;
+}
+
+void api_forward_read(const struct api *api, struct http_request *request, uint64_t wait_ms)
+{
+        relay_request(api, request, "", false, wait_ms);
 }
 
 bool api_is_elsewhere(const struct api *api, const char *datacenter)

@@ -12,8 +12,11 @@ struct api;
 struct http_request;
 struct json_writer;
 
-// forward.c: pass a request on to a server if its route says so. returns  whether it was passed on.
+// forward.c: pass a request on to a server if its route says so, or to from_copy.h.
+// returns  whether it was passed on.
 bool api_forward(struct api *api, struct http_request *request);
+// Pass a client's read on to its servers after all. @wait_ms  in place of its own, unless 0.
+void api_forward_read(const struct api *api, struct http_request *request, uint64_t wait_ms);
 // Whether it is a datacenter other than this agent's; NULL and "" are not.
 bool api_is_elsewhere(const struct api *api, const char *datacenter);
 // Whether the datacenter that a change's body names is this one, or one that api_propose_for()

@@ -5,6 +5,7 @@
 
 #include "control/agent/acl/caller.h"
 #include "control/api/request/acl/check_token.h"
+#include "control/api/request/answer/from_copy.h"
 #include "control/api/request/cache.h"
 #include "control/api/request/context.h"
 #include "control/api/request/dispatch.h"
@@ -25,7 +26,10 @@ const struct read_kind *api_read_kind_of(const struct api *api, const struct htt
 void api_reply_read_headers(const struct api_read *read, uint64_t index)
 {
         struct http_request *request = read->request;
+        const struct api_copy_facts *copy = api_copy_facts_of(request);
 
+        if (copy != NULL && copy->hides_rows)
+                api_mark_filtered(request);
         http_reply_header_uint(request, "X-Consul-Index", index);
         api_reply_contact(read->api, request);
         http_reply_header(request, "X-Consul-Query-Backend", "blocking-query");
@@ -97,14 +101,14 @@ static void on_woken(void *arg)
 {
         struct api_read *read = arg;
 
-        api_readmit(read->request, on_readmitted, read);
+        api_copy_readmit(read->request, on_readmitted, read);
 }
 
 static void on_cancelled(void *arg)
 {
         struct api_read *read = arg;
 
-        api_readmit_cancel(read->request);
+        api_copy_readmit_cancel(read->request);
         end_blocked(read);
 }
 
@@ -153,6 +157,7 @@ static bool block(struct api_read *from)
                 free(read);
                 return false;
         }
+        api_copy_note_blocking(read->request, read->blocking);
         http_request_on_cancel(read->request, on_cancelled, read);
         return true;
 }
@@ -166,7 +171,7 @@ void api_read_init(struct api_read *read, struct api *api, struct http_request *
             .api = api,
             .request = request,
             .query = query,
-            .base = {kind, api->agent->store, name, .options = *api_options(request)}};
+            .base = {kind, api_store_of(api, request), name, .options = *api_options(request)}};
         options->merge_central = options->merge_central && kind->may_merge;
         options->connect = kind->connect;
         // ?tag does not apply to proxies, which have tags of their own.

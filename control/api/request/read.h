@@ -8,9 +8,9 @@
 
 #include "control/api/reads/reads.h"
 #include "control/api/request/acl/require.h"
-#include "control/api/request/blocking.h"
 #include "control/api/request/answer/shared.h"
 #include "control/api/request/answer/writing.h"
+#include "control/api/request/blocking.h"
 
 struct http_request;
 struct api_query;

@@ -19,15 +19,15 @@ static void on_retry(uv_timer_t *timer)
         feed_client_follow(timer->data);
 }
 
-void feed_client_doubt(struct feed_client *feed_client, bool is_void)
+void feed_client_doubt(struct feed_client *feed_client)
 {
         if (feed_client->options.doubted != NULL)
-                feed_client->options.doubted(feed_client->options.arg, is_void);
+                feed_client->options.doubted(feed_client->options.arg);
 }
 
 static void on_doubt(uv_timer_t *timer)
 {
-        feed_client_doubt(timer->data, false);
+        feed_client_doubt(timer->data);
 }
 
 static void end_call(struct feed_client *feed_client)
@@ -123,7 +123,7 @@ static void on_done(void *arg, enum relay_error error, const uint8_t *bytes, siz
         try_again(feed_client, was_current ? NULL : reason);
         if (is_refused && feed_client->is_exact) {
                 feed_client->is_exact = false;
-                feed_client_doubt(feed_client, true);
+                feed_client_doubt(feed_client);
         }
         if (was_current && feed_client->options.lost != NULL)
                 feed_client->options.lost(feed_client->options.arg);
@@ -186,6 +186,7 @@ void feed_client_restart(struct feed_client *feed_client)
         if (feed_client->call != NULL)
                 relay_cancel(feed_client->call);
         feed_client->failures = 0;
+        feed_client->is_refused = false;
         try_again(feed_client, NULL);
 }
 
@@ -207,6 +208,7 @@ void feed_client_state(const struct feed_client *feed_client, struct feed_client
             .is_refused = feed_client->is_refused,
             .is_part =
                 feed_client->options.extent != FEED_WHOLE && feed_client->based != COPY_WHOLE,
+            .contact_ms = feed_client->contact_ms,
             .flags = feed_client->flags,
             .name_count = feed_client->part.count};
 }

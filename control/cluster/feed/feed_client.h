@@ -42,9 +42,9 @@ struct feed_client_options {
         const char *(*token)(void *arg);
         /* A right may have been taken away at this index. May be NULL, as the next. */
         void (*acls_changed)(void *arg, uint64_t index);
-        /* Those who wait for a change of the copy may miss one. @is_void  they all may; otherwise
-           no server has been followed for some seconds. */
-        void (*doubted)(void *arg, bool is_void);
+        /* Those who wait for a change of the copy may miss one: no server has been followed for
+           some seconds, the copy is not exact any more, or an index has decreased. */
+        void (*doubted)(void *arg);
 };
 
 /** Begin to follow. returns  NULL without memory. */
@@ -88,6 +88,9 @@ struct part_name *feed_client_want(struct feed_client *feed_client, enum feed_su
 /** NULL is allowed. */
 void feed_client_release(struct feed_client *feed_client, struct part_name *take_name);
 
+/** Whether the copy of a part has a service's rows. */
+bool feed_client_has_service(const struct feed_client *feed_client, const char *name);
+
 /* A wait of at most two seconds. The caller sets the first members and zeroes the others. */
 struct feed_wait {
         uint64_t question;            /* to be answered; 0: none */
@@ -120,7 +123,8 @@ struct feed_client_state {
         bool is_asked;   /* a server is followed or being called, so a wait may succeed */
         bool is_refused; /* by the last server, for its token or its version */
         bool is_part;
-        uint64_t flags; /* enum feed_status_flag */
+        uint64_t contact_ms; /* the part of age_ms that the server was behind its leader */
+        uint64_t flags;      /* enum feed_status_flag */
         size_t name_count;
 };
 

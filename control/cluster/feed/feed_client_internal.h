@@ -72,7 +72,7 @@ void feed_client_send_note(struct feed_client *feed_client, const struct feed_no
 // End the call, and begin with a snapshot in the next.
 void feed_client_begin_anew(struct feed_client *feed_client, const char *what);
 void feed_client_become_current(struct feed_client *feed_client);
-void feed_client_doubt(struct feed_client *feed_client, bool is_void);
+void feed_client_doubt(struct feed_client *feed_client);
 // Go to another server if this one stays unfit.
 void feed_client_judge_server(struct feed_client *feed_client, bool is_fit);
 void feed_client_follow(struct feed_client *feed_client);
@@ -88,7 +88,7 @@ void feed_client_drop_items(struct feed_client *feed_client);
 void feed_questions_init(struct feed_client *feed_client);
 // End all waits with an error.
 void feed_questions_stop(struct feed_client *feed_client);
-// The call has opened or ended: ask again. @error  NULL, or why no part will come for now.
+// The call has opened or ended: ask again. @error  NULL, or why this attempt has brought no part.
 void feed_questions_restart(struct feed_client *feed_client, const char *error);
 void feed_questions_take_answer(struct feed_client *feed_client, uint64_t question,
                                 const char *error);

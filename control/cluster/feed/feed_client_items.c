@@ -99,7 +99,7 @@ static const char *take_part(struct feed_client *feed_client, const struct feed_
         feed_client->deltas++;
         feed_client->index = item->index;
         if (feed_client->part.went_back)
-                feed_client_doubt(feed_client, true);
+                feed_client_doubt(feed_client);
         feed_client->part.went_back = false;
         return NULL;
 }
@@ -253,7 +253,7 @@ static const char *open_call(struct feed_client *feed_client)
         feed_client->has_items = true;
         if (feed_client->version == 0 && feed_client->is_exact) {
                 feed_client->is_exact = false;
-                feed_client_doubt(feed_client, true);
+                feed_client_doubt(feed_client);
         }
         if (feed_client->version > 0 && feed_client->options.extent != FEED_WHOLE) {
                 if (feed_client_has_part(feed_client))

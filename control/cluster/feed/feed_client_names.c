@@ -128,6 +128,13 @@ struct part_name *feed_client_want(struct feed_client *feed_client, enum feed_su
         return name;
 }
 
+bool feed_client_has_service(const struct feed_client *feed_client, const char *name)
+{
+        const struct part_name *found = part_copy_find(&feed_client->part, FEED_SERVICE, name);
+
+        return found != NULL && found->has_rows;
+}
+
 void feed_client_release(struct feed_client *feed_client, struct part_name *take_name)
 {
         if (take_name == NULL)

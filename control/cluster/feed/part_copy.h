@@ -33,6 +33,7 @@ struct part_copy {
         bool went_back; /* a service's index has decreased; the owner resets it */
 };
 
+/** Begin without names. @store  empty. */
 void part_copy_init(struct part_copy *copy, struct store *store);
 /** Forget the names, and leave the store as it is. */
 void part_copy_fini(struct part_copy *copy);

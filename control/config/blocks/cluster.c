@@ -100,6 +100,8 @@ int build_cluster(struct build *build)
         const json_t *merged = build->merged;
 
         set_raft(cluster, merged, build->config->dev_mode);
+        cluster->copies_on_demand =
+            strcmp(setting_string(merged, "catalog_copy", ""), "on_demand") == 0;
         cluster->consul_rpc = setting_bool(merged, "consul_rpc", false);
         set_autopilot(&cluster->autopilot, merged);
         return set_request_limits(build);

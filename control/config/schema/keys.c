@@ -65,6 +65,9 @@ const struct schema_field config_schema[] = {
     RELOADABLE("ca_path", TEXT, NO_MEMBER),
     // No effect: the agent's copy of the catalog takes the place of the cache.
     OBJECT("cache", schema_cache),
+    // What a client copies: the `whole` catalog, or `on_demand` only [the services that it is asked
+    // for](../clusters.md#large-catalogs). Default: `"whole"`.
+    TEXT("catalog_copy"),
     RELOADABLE("cert_file", TEXT, NO_MEMBER),
     // One [check](#check) of the node, or with `service_id` of a service. Reload: yes.
     FIELD("check", OBJECT, SCHEMA_LOOSE, .fields = check_definition_schema),

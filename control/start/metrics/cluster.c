@@ -3,6 +3,7 @@
 #include "control/agent/rpc_client.h"
 #include "control/api/consul_rpc/service.h"
 #include "control/api/relay/serve.h"
+#include "control/api/request/request_log.h"
 #include "control/cluster/feed/feed_client.h"
 #include "control/cluster/server/server.h"
 #include "control/gossip/member/members.h"
@@ -27,6 +28,13 @@ static void add_follower(struct metric_list *list, const struct agent *agent)
                    "Snapshots of the catalog taken over.", state.snapshots);
         metric_add(list, METRIC_COUNTER, "lictor.follower.changes",
                    "Changes of the catalog followed.", state.deltas);
+        if (agent->api != NULL)
+                metric_add(list, METRIC_GAUGE, "lictor.follower.blocking_reads",
+                           "Reads that wait for a change of a copy here.",
+                           api_query_counts(agent->api)->blocking);
+        if (state.is_part)
+                metric_add(list, METRIC_GAUGE, "lictor.follower.names",
+                           "Services and nodes that are copied on demand.", state.name_count);
         metric_add(list, METRIC_COUNTER, "consul.client.rpc", "Calls to servers.", calls.calls);
         metric_add(list, METRIC_COUNTER, "consul.client.rpc.exceeded",
                    "Calls to servers refused by limits.rpc_rate.", calls.limited);
@@ -206,6 +214,10 @@ static void add_server_port(struct metric_list *list, const struct agent *agent)
              served.feed.followers},
             {METRIC_COUNTER, "lictor.feed.snapshots", "Copies of the catalog sent to agents.",
              served.feed.snapshots},
+            {METRIC_COUNTER, "lictor.feed.encodings", "Snapshots encoded; followers share them.",
+             served.feed.encodings},
+            {METRIC_COUNTER, "lictor.feed.questions",
+             "Questions of followers whether their copy is up to date.", served.feed.questions},
             {METRIC_COUNTER, "lictor.feed.changes", "Changes of the catalog sent to agents.",
              served.feed.deltas},
             {METRIC_COUNTER, "lictor.feed.dropped",

@@ -43,6 +43,7 @@ struct reader_lane {
 
 struct reader {
         struct store *store;
+        struct work_meter *trial_meter;
         uint64_t trial_end_rows, trial_end_ns, asked_ns;
         uint64_t turn_ms, turn_spent_ns; // the loop's time, and what trials have taken at it
         struct reader_lane lanes[LANE_COUNT];
@@ -64,7 +65,7 @@ struct reader {
 static bool trial_may_go_on(void *arg)
 {
         struct reader *reader = arg;
-        struct work_meter *meter = store_meter(reader->store);
+        struct work_meter *meter = reader->trial_meter;
         const uint64_t now_ns = uv_hrtime();
 
         // Most reads end before they first get here.
@@ -79,7 +80,12 @@ static bool trial_may_go_on(void *arg)
 
 bool reader_try(struct reader *reader, read_fn run, void *arg)
 {
-        struct work_meter *meter = store_meter(reader->store);
+        return reader_try_on(reader, reader->store, run, arg);
+}
+
+bool reader_try_on(struct reader *reader, struct store *store, read_fn run, void *arg)
+{
+        struct work_meter *meter = reader->trial_meter = store_meter(store);
         bool has_stopped;
 
         if (reader->turn_ms != uv_now(reader->wake.loop))
@@ -89,7 +95,7 @@ bool reader_try(struct reader *reader, read_fn run, void *arg)
             meter->rows + (reader->turn_spent_ns < TURN_NS ? READER_TRIAL_ROWS : LATE_ROWS);
         reader->trial_end_ns = 0;
         *meter = (struct work_meter){meter->rows, meter->rows + 2, trial_may_go_on, reader, false};
-        run(arg, reader->store);
+        run(arg, store);
         has_stopped = meter->has_stopped;
         *meter = (struct work_meter){.rows = meter->rows};
         return !has_stopped;
@@ -187,9 +193,15 @@ static void on_retry(uv_timer_t *timer)
 
 void reader_start(struct reader *reader, struct read_job *job, uint64_t caller)
 {
+        reader_start_on(reader, reader->store, job, caller);
+}
+
+void reader_start_on(struct reader *reader, struct store *store, struct read_job *job,
+                     uint64_t caller)
+{
         job->reader = reader;
         job->lane = &reader->lanes[caller % LANE_COUNT];
-        job->snapshot = store_snapshot_gather(reader->store);
+        job->snapshot = store_snapshot_gather(store);
         job->meter = (struct work_meter){.may_go_on = job_may_go_on, .arg = job};
         TAILQ_INSERT_TAIL(&job->lane->waiting, job, waiting);
         reader->waiting_count++;

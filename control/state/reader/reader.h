@@ -55,6 +55,11 @@ bool reader_try(struct reader *reader, read_fn run, void *arg);
  * @caller  a hash of who asks. Callers take turns, and none occupies all threads.
  */
 void reader_start(struct reader *reader, struct read_job *job, uint64_t caller);
+/** Both for another store than the reader's own, which must last as long. */
+bool reader_try_on(struct reader *reader, struct store *store, read_fn run, void *arg);
+void reader_start_on(struct reader *reader, struct store *store, struct read_job *job,
+                     uint64_t caller);
+
 /** Stop a job's walks. One that has not begun is not run. */
 void read_job_cancel(struct read_job *job);
 /** context  any thread. */

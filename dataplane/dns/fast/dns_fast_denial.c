@@ -49,7 +49,7 @@ DNS_STAGE void fast_write_no_name(struct fast_burst *b)
         const uint8_t open_kind = env->zone->query_templates ? DNS_KIND_QUERY : 0;
         uint32_t others = dns_tells_errors(env) ? set & b->with_edns : 0;
 
-        if (env->zone->unready || env->unreached)
+        if (env->zone->unready || env->zone->partial || env->unreached)
                 others = set;
         // A template may have the name, and below a label of RFC 2782 there may be others.
         DNS_FOR_EACH(i, set)

@@ -2,7 +2,7 @@
 #define LICTOR_REQUEST_ACL_INTERNAL_H
 
 #include "control/agent/acl/caller.h"
-#include "control/api/request/acl/require.h"
+#include "control/api/request/acl/check_token.h"
 #include "control/state/query/options.h"
 #include "control/wire/http/http.h"
 
@@ -11,8 +11,9 @@ struct api_caller {
         struct query_options options;
         void *option_lists;
         struct api *api;
-        struct acl_identity *identity; // acl_nobody() until the secret is resolved
-        bool is_marked;                // the answer has the header about filtered results
+        struct api_copy_slot copy_read; // at a client, unless a server is to answer
+        struct acl_identity *identity;  // acl_nobody() until the secret is resolved
+        bool is_marked;                 // the answer has the header about filtered results
         bool is_anonymous;
         bool has_assumed; // the secret is that of api_assume_token()
         char *secret;

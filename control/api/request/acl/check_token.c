@@ -14,6 +14,8 @@ static void release_caller(void *take_caller)
 {
         struct api_caller *caller = take_caller;
 
+        if (caller->copy_read.read != NULL)
+                caller->copy_read.end(caller->copy_read.read);
         acl_lookup_cancel(&caller->lookup);
         acl_identity_release(caller->identity);
         free(caller->secret);
@@ -40,6 +42,13 @@ const struct query_options *api_options(const struct http_request *request)
         const struct api_caller *caller = http_request_attached(request);
 
         return &caller->options;
+}
+
+struct api_copy_slot *api_copy_slot_of(const struct http_request *request)
+{
+        struct api_caller *caller = http_request_attached(request);
+
+        return &caller->copy_read;
 }
 
 static bool has_permission(const struct http_request *request, const struct acl_identity *identity,

@@ -10,6 +10,14 @@
  */
 void api_attach_caller(struct api *api, struct http_request *request);
 
+struct api_copy_slot {
+        struct api_copy_read *read; /* NULL: none */
+        void (*end)(struct api_copy_read *take_read);
+};
+
+/** Where a request keeps its state for answer/from_copy.h, which ends with it. */
+struct api_copy_slot *api_copy_slot_of(const struct http_request *request);
+
 /** Resolve the token, check the route's permission, and run the handler or refuse. */
 void api_admit(struct api *api, struct http_request *request);
 

@@ -6,6 +6,7 @@
 
 #include "control/agent/acl/caller.h"
 #include "control/api/request/answer/answer_internal.h"
+#include "control/api/request/answer/from_copy.h"
 #include "control/api/request/context.h"
 #include "control/api/request/dispatch.h"
 #include "control/api/request/request_log.h"
@@ -153,7 +154,8 @@ static bool begins_with(const char *text, const char *prefix)
         return strncmp(text, prefix, strlen(prefix)) == 0;
 }
 
-// The target without the parameters that only say who asks and when; then the node that ?near is.
+// The target without the parameters that only say who asks and when; then which of a client's
+// copies it is of, and the node that ?near is.
 static struct shared_key key_of(const struct api_read *read)
 {
         struct byte_buffer *key = &read->api->key;
@@ -169,6 +171,12 @@ static struct shared_key key_of(const struct api_read *read)
                         continue;
                 byte_buffer_append(key, key->len == path_len ? "?" : "&", 1);
                 byte_buffer_append(key, at, len);
+        }
+        if (read->base.store != read->api->agent->store) {
+                const uintptr_t copy = (uintptr_t)read->base.store;
+
+                byte_buffer_append(key, "\0", 2);
+                byte_buffer_append(key, &copy, sizeof(copy));
         }
         if (*near != '\0') {
                 byte_buffer_append(key, "", 1);
@@ -200,7 +208,8 @@ static bool write_on_loop(const struct api_read *read, struct api_writing *writi
         if (filter_has_patterns(read->base.filter))
                 return false;
         writing->is_on_loop = true;
-        if (reader_try(read->api->agent->reader, run_trial, &(struct trial){writing, read->query}))
+        if (reader_try_on(read->api->agent->reader, api_store_of(read->api, read->request),
+                          run_trial, &(struct trial){writing, read->query}))
                 return true;
         json_writer_fini(&writing->w);
         writing->outcome = blank;

@@ -7,8 +7,9 @@
 #include <xxhash.h>
 
 #include "control/api/request/answer/answer_internal.h"
-#include "control/api/request/context.h"
+#include "control/api/request/answer/from_copy.h"
 #include "control/api/request/answer/stream.h"
+#include "control/api/request/context.h"
 #include "control/base/bytes/memory.h"
 
 #define PIECE_LEN        ((size_t)256 << 10)
@@ -281,5 +282,6 @@ void answer_job_start(struct api_answer *answer, struct api_read *read,
         answer->job = job;
         answer->shared.ref_count++;
         answer_job_join(answer, read);
-        reader_start(agent->reader, &job->job, api_caller_hash(read->request));
+        reader_start_on(agent->reader, api_store_of(read->api, read->request), &job->job,
+                        api_caller_hash(read->request));
 }

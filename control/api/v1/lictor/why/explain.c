@@ -103,6 +103,9 @@ static void put_age(struct why_report *report)
         else if (!copy.following || !copy.known_leader)
                 why_note(report, "This agent has no %s, so its answers do not follow changes.",
                          copy.following ? "leader" : "server");
+        if (copy.is_part)
+                why_note(report,
+                         "This agent copies a name only once DNS or a read has asked for it.");
         if (report->env.zone->unready)
                 why_note(report, "The catalog is still being loaded: unknown names get SERVFAIL.");
 }
