@@ -20,7 +20,7 @@ TURN_ARGUMENTS: dict[str, list[str]] = {
     "beats": ["--turn"], "edges": ["--turn"], "probes": ["--turn"], "https": ["--turn"],
     "idle": ["--seconds", "10"], "hangs": ["--seconds", "10"], "wal": ["--seconds", "1"],
     "commit": ["--rounds", "1", "--clients", "16"], "restart": ["--rounds", "1", "--records", "100000"],
-    "summaries": ["--rounds", "1"], "upgrade": ["--rounds", "1"],
+    "summaries": ["--rounds", "1"], "upgrade": ["--rounds", "1"], "applies": ["--turn"],
     "web": ["--loads", "3"],
     "gossip": ["sizes", "1000"]}
 NAMES = list(TURN_ARGUMENTS)
