@@ -26,7 +26,7 @@ static void stop(int number)
 
 static struct trial_plan read_plan(const char *line)
 {
-        struct trial_plan plan;
+        struct trial_plan plan = {0};
         double *const fields[] = {&plan.rate,   &plan.seconds,   &plan.catch_up_rate,
                                   &plan.window, &plan.beat_rate, &plan.patience_s};
 
