@@ -68,7 +68,7 @@ static void note_origin(const struct agent *agent)
         struct server_contact contact;
 
         // The table is still being filled with what the store has.
-        if (store_is_settling(agent->store) || store_expects_more(agent->store))
+        if (store_is_busy(agent->store) || store_expects_more(agent->store))
                 return;
         if (agent->server != NULL) {
                 server_contact(agent->server, &contact);

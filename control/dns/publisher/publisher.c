@@ -102,7 +102,7 @@ int publisher_set_zone(const struct publisher *p, const struct lictor_zone *conf
         // Settings or rights are about to differ.
         repeated_withdraw_all(p);
         zone.query_templates |= has_open_queries(p) || p->rights.lacks_queries;
-        zone.unready |= p->rights.identity == acl_nobody();
+        zone.unready |= p->rights.identity == acl_nobody() || p->backlog.fills_table;
         return plane_set_zone(p->dp, &zone);
 }
 
@@ -301,6 +301,7 @@ void publisher_set_ready(struct publisher *p)
         if (!p->config.zone.unready)
                 return;
         publisher_flush(p);
+        p->backlog.fills_table = p->backlog.is_awake;
         p->config.zone.unready = false;
         if (set_zone(p) == 0)
                 return;

@@ -77,7 +77,8 @@ void publisher_flush(struct publisher *p);
 
 /**
  * End the unready state a zone was created with, which publisher_configure keeps: the store has
- * caught up with the cluster, so a name that is not found does not exist.
+ * caught up with the cluster, so a name that is not found does not exist. While steps are left,
+ * that takes effect with the last of them.
  */
 void publisher_set_ready(struct publisher *p);
 

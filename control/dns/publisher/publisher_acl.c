@@ -46,6 +46,7 @@ void publisher_set_acl(struct publisher *p, const struct publisher_acl *rights)
                 note_differences(p, former);
                 publisher_flush(p);
         }
+        p->backlog.fills_table |= former == acl_nobody() && p->backlog.is_awake;
         if (publisher_set_zone(p, &p->config.zone) < 0)
                 p->stats.entries_failed++;
         acl_identity_release(former);

@@ -155,6 +155,16 @@ static void step_changes(struct publisher *p)
                 drop_first(&p->backlog.changes);
 }
 
+static void end_filling(struct publisher *p)
+{
+        p->backlog.fills_table = false;
+        if (publisher_set_zone(p, &p->config.zone) == 0)
+                return;
+        // The end of the next steps tries again.
+        p->backlog.fills_table = true;
+        p->stats.entries_failed++;
+}
+
 // Changes go first, as a walk may take seconds.
 bool publisher_step(struct publisher *p)
 {
@@ -167,6 +177,8 @@ bool publisher_step(struct publisher *p)
         }
         p->backlog.is_awake =
             !STAILQ_EMPTY(&p->backlog.changes) || !STAILQ_EMPTY(&p->backlog.walks);
+        if (!p->backlog.is_awake && p->backlog.fills_table)
+                end_filling(p);
         return p->backlog.is_awake;
 }
 

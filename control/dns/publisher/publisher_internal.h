@@ -79,6 +79,7 @@ struct backlog {
         void (*wake)(void *arg);
         void *arg;
         bool is_awake;
+        bool fills_table; /* which was unready: the zone stays so until the steps have ended */
 };
 
 struct publisher {

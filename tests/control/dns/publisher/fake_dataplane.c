@@ -20,6 +20,7 @@ struct lictor_dataplane {
         unsigned commits;
         unsigned writes;
         uint32_t node_ttl_s;
+        bool is_unready;
 };
 
 struct text {
@@ -124,7 +125,13 @@ int plane_set_zone(struct lictor_dataplane *dp, const struct lictor_zone *zone)
         if (strchr(zone->domain, ' '))
                 return -EINVAL;
         dp->node_ttl_s = zone->node_ttl_s;
+        dp->is_unready = zone->unready;
         return 0;
+}
+
+bool fake_is_unready(const struct lictor_dataplane *dp)
+{
+        return dp->is_unready;
 }
 
 static void put_service(struct text *t, const struct lictor_service *service)

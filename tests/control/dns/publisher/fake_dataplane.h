@@ -13,6 +13,8 @@ const char *fake_get(const struct lictor_dataplane *dp, const char *key);
 /** All entries in order; the caller frees. */
 char *fake_dump(const struct lictor_dataplane *dp);
 
+bool fake_is_unready(const struct lictor_dataplane *dp);
+
 unsigned fake_commits(const struct lictor_dataplane *dp);
 
 /** Sets and removes since the last call. */

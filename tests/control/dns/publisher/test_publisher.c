@@ -1,5 +1,6 @@
 #include "control/base/bytes/byte_buffer.h"
 #include "control/dns/publisher/publisher.h"
+#include "control/state/acl/identity.h"
 #include "dataplane/table/svc_table.h"
 #include "lictor/bytes.h"
 #include "lictor/random.h"
@@ -715,6 +716,40 @@ Test(publisher, a_node_with_many_services_is_published_in_steps)
         cr_expect_lt(finish_steps(&b), TURN_MAX);
         compare_with_fresh(&b, 0, 3);
         byte_buffer_fini(&full);
+        bench_fini(&b);
+}
+
+Test(publisher, the_zone_is_unready_until_the_steps_have_filled_its_table)
+{
+        const struct publisher_acl none = {.identity = (struct acl_identity *)acl_nobody()};
+        unsigned wakes = 0;
+        char id[32];
+        struct bench b;
+
+        bench_init_for(&b, 0, true);
+        publisher_hold(b.publisher);
+        expect_ok(machine_node(&b.m, "n", "10.0.0.1"));
+        for (int i = 0; i < 1100; i++) {
+                snprintf(id, sizeof(id), "s%d", i);
+                expect_ok(machine_service(&b.m, "n", id, id, NULL, "", i));
+        }
+        publisher_release(b.publisher);
+        publisher_work_in_steps(b.publisher, count_wake, &wakes);
+        expect_ok(machine_node(&b.m, "n", "10.0.0.2"));
+        publisher_set_ready(b.publisher);
+        cr_expect(fake_is_unready(b.dp), "after catching up");
+        finish_steps(&b);
+        cr_expect_not(fake_is_unready(b.dp));
+        expect_ok(machine_node(&b.m, "n", "10.0.0.3"));
+        cr_expect_not(fake_is_unready(b.dp), "later steps withdraw nothing");
+
+        publisher_set_acl(b.publisher, &none);
+        while (publisher_step(b.publisher))
+                continue;
+        publisher_set_acl(b.publisher, &(struct publisher_acl){0});
+        cr_expect(fake_is_unready(b.dp), "after its token has resolved");
+        finish_steps(&b);
+        cr_expect_not(fake_is_unready(b.dp));
         bench_fini(&b);
 }
 
