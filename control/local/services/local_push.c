@@ -313,6 +313,9 @@ static void on_removal_pushed(void *arg, const struct fsm_result *result)
                         send_removal(push);
                         return;
                 }
+                // A service that is back may lack checks which its removal would have taken along.
+                if (push->service_id[0] != '\0')
+                        local_sync_soon(local);
         } else if (local_push_note_result(local, result, "Deregistering failed.")) {
                 tell(push, "Deregistered");
         } else if (is_gone && remember_removal(local, push->service_id, push->check_id) < 0) {

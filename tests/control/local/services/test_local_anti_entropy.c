@@ -1,5 +1,6 @@
 #include <criterion/criterion.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "tests/control/local/services/local_fixture.h"
@@ -336,6 +337,28 @@ Test(local_sync, many_rows_are_compared_in_steps)
         }
         cr_expect_geq(local_fixture_sync(&f), STRAYS / 128);
         cr_expect_eq(store_count(f.store, STORE_SERVICES), 2);
+        cr_expect_not_null(store_service_get(f.store, "node1", "web"));
+        local_fixture_stop(&f);
+}
+
+Test(local_sync, a_removal_that_was_overtaken_leaves_no_check_behind)
+{
+        struct local_fixture f;
+        uv_timer_t *timer;
+
+        start(&f);
+        timer = &f.local->sync_timer;
+        f.is_silent = f.local->options.stamps_reports = true;
+        local_deregister_service(f.local, "web", local_fixture_done, &f);
+        f.is_silent = f.local->options.stamps_reports = false;
+        local_fixture_service(&f, "{\"Name\":\"web\"}");
+        free(f.kept.bytes);
+        f.kept.done(f.kept.arg, &(struct fsm_result){.refused = true, .index = 1});
+        cr_assert_str_eq(local_fixture_catalog(&f, "service:web"), "critical");
+        cr_assert(uv_is_active((uv_handle_t *)timer));
+        cr_expect_leq(uv_timer_get_due_in(timer), 2 * (uint64_t)LOCAL_RETRY_MS);
+        timer->timer_cb(timer);
+        cr_expect_str_eq(local_fixture_catalog(&f, "service:web"), "-");
         cr_expect_not_null(store_service_get(f.store, "node1", "web"));
         local_fixture_stop(&f);
 }
