@@ -26,10 +26,11 @@ def run(*command, **more):
     return subprocess.run(command, check=True, stdout=subprocess.PIPE, text=True, timeout=600, **more).stdout
 
 
-def kernel_root(flavour):
+def kernel_root(has_igb):
     """LICTOR_KERNEL_ROOT, or Debian's kernel, of which the few files that are needed stay in build/."""
     if "LICTOR_KERNEL_ROOT" in os.environ:
         return Path(os.environ["LICTOR_KERNEL_ROOT"])
+    flavour = "amd64" if has_igb else "cloud-amd64"
     root = ROOT / "build" / f"kernel-{flavour}"
     if not root.exists():
         new = root.with_suffix(".new")
@@ -38,7 +39,7 @@ def kernel_root(flavour):
         package = re.search(r"Depends: (linux-image-\S+)", run("apt-cache", "depends", f"linux-image-{flavour}"))[1]
         run("apt-get", "-q", "-o", "APT::Sandbox::User=root", "-o", "Acquire::Retries=6", "download", package, cwd=new)
         wanted = ["*/vmlinuz-*", "*/modules.[bo]*", "*/vfio/*", "*/irqbypass.ko*", "*/tun.ko*"]
-        if flavour == "amd64":
+        if has_igb:
             wanted += ["*/igb.ko*", "*/dca.ko*", "*/i2c-algo-bit.ko*"]
         run("sh", "-c", 'dpkg-deb --fsys-tarfile ./*.deb | tar x --wildcards "$@" && rm ./*.deb', "sh", *wanted, cwd=new)
         if not (new / "lib").exists():
@@ -85,7 +86,7 @@ class Guest:
     """Runs for the length of a with block. `devices` are arguments of qemu's."""
 
     def __init__(self, folder, lictor, devices, has_igb):
-        kernel = max(kernel_root("amd64" if has_igb else "cloud-amd64").glob("boot/vmlinuz-*"))
+        kernel = max(kernel_root(has_igb).glob("boot/vmlinuz-*"))
         make_initrd(folder, lictor, kernel, ["tun", "vfio_iommu_type1", "vfio-pci"] + ["igb"] * has_igb)
         self.console, self.pending = folder / "console", b""
         (self.shell, shell), (self.monitor, monitor) = socket.socketpair(), socket.socketpair()

@@ -36,6 +36,10 @@ static const struct {
      "invalid config key dataplane.ports[0].bogus"},
     {"\"driver\": \"dpdk\", \"lcores\": [0], \"ports\": [{" PORT ", \"queues\": 0}]",
      "dataplane.ports[0].queues cannot be 0"},
+    {"\"driver\": \"dpdk\", \"lcores\": [0], \"ports\": [{" PORT ", \"rx_ring\": 1000}]",
+     "dataplane.ports[0].rx_ring cannot be 1000. Must be a power of two"},
+    {"\"driver\": \"dpdk\", \"lcores\": [0], \"ports\": [{" PORT ", \"tx_ring\": 32}]",
+     "dataplane.ports[0].tx_ring cannot be 32. Must be between 64 and 16384"},
     {"\"driver\": \"dpdk\", \"lcores\": [0], \"ports\": [{" PORT ", \"gateway\": \"x\"}]",
      "dataplane.ports[0].gateway: invalid ip address: x"},
     {"\"driver\": \"dpdk\", \"lcores\": [0], \"ports\": [{" PORT
