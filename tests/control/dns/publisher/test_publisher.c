@@ -682,23 +682,29 @@ static unsigned finish_steps(struct bench *b)
         return most;
 }
 
+static void begin_with_crowded_node(struct bench *b, int count, unsigned *wakes)
+{
+        char id[32];
+
+        publisher_hold(b->publisher);
+        expect_ok(machine_node(&b->m, "n", "10.0.0.1"));
+        for (int i = 0; i < count; i++) {
+                snprintf(id, sizeof(id), "s%d", i);
+                expect_ok(machine_service(&b->m, "n", id, i % 12 ? id : "large", NULL, "", i));
+        }
+        publisher_release(b->publisher);
+        publisher_work_in_steps(b->publisher, count_wake, wakes);
+}
+
 Test(publisher, a_node_with_many_services_is_published_in_steps)
 {
         enum { COUNT = 2400, TURN_MAX = 600 };
         struct byte_buffer full = BYTE_BUFFER_INIT;
         unsigned wakes = 0;
-        char id[32];
         struct bench b;
 
         bench_init(&b);
-        publisher_hold(b.publisher);
-        expect_ok(machine_node(&b.m, "n", "10.0.0.1"));
-        for (int i = 0; i < COUNT; i++) {
-                snprintf(id, sizeof(id), "s%d", i);
-                expect_ok(machine_service(&b.m, "n", id, i % 12 ? id : "large", NULL, "", i));
-        }
-        publisher_release(b.publisher);
-        publisher_work_in_steps(b.publisher, count_wake, &wakes);
+        begin_with_crowded_node(&b, COUNT, &wakes);
         cr_assert_eq(store_snapshot_write(b.m.store, append_bytes, &full), 0);
         fake_take_writes(b.dp);
         expect_ok(machine_deregister(&b.m, "n", "", ""));
@@ -723,18 +729,10 @@ Test(publisher, the_zone_is_unready_until_the_steps_have_filled_its_table)
 {
         const struct publisher_acl none = {.identity = (struct acl_identity *)acl_nobody()};
         unsigned wakes = 0;
-        char id[32];
         struct bench b;
 
         bench_init_for(&b, 0, true);
-        publisher_hold(b.publisher);
-        expect_ok(machine_node(&b.m, "n", "10.0.0.1"));
-        for (int i = 0; i < 1100; i++) {
-                snprintf(id, sizeof(id), "s%d", i);
-                expect_ok(machine_service(&b.m, "n", id, id, NULL, "", i));
-        }
-        publisher_release(b.publisher);
-        publisher_work_in_steps(b.publisher, count_wake, &wakes);
+        begin_with_crowded_node(&b, 1100, &wakes);
         expect_ok(machine_node(&b.m, "n", "10.0.0.2"));
         publisher_set_ready(b.publisher);
         cr_expect(fake_is_unready(b.dp), "after catching up");
@@ -744,8 +742,7 @@ Test(publisher, the_zone_is_unready_until_the_steps_have_filled_its_table)
         cr_expect_not(fake_is_unready(b.dp), "later steps withdraw nothing");
 
         publisher_set_acl(b.publisher, &none);
-        while (publisher_step(b.publisher))
-                continue;
+        finish_steps(&b);
         publisher_set_acl(b.publisher, &(struct publisher_acl){0});
         cr_expect(fake_is_unready(b.dp), "after its token has resolved");
         finish_steps(&b);
