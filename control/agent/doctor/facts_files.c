@@ -69,8 +69,10 @@ static void examine_settings_folder(struct doctor_file *file)
         snprintf(pattern, sizeof(pattern), "%s/*.{hcl,json}", file->path);
         if (glob(pattern, GLOB_BRACE | GLOB_NOESCAPE | GLOB_PERIOD, NULL, &found) != 0)
                 return;
-        for (size_t i = 0; i < found.gl_pathc && *file->problem == '\0'; i++)
-                file_access_check(found.gl_pathv[i], file->problem, sizeof(file->problem));
+        for (size_t i = 0; i < found.gl_pathc && *file->problem == '\0'; i++) {
+                if (file_access_check(found.gl_pathv[i], file->problem, sizeof(file->problem)) < 0)
+                        DOCTOR_COPY(file->path, found.gl_pathv[i]);
+        }
         globfree(&found);
 }
 

@@ -1,8 +1,26 @@
 // Findings about the agent's files, who reaches its API, and its servers.
 
+#include <string.h>
+
 #include "control/agent/doctor/doctor_internal.h"
 
 #define MANUAL "/usr/share/doc/lictor/docs/"
+
+// Only the data is the agent's own. It must not be able to rewrite its settings, and the folders of
+// certificates may be shared with other programs.
+static void advise_access(struct doctor_report *report, const char *path)
+{
+        const struct doctor_facts *facts = report->facts;
+        const char *user = *facts->user != '\0' ? facts->user : "AGENT_USER";
+
+        if (strcmp(path, facts->data_dir) == 0)
+                doctor_fix(report, "sudo chown -R %s '%s'", user, path);
+        else
+                doctor_fix(report,
+                           "sudo chgrp \"$(id -gn %s)\" '%s' && sudo chmod g+rX '%s'  # if it "
+                           "exists; for the folders above it, see: namei -l",
+                           user, path, path);
+}
 
 static void judge_files(struct doctor_report *report)
 {
@@ -20,8 +38,7 @@ static void judge_files(struct doctor_report *report)
                 doctor_find(report, DOCTOR_FAILURE, "The agent %s. It would not start%s. See %s",
                             file->problem, facts->is_running ? " again" : "",
                             MANUAL "troubleshooting.md");
-                doctor_fix(report, "sudo chown -R %s '%s'  # if it exists; also see: namei -l",
-                           *facts->user != '\0' ? facts->user : "AGENT_USER", file->path);
+                advise_access(report, file->path);
         }
         if (are_readable && facts->file_count > 0)
                 doctor_find(report, DOCTOR_OK, "Settings, certificates and data are open to %s.",
@@ -57,8 +74,9 @@ static void judge_leader(struct doctor_report *report)
                 doctor_fix(report, "lictor operator raft list-peers -stale  # and: lictor members");
         } else if (facts->is_running && !facts->is_copy_refused) {
                 doctor_find(report, DOCTOR_FAILURE,
-                            "No leader is known: writes fail, and DNS answers grow old. See %s",
-                            MANUAL "clusters.md");
+                            "No leader is known: writes fail, and DNS answers grow old. For a new "
+                            "cluster see %s, and for one that has lost servers %s",
+                            MANUAL "clusters.md", MANUAL "backup.md");
                 doctor_fix(report, "lictor members  # start the failed servers; if none is listed: "
                                    "lictor join SERVER");
         }

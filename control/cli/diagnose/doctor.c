@@ -122,7 +122,8 @@ static json_t *ask_agent(const struct options *options)
                                                                 .what = "Error asking the agent"});
 
         if (report == NULL)
-                fputs("Without an agent: lictor doctor -config-dir=/etc/lictor.d, or lictor doctor "
+                fputs("With ACLs, set CONSUL_HTTP_TOKEN.\n"
+                      "Without an agent: lictor doctor -config-dir=/etc/lictor.d, or lictor doctor "
                       "-dev\n",
                       stderr);
         return report;

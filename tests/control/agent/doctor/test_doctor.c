@@ -93,7 +93,9 @@ static const struct {
      FACTS(.is_running = true, .has_leader = false, .server_count = 3, .servers_alive = 2)},
     {"sockets", "cluster", "list-peers",
      FACTS(.is_running = true, .has_leader = false, .server_count = 4, .servers_alive = 2)},
-    {"sockets", "files", "chown -R lictor '/k'",
+    {"sockets", "files", "chown -R lictor '/d'",
+     FACTS(.user = "lictor", .file_count = 1, .files = {{"/d", false, "cannot use /d"}})},
+    {"sockets", "files", "chgrp \"$(id -gn lictor)\" '/k'",
      FACTS(.user = "lictor", .file_count = 1, .files = {{"/k", false, "cannot use /k"}})},
 };
 
