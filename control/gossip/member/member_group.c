@@ -175,7 +175,8 @@ int member_group_keys(struct member_group *group, char *error, size_t error_size
         if (group->keyring_path[0] != '\0')
                 ret = keyring_file_read(group->keyring_path, &group->keyring, error, error_size);
         if (ret == 0) {
-                if (*key != '\0')
+                if (*key != '\0' && (keyring_key_from_text(key, strlen(key), &parsed) < 0 ||
+                                     !keyring_has(&group->keyring, &parsed)))
                         log_warn(options->log, "agent",
                                  "keyring exists, so the encrypt key is not used: keyring=%s",
                                  group->keyring_path);

@@ -31,9 +31,14 @@ static unsigned find_key(const struct keyring *ring, const struct keyring_key *k
         return i;
 }
 
+bool keyring_has(const struct keyring *ring, const struct keyring_key *key)
+{
+        return find_key(ring, key) < ring->key_count;
+}
+
 int keyring_install(struct keyring *ring, const struct keyring_key *key)
 {
-        if (find_key(ring, key) < ring->key_count)
+        if (keyring_has(ring, key))
                 return 0;
         if (ring->key_count == KEYRING_KEY_MAX)
                 return -ENOSPC;
