@@ -311,7 +311,7 @@ static void try_again(struct member_group *group)
                         log_error(group->members->options.log, "agent",
                                   "retry_join \"%.*s\": cloud providers are not supported by "
                                   "this agent: name addresses",
-                                  (int)strcspn(provider, " \t"), provider);
+                                  (int)strcspn(provider, " \t,;&"), provider);
         }
         if (group->members->closing ||
             member_group_join(group, addresses, count, false, on_retry_joined, group) < 0)

@@ -55,9 +55,11 @@ class Privileges(TestCase):
 
     def test_neither_ps_the_log_nor_a_core_dump_shows_the_key(self):
         with Agent(args=[f"-encrypt={KEY}", "-hcl", f'encrypt = "{KEY}"',
-                         "-retry-join", f"secret_access_key={KEY} provider=none token={KEY}"]) as agent:
+                         "-retry-join", f"secret_access_key={KEY} provider=none token={KEY}",
+                         "-retry-join", f"provider=none,token={KEY}"]) as agent:
             self.assertLogged("cloud providers are not supported", agent)
             self.assertNotIn(KEY, agent.log())
+            self.assertEqual(agent.get("/v1/agent/self")["DebugConfig"]["RetryJoinLAN"], ["provider=none hidden"] * 2)
             process = Path(f"/proc/{agent.process.pid}")
             self.assertIn(KEY, str(agent.get("/v1/operator/keyring")))
             self.assertNotIn(KEY, (process / "cmdline").read_text())

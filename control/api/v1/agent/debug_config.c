@@ -112,15 +112,16 @@ static void write_set_text(const struct config *config, const struct row *row,
 static void write_item(const char *text, struct json_writer *w)
 {
         const char *provider = strstr(text, "provider=");
-        char shown[64];
+        char name[32], shown[64];
 
         if (strchr(text, '=') == NULL || strncmp(text, "{{", 2) == 0) {
                 json_writer_string(w, text);
                 return;
         }
-        provider = provider != NULL ? provider : "";
-        snprintf(shown, sizeof(shown), "%.*s%shidden", (int)strcspn(provider, " \t") % 32, provider,
-                 *provider != '\0' ? " " : "");
+        if (provider == NULL || sscanf(provider, "provider=%31[a-z0-9]", name) != 1)
+                snprintf(shown, sizeof(shown), "hidden");
+        else
+                snprintf(shown, sizeof(shown), "provider=%s hidden", name);
         json_writer_string(w, shown);
 }
 
