@@ -219,6 +219,12 @@ int command_members(int argc, char *const argv[])
         if (status == 0) {
                 list = json_read(reply.body, reply.length, 0, NULL);
                 status = print_matching(&options, list, pattern, &budget);
+                // An agent is its own member, and tells only callers with a token of hidden rows.
+                if (json_is_array(list) && json_array_size(list) == 0 && *options.filter == '\0' &&
+                    !options.wan && strcmp(options.segment, "_all") == 0)
+                        fputs("No member is visible. With ACLs, set CONSUL_HTTP_TOKEN to a token "
+                              "with node:read.\n",
+                              stderr);
                 json_decref(list);
                 free(reply.body);
         }

@@ -132,7 +132,8 @@ static const struct flag add_flags[] = {
 const struct flag_set cluster_add_flag_set = {
     "Usage: lictor cluster add [options]",
     "  Adds folders for further hosts to those of `lictor cluster create`. The cluster must be\n"
-    "  running, since the hosts' tokens are created in it.\n"
+    "  running, since the hosts' tokens are created in it. The gossip key and the servers to join\n"
+    "  come from operator/cluster.json: edit that file when they change.\n"
     "\n"
     "      $ lictor cluster add -client web2=10.0.0.12",
     add_flags,
@@ -202,14 +203,15 @@ static void print_next_steps(const struct options *options)
         for (size_t i = 0; i < cluster->host_count; i++)
                 printf("==> Saved %s/%s\n", options->folder, cluster->hosts[i].name);
         printf("\nCopy each host its folder. There, as root, with an empty %s:\n\n"
-               "    cp -r %s/* '%s/' && chown -R root:lictor '%s'\n"
+               "    cp -r %s/* '%s/' && rm -r %s\n"
+               "    chown -R root:lictor '%s' && chmod -R g+rX '%s'\n"
                "    systemctl enable --now lictor\n\n"
                "Then, here:\n\n"
                "    . %s/" OPERATOR_FOLDER "/env\n    lictor members\n\n"
-               "Keep %s/" OPERATOR_FOLDER " safe: it opens the whole cluster.\n"
+               "Keep all of %s safe: the operator's and the servers' folders open the cluster.\n"
                "The certificates expire on %s.\n",
-               cluster->data_dir, first, cluster->config_dir, cluster->config_dir, options->folder,
-               options->folder, date);
+               cluster->data_dir, first, cluster->config_dir, first, cluster->config_dir,
+               cluster->config_dir, options->folder, options->folder, date);
 }
 
 static bool make_authority(struct setup_cluster *cluster)
@@ -351,6 +353,8 @@ static bool create_tokens(const struct options *options)
                 json_t *url = setup_url(json_string_value(json_array_get(servers, i)));
 
                 client.http_addr = json_string_value(url);
+                if (i > 0 && url != NULL)
+                        fprintf(stderr, "Trying the next server, %s\n", client.http_addr);
                 is_done = url != NULL && create_tokens_at(options, &client, &done);
                 json_decref(url);
         }

@@ -195,7 +195,9 @@ static json_t *environment_text(const struct setup_cluster *cluster, const char 
         FILE *out = url != NULL ? open_memstream(&text, &size) : NULL;
 
         if (out != NULL) {
-                fprintf(out, "# Any server will do.\nexport CONSUL_HTTP_ADDR='%s'\n",
+                fprintf(out,
+                        "# Any server will do: name another while this one is down.\n"
+                        "export CONSUL_HTTP_ADDR='%s'\n",
                         json_string_value(url));
                 print_path_variable("CONSUL_CACERT", folder, CA_FILE, out);
                 print_path_variable("CONSUL_HTTP_TOKEN_FILE", folder, TOKEN_FILE, out);

@@ -47,7 +47,8 @@ class Setup(TestCase):
         host = self.shared / name
         self.assertEqual(self.sh(
             f"install -d -m 750 {host}/etc; install -d -m 700 -o nobody {host}/data; "
-            f"cp -r lictor-cluster/{name}/* {host}/etc/ && chown -R root:nogroup {host}/etc").stderr, "")
+            f"umask 077; cp -r lictor-cluster/{name}/* {host}/etc/; "
+            f"chown -R root:nogroup {host}/etc && chmod -R g+rX {host}/etc").stderr, "")
         with open(self.top / f"{name}.log", "w", encoding="utf-8") as log:
             self.agents[name] = subprocess.Popen(
                 [*DIES_WITH_TEST, "unshare", "--mount", "sh", "-c", AS_HOST, self.shared, host, self.program, "agent",
@@ -78,6 +79,7 @@ class Setup(TestCase):
         self.assertEqual(self.operator("lictor kv put a b").stderr, "")
 
         self.assertIn("403", self.sh("lictor kv get -http-addr=127.0.0.21:8500 a").stderr)
+        self.assertIn("CONSUL_HTTP_TOKEN", self.sh("lictor members -http-addr=127.0.0.21:8500").stderr)
         self.assertIn("no longer allowed", self.sh("lictor acl bootstrap -http-addr=127.0.0.11:8500").stderr)
         manager = (self.top / "lictor-cluster/operator/token").read_text().strip()
         self.assertEqual(self.sh(f"grep -rl {manager} lictor-cluster/c1").stdout, "")
