@@ -1,5 +1,5 @@
 # Lictor's agent reads every *.hcl and *.json file in /etc/lictor.d; `man lictor.hcl` has the keys.
-# After a change:
+# The manual begins at /usr/share/doc/lictor/docs/README.md. After a change:
 #
 #   lictor validate /etc/lictor.d
 #   systemctl reload lictor     # services, checks, log level; for most else: restart
@@ -13,9 +13,10 @@ server           = true
 bootstrap_expect = 1
 bind_addr        = "127.0.0.1"
 
-# For a cluster of three, replace those lines with the following; on agents that are no servers,
-# leave out the first two. A server that has run alone is a cluster of its own: to join another,
-# it needs an empty data_dir.
+# `lictor cluster create` writes the files of a cluster with TLS and ACLs. For one of three without
+# them, replace those lines with the following; on agents that are no servers, leave out the first
+# two. A server that has run alone is a cluster of its own: to join another, it needs an empty
+# data_dir.
 #server           = true
 #bootstrap_expect = 3
 #bind_addr        = "192.0.2.1"
@@ -69,12 +70,13 @@ ui_config {
 #}
 
 # Or from a DPDK port; `lictor doctor` tells what the host lacks for one. The device is a card's PCI
-# address. This one needs no card, and is for trying it out:
+# address. This one needs neither a card nor huge pages, and is for trying it out:
 #
 #   ip address add 198.51.100.1/24 dev lictor0     # once the agent runs
 #   dig @198.51.100.2 -p 8600 consul.service.consul
 #dataplane {
 #  driver = "dpdk"
 #  lcores = "auto"
+#  eal    = ["--no-pci", "--no-huge", "-m", "128"]
 #  ports  = [{ device = "net_tap0,iface=lictor0", addresses = ["198.51.100.2/24"] }]
 #}
