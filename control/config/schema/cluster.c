@@ -77,7 +77,7 @@ const struct schema_field schema_follow[] = {
     TEXT("ca_file"),
     // A client certificate, for a Consul with `verify_incoming`.
     TEXT("cert_file"),
-    // That certificate's key.
+    // The key of the certificate in `cert_file`.
     TEXT("key_file"),
     // The name in Consul's certificate, such as `server.dc1.consul`. Default: the host in `url`.
     TEXT("tls_server_name"),

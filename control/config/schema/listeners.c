@@ -29,7 +29,7 @@ const struct schema_field schema_ports[] = {
     NUMBER("dns"),
     // The HTTP API and the web page. Default: `8500`.
     NUMBER("http"),
-    // The same with TLS. Default: `-1`.
+    // The HTTP API and the web page with TLS. Default: `-1`.
     NUMBER("https"),
     // Gossip in the datacenter. Default: `8301`.
     NUMBER("serf_lan"),
@@ -59,7 +59,7 @@ const struct schema_field schema_ports[] = {
 const struct schema_field schema_unix_sockets[] = {
     // The group, by name or number. Default: the agent's.
     TEXT("group"),
-    // The permissions in octal, such as `"0770"`. Default: by the umask.
+    // The sockets' permissions in octal, such as `"0770"`. Default: by the umask.
     TEXT("mode"),
     // The owner, by name or number. Default: the agent's user.
     TEXT("user"),

@@ -66,11 +66,11 @@ const struct schema_field schema_acl[] = {
 static const struct schema_field tls_protocol_fields[] = {
     // A PEM file of the authorities that are trusted.
     TEXT("ca_file"),
-    // A folder of such files; it counts only without `ca_file`.
+    // A folder of authorities' certificates in PEM; it counts only without `ca_file`.
     TEXT("ca_path"),
     // The agent's certificate, in PEM.
     TEXT("cert_file"),
-    // That certificate's key, in PEM.
+    // The key of the certificate in `cert_file`, in PEM.
     TEXT("key_file"),
     // The oldest version, from `TLSv1_0` to `TLSv1_3`. Default: `"TLSv1_2"`.
     TEXT("tls_min_version"),
@@ -124,7 +124,7 @@ static const struct schema_field authorizer_fields[] = {
     TEXTS("bound_audiences"),
     // Claims, and the names under which assertions see them below `value`.
     TEXT_MAP("claim_mappings"),
-    // The same for claims that are lists, below `list`.
+    // As `claim_mappings`, for claims that are lists, below `list`.
     TEXT_MAP("list_claim_mappings"),
     // An OpenID provider that names the keys.
     TEXT("oidc_discovery_url"),
