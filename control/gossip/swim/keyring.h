@@ -28,6 +28,7 @@ struct keyring {
 /** returns 0 with a key made of these bytes, or -EINVAL: 16, 24 or 32 bytes are needed. */
 int keyring_key_make(const uint8_t *bytes, size_t length, struct keyring_key *out);
 
+/** Whether the key is installed. */
 bool keyring_has(const struct keyring *ring, const struct keyring_key *key);
 
 /** Add a key behind the others; one that is there stays where it is. returns 0 or -ENOSPC. */

@@ -59,7 +59,7 @@ class Privileges(TestCase):
                          "-retry-join", f"provider=none,token={KEY}"]) as agent:
             self.assertLogged("cloud providers are not supported", agent)
             self.assertNotIn(KEY, agent.log())
-            self.assertEqual(agent.get("/v1/agent/self")["DebugConfig"]["RetryJoinLAN"], ["provider=none hidden"] * 2)
+            self.assertEqual(agent.get("/v1/agent/self")[1]["DebugConfig"]["RetryJoinLAN"], ["provider=none hidden"] * 2)
             process = Path(f"/proc/{agent.process.pid}")
             self.assertIn(KEY, str(agent.get("/v1/operator/keyring")))
             self.assertNotIn(KEY, (process / "cmdline").read_text())
