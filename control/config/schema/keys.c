@@ -134,7 +134,7 @@ const struct schema_field config_schema[] = {
     // Allows checks that run programs, in configuration files only. Default: as
     // `enable_script_checks`.
     FLAG("enable_local_script_checks"),
-    // Allows such checks also by HTTP, so that whoever may register a check can run commands.
+    // Allows checks that run programs also by HTTP: whoever may register one can run commands.
     FLAG("enable_script_checks"),
     // Writes the log to syslog as well.
     FLAG("enable_syslog"),
@@ -215,7 +215,7 @@ const struct schema_field config_schema[] = {
     FLAG("read_replica"),
     // How long a failed member is kept before it is forgotten; at least 8 hours. Default: `"72h"`.
     DURATION("reconnect_timeout"),
-    // The same for servers of other datacenters. Default: `"72h"`.
+    // As `reconnect_timeout`, for servers of other datacenters. Default: `"72h"`.
     DURATION("reconnect_timeout_wan"),
     // DNS servers for all other names, as addresses or host names, each with an optional port.
     FIELD("recursors", TEXT, SCHEMA_LIST, RELOADS(NO_MEMBER)),
@@ -225,16 +225,16 @@ const struct schema_field config_schema[] = {
     OBJECT("reporting", schema_reporting),
     // The pause between attempts to join. Default: `"30s"`.
     DURATION("retry_interval"),
-    // The same for `retry_join_wan`. Default: `"30s"`.
+    // The pause between attempts to join `retry_join_wan`. Default: `"30s"`.
     DURATION("retry_interval_wan"),
     // Addresses or host names of agents to join, each with an optional port. They are tried until
     // one answers.
     TEXTS("retry_join"),
-    // The same for servers of other datacenters.
+    // As `retry_join`, for servers of other datacenters.
     TEXTS("retry_join_wan"),
     // The attempts to join after which the agent ends; 0 is no limit. Default: `0`.
     NUMBER("retry_max"),
-    // The same for `retry_join_wan`. Default: `0`.
+    // As `retry_max`, for `retry_join_wan`. Default: `0`.
     NUMBER("retry_max_wan"),
     LATER("revision", TEXT),
     // No effect: servers always offer streams.
