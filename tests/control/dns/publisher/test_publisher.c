@@ -21,6 +21,7 @@ struct bench {
         struct lictor_dataplane *dp;
         struct publisher *publisher;
         struct publisher_config config;
+        unsigned wakes;
 };
 
 // @large_service  instances that make a large service; 0: more than these tests have.
@@ -682,7 +683,7 @@ static unsigned finish_steps(struct bench *b)
         return most;
 }
 
-static void begin_with_crowded_node(struct bench *b, int count, unsigned *wakes)
+static void begin_with_crowded_node(struct bench *b, int count)
 {
         char id[32];
 
@@ -693,23 +694,22 @@ static void begin_with_crowded_node(struct bench *b, int count, unsigned *wakes)
                 expect_ok(machine_service(&b->m, "n", id, i % 12 ? id : "large", NULL, "", i));
         }
         publisher_release(b->publisher);
-        publisher_work_in_steps(b->publisher, count_wake, wakes);
+        publisher_work_in_steps(b->publisher, count_wake, &b->wakes);
 }
 
 Test(publisher, a_node_with_many_services_is_published_in_steps)
 {
         enum { COUNT = 2400, TURN_MAX = 600 };
         struct byte_buffer full = BYTE_BUFFER_INIT;
-        unsigned wakes = 0;
         struct bench b;
 
         bench_init(&b);
-        begin_with_crowded_node(&b, COUNT, &wakes);
+        begin_with_crowded_node(&b, COUNT);
         cr_assert_eq(store_snapshot_write(b.m.store, append_bytes, &full), 0);
         fake_take_writes(b.dp);
         expect_ok(machine_deregister(&b.m, "n", "", ""));
         cr_expect_lt(finish_steps(&b), TURN_MAX);
-        cr_expect_eq(wakes, 1);
+        cr_expect_eq(b.wakes, 1);
         expect_entry(&b, "service s999", NULL);
         adopt(b.m.store, &full);
         cr_expect_lt(finish_steps(&b), TURN_MAX);
@@ -728,11 +728,10 @@ Test(publisher, a_node_with_many_services_is_published_in_steps)
 Test(publisher, the_zone_is_unready_until_the_steps_have_filled_its_table)
 {
         const struct publisher_acl none = {.identity = (struct acl_identity *)acl_nobody()};
-        unsigned wakes = 0;
         struct bench b;
 
         bench_init_for(&b, 0, true);
-        begin_with_crowded_node(&b, 1100, &wakes);
+        begin_with_crowded_node(&b, 1100);
         expect_ok(machine_node(&b.m, "n", "10.0.0.2"));
         publisher_set_ready(b.publisher);
         cr_expect(fake_is_unready(b.dp), "after catching up");
@@ -740,7 +739,6 @@ Test(publisher, the_zone_is_unready_until_the_steps_have_filled_its_table)
         cr_expect_not(fake_is_unready(b.dp));
         expect_ok(machine_node(&b.m, "n", "10.0.0.3"));
         cr_expect_not(fake_is_unready(b.dp), "later steps withdraw nothing");
-
         publisher_set_acl(b.publisher, &none);
         finish_steps(&b);
         publisher_set_acl(b.publisher, &(struct publisher_acl){0});
