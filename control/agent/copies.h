@@ -31,7 +31,7 @@ struct copy {
         struct acl_identity *identity; /* whose rights it has; NULL for the agent's own */
         char *secret;                  /* of one caller with those */
         uint64_t used_ms;
-        LIST_HEAD(, copy_reader) readers;
+        LIST_HEAD(copy_readers, copy_reader) readers;
 };
 
 /**

@@ -38,7 +38,7 @@ struct feed_client {
         unsigned failures;
         uint64_t unfit_since_ms, patience_ms; // with a server that is behind; 0: it is not
 
-        STAILQ_HEAD(, held_item) held;
+        STAILQ_HEAD(held_items, held_item) held;
         size_t held_len;           // in bytes
         uint64_t turn_ms, turn_ns; // the loop's time, and what items have taken at that time
         struct byte_buffer packed; // the pieces of a snapshot so far

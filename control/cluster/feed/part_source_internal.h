@@ -46,7 +46,7 @@ struct part_reader {
         struct part_source *source;
         const struct acl_identity *identity;
         struct btree *by_key;
-        TAILQ_HEAD(, member) members;
+        TAILQ_HEAD(part_members, member) members;
         uint64_t version; // of the source when no member was behind
         uint64_t vanished_index;
         bool has_work; // apart from events
