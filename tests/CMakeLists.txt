@@ -28,6 +28,7 @@ foreach(module
   base/process
   base/protobuf
   base/text
+  base/turns
   config
   state/acl
   state/acl/methods

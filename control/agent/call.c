@@ -2,7 +2,6 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include <xxhash.h>
 
 #include "control/agent/rpc_client.h"
 #include "control/base/bytes/memory.h"
@@ -160,15 +159,31 @@ static void on_job_done(void *arg)
         job->release(job);
 }
 
+uint64_t caller_with_token(const struct acl_identity *identity, uint64_t otherwise)
+{
+        const char *accessor = acl_identity_accessor(identity);
+
+        return *accessor != '\0' && strcmp(accessor, ACL_ANONYMOUS_ACCESSOR) != 0
+                   ? turn_caller_named(accessor)
+                   : otherwise;
+}
+
+struct task *call_for(uint64_t caller, struct task *task)
+{
+        task->turn.caller = caller;
+        return task;
+}
+
 void call_await_job(struct task *task, struct call_job *take_job)
 {
-        const char *accessor = acl_identity_accessor(((struct call *)task->data)->identity);
+        const struct acl_identity *identity = ((struct call *)task->data)->identity;
 
         take_job->task = task;
         take_job->job.done = on_job_done;
         take_job->job.arg = task->awaited = take_job;
         task_suspend(task, abandon_job, NULL);
-        reader_start(task->agent->reader, &take_job->job, XXH3_64bits(accessor, strlen(accessor)));
+        reader_start(task->agent->reader, &take_job->job,
+                     caller_with_token(identity, task->turn.caller));
 }
 
 // --- Changes. Those that have met a conflict queue up, and only the first of a queue runs.

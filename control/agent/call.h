@@ -53,6 +53,12 @@ struct call {
 struct task *call_start(struct agent *agent, struct call *take_call, json_t *take_args,
                         task_done_fn done, void *arg);
 
+/** Have a call that has just been started wait for its turns as @caller. returns  @task. */
+struct task *call_for(uint64_t caller, struct task *task);
+
+/** Who asks, as turn_item.caller: the token, or @otherwise for the anonymous one and for NULL. */
+uint64_t caller_with_token(const struct acl_identity *identity, uint64_t otherwise);
+
 /** Serve a call on this server, or serve it again. */
 void call_serve(struct task *task);
 

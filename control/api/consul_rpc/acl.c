@@ -1,4 +1,5 @@
 #include "control/agent/acl/call.h"
+#include "control/agent/call.h"
 #include "control/api/consul_rpc/consul_internal.h"
 #include "control/api/v1/acl/endpoints.h"
 #include "control/state/acl/methods/request.h"
@@ -31,10 +32,11 @@ void consul_acl(struct consul_call *call)
         if (json_is_null(args))
                 args = json_object();
         if (json_is_object(args)) {
-                consul_call_on_cancel(call, task_cancel,
-                                      acl_call(call->service->agent,
-                                               acl_method_find(call->method->rpc.name), args,
-                                               on_answer, call));
+                consul_call_on_cancel(
+                    call, task_cancel,
+                    call_for(consul_caller_hash(call),
+                             acl_call(call->service->agent, acl_method_find(call->method->rpc.name),
+                                      args, on_answer, call)));
         } else {
                 json_decref(args);
                 consul_call_refuse(call, CONSUL_UNREADABLE_TEXT);

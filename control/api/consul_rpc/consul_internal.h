@@ -161,6 +161,9 @@ struct consul_work {
         void (*release)(void *take_arg);
 };
 
+// Who asks, by token or else by address, for fair queueing on the loop and in the reader.
+uint64_t consul_caller_hash(const struct consul_call *call);
+
 // A consul_work.send for a body that is the whole answer.
 void consul_work_send_whole(struct consul_call *take_call, void *arg,
                             const struct consul_written *written);

@@ -1,4 +1,5 @@
 #include "control/agent/mesh/mesh.h"
+#include "control/agent/call.h"
 #include "control/api/consul_rpc/consul_internal.h"
 #include "control/wire/consul_codec/mesh_wire.h"
 
@@ -42,6 +43,8 @@ void consul_mesh_serve(struct consul_call *call)
         if (args == NULL)
                 consul_call_refuse(call, CONSUL_UNREADABLE_TEXT);
         else
-                consul_call_on_cancel(call, task_cancel,
-                                      mesh_call(call->service->agent, method, args, on_done, call));
+                consul_call_on_cancel(
+                    call, task_cancel,
+                    call_for(consul_caller_hash(call),
+                             mesh_call(call->service->agent, method, args, on_done, call)));
 }

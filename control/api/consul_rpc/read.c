@@ -193,6 +193,7 @@ static bool block(struct consul_call *call, const struct read *read)
         const struct blocking_options options = {.scope = read_scope_of(read),
                                                  .min_index = read->options.min_index,
                                                  .max_wait_ns = read->options.max_wait_ns,
+                                                 .caller = consul_caller_hash(call),
                                                  .wake = on_woken,
                                                  .arg = call};
         struct blocking_query *query =

@@ -3,8 +3,8 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include <xxhash.h>
 
+#include "control/agent/call.h"
 #include "control/api/consul_rpc/consul_internal.h"
 #include "control/api/request/context.h"
 #include "control/base/bytes/memory.h"
@@ -100,20 +100,16 @@ static void on_turn(void *call)
 
 static void join(struct consul_call *call, struct answer *answer)
 {
-        call->waiter = (struct shared_waiter){.turn = {.run = on_turn, .arg = call}};
+        call->waiter = (struct shared_waiter){
+            .turn = {.run = on_turn, .arg = call, .caller = consul_caller_hash(call)}};
         shared_wait(&answer->shared, &call->waiter);
         consul_call_on_cancel(call, leave, call);
 }
 
-static uint64_t caller_hash(const struct consul_call *call)
+uint64_t consul_caller_hash(const struct consul_call *call)
 {
-        const char *name = acl_identity_accessor(call->identity), *port;
-
-        if (*name != '\0' && strcmp(name, ACL_ANONYMOUS_ACCESSOR) != 0)
-                return XXH3_64bits(name, strlen(name));
-        name = call->rpc != NULL ? rpc_call_source_text(call->rpc) : "";
-        port = strrchr(name, ':');
-        return XXH3_64bits(name, port != NULL ? (size_t)(port - name) : 0);
+        return caller_with_token(call->identity,
+                                 call->rpc != NULL ? rpc_call_caller(call->rpc) : 0);
 }
 
 void consul_work_send_whole(struct consul_call *take_call, void *arg,
@@ -159,7 +155,7 @@ static void send_once(struct consul_call *take_call, struct writing *writing)
 static void start(struct consul_call *call, struct answer *take_answer)
 {
         join(call, take_answer);
-        reader_start(call->service->agent->reader, &take_answer->job, caller_hash(call));
+        reader_start(call->service->agent->reader, &take_answer->job, consul_caller_hash(call));
 }
 
 void consul_work_own(struct consul_call *take_call, const struct consul_work *work, void *take_arg)

@@ -96,11 +96,12 @@ struct blocking_query *blocking_query_start(struct api *api, const struct blocki
 
         if (query == NULL)
                 return NULL;
-        *query = (struct blocking_query){.api = api,
-                                         .options = *options,
-                                         .restores = store_restore_count(options->scope.store),
-                                         .turn = {.run = on_turn, .arg = query},
-                                         .watches = {.fire = on_touched, .arg = query}};
+        *query = (struct blocking_query){
+            .api = api,
+            .options = *options,
+            .restores = store_restore_count(options->scope.store),
+            .turn = {.run = on_turn, .arg = query, .caller = options->caller},
+            .watches = {.fire = on_touched, .arg = query}};
         query->options.scope.name = memcpy(query->name, options->scope.name, name_size);
         api_query_counts(api)->blocking += is_of_store(options);
         uv_timer_init(&api->agent->loop, &query->timer);

@@ -13,6 +13,7 @@ struct blocking_options {
         struct read_scope scope; // its name is copied
         uint64_t min_index;      // that the client has seen; 0: none
         int64_t max_wait_ns;     // as api_wait_ms() takes it
+        uint64_t caller;         // as turn_item.caller
 
         // For the agent's own state, instead of the scope's index and watches; otherwise NULL.
         bool (*has_changed)(const void *arg);

@@ -148,6 +148,7 @@ static bool block(struct api_read *from)
 
         if (!blocking_query_must_wait(&options))
                 return false;
+        options.caller = api_caller_hash(from->request);
         options.arg = read = malloc(sizeof(*read));
         if (read == NULL)
                 return false;

@@ -76,7 +76,7 @@ void api_reply_read_headers(const struct api_read *read, uint64_t index);
 void api_read_answer(struct api_read *read);
 // http_server_config.recall
 struct http_answer *api_answer_recall(void *app, const char *target);
-// Who asks, by token or else by address, for reader_start().
+// Who asks, by token or else by address, for fair queueing on the loop and in the reader.
 uint64_t api_caller_hash(const struct http_request *request);
 
 // --- params.c

@@ -1,1 +1,1 @@
-lictor_shell(ct_turns SOURCES turn_queue.c DEPENDS PkgConfig::UV)
+lictor_shell(ct_turns SOURCES turn_queue.c DEPENDS PkgConfig::UV PkgConfig::XXHASH)

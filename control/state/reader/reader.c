@@ -18,17 +18,17 @@
 #define LATE_ROWS 16u
 // Rows between two looks at the clock.
 #define TRIAL_STEP 4u
-// Callers are hashed to lanes, as in stochastic fair queueing.
-#define LANE_COUNT 64u
-// Jobs of a lane that compute: one for each processor beside the loop's, within these bounds.
-#define LANE_BUSY_MIN 2u
-#define LANE_BUSY_MAX 16u
-// This many lanes can be fully busy at once.
-#define BUSY_LANES 4u
+// Callers are hashed to buckets, as in stochastic fair queueing.
+#define BUCKET_COUNT 64u
+// Jobs of a bucket that compute: one for each processor beside the loop's, within these bounds.
+#define BUCKET_BUSY_MIN 2u
+#define BUCKET_BUSY_MAX 16u
+// This many buckets can be fully busy at once.
+#define BUSY_BUCKETS 4u
 // With those that wait for their clients.
-#define LANE_THREAD_MAX 256u
-#define THREAD_MAX      1024u
-#define RETRY_MS        100u
+#define BUCKET_THREAD_MAX 256u
+#define THREAD_MAX        1024u
+#define RETRY_MS          100u
 // Of a JSON value: members, items, and so many bytes of text, count as a part each.
 #define LARGE_PARTS    4096
 #define TEXT_PART_LEN  64u
@@ -36,7 +36,7 @@
 
 TAILQ_HEAD(read_jobs, read_job);
 
-struct reader_lane {
+struct reader_bucket {
         struct read_jobs waiting;
         unsigned busy_count, thread_count;
 };
@@ -46,8 +46,8 @@ struct reader {
         struct work_meter *trial_meter;
         uint64_t trial_end_rows, trial_end_ns, asked_ns;
         uint64_t turn_ms, turn_spent_ns; // the loop's time, and what trials have taken at it
-        struct reader_lane lanes[LANE_COUNT];
-        unsigned next_lane, lane_busy_max;
+        struct reader_bucket buckets[BUCKET_COUNT];
+        unsigned next_bucket, bucket_busy_max;
         unsigned busy_count, thread_count;
         size_t waiting_count, open_count; // jobs without a thread; jobs that are not done
         uint64_t job_count;
@@ -156,10 +156,10 @@ static bool begin_job(struct reader *reader, struct read_job *job)
                 return false;
         }
         pthread_detach(thread);
-        TAILQ_REMOVE(&job->lane->waiting, job, waiting);
+        TAILQ_REMOVE(&job->bucket->waiting, job, waiting);
         job->has_thread = true;
-        job->lane->busy_count++;
-        job->lane->thread_count++;
+        job->bucket->busy_count++;
+        job->bucket->thread_count++;
         reader->busy_count++;
         reader->thread_count++;
         reader->waiting_count--;
@@ -171,15 +171,17 @@ static void begin_jobs(struct reader *reader)
 {
         unsigned passed = 0;
 
-        while (reader->waiting_count > 0 && passed < LANE_COUNT &&
-               reader->busy_count < BUSY_LANES * reader->lane_busy_max &&
+        while (reader->waiting_count > 0 && passed < BUCKET_COUNT &&
+               reader->busy_count < BUSY_BUCKETS * reader->bucket_busy_max &&
                reader->thread_count < THREAD_MAX) {
-                struct reader_lane *lane = &reader->lanes[reader->next_lane++ % LANE_COUNT];
+                struct reader_bucket *bucket =
+                    &reader->buckets[reader->next_bucket++ % BUCKET_COUNT];
 
-                if (TAILQ_EMPTY(&lane->waiting) || lane->busy_count >= reader->lane_busy_max ||
-                    lane->thread_count >= LANE_THREAD_MAX)
+                if (TAILQ_EMPTY(&bucket->waiting) ||
+                    bucket->busy_count >= reader->bucket_busy_max ||
+                    bucket->thread_count >= BUCKET_THREAD_MAX)
                         passed++;
-                else if (begin_job(reader, TAILQ_FIRST(&lane->waiting)))
+                else if (begin_job(reader, TAILQ_FIRST(&bucket->waiting)))
                         passed = 0;
                 else
                         return;
@@ -200,10 +202,10 @@ void reader_start_on(struct reader *reader, struct store *store, struct read_job
                      uint64_t caller)
 {
         job->reader = reader;
-        job->lane = &reader->lanes[caller % LANE_COUNT];
+        job->bucket = &reader->buckets[caller % BUCKET_COUNT];
         job->snapshot = store_snapshot_gather(store);
         job->meter = (struct work_meter){.may_go_on = job_may_go_on, .arg = job};
-        TAILQ_INSERT_TAIL(&job->lane->waiting, job, waiting);
+        TAILQ_INSERT_TAIL(&job->bucket->waiting, job, waiting);
         reader->waiting_count++;
         reader->open_count++;
         uv_ref((uv_handle_t *)&reader->wake);
@@ -214,7 +216,7 @@ void read_job_cancel(struct read_job *job)
 {
         if (atomic_exchange(&job->is_cancelled, true) || job->has_thread)
                 return;
-        TAILQ_REMOVE(&job->lane->waiting, job, waiting);
+        TAILQ_REMOVE(&job->bucket->waiting, job, waiting);
         job->reader->waiting_count--;
         report(job, true);
 }
@@ -224,14 +226,14 @@ void read_job_set_paced(struct read_job *job)
         if (job->is_paced || !job->has_thread)
                 return;
         job->is_paced = true;
-        job->lane->busy_count--;
+        job->bucket->busy_count--;
         job->reader->busy_count--;
         begin_jobs(job->reader);
 }
 
 static void end_job(struct reader *reader, struct read_job *job)
 {
-        job->lane->thread_count -= job->has_thread;
+        job->bucket->thread_count -= job->has_thread;
         reader->thread_count -= job->has_thread;
         read_job_set_paced(job);
         store_snapshot_release(job->snapshot);
@@ -298,9 +300,9 @@ static unsigned processors_beside_loop(void)
         const unsigned count =
             sched_getaffinity(0, sizeof(cpus), &cpus) == 0 ? (unsigned)CPU_COUNT(&cpus) - 1 : 0;
 
-        return count < LANE_BUSY_MIN   ? LANE_BUSY_MIN
-               : count > LANE_BUSY_MAX ? LANE_BUSY_MAX
-                                       : count;
+        return count < BUCKET_BUSY_MIN   ? BUCKET_BUSY_MIN
+               : count > BUCKET_BUSY_MAX ? BUCKET_BUSY_MAX
+                                         : count;
 }
 
 int reader_create(uv_loop_t *loop, struct store *store, struct reader **out)
@@ -317,9 +319,9 @@ int reader_create(uv_loop_t *loop, struct store *store, struct reader **out)
                 return ret;
         }
         reader->store = store;
-        reader->lane_busy_max = processors_beside_loop();
-        for (unsigned i = 0; i < LANE_COUNT; i++)
-                TAILQ_INIT(&reader->lanes[i].waiting);
+        reader->bucket_busy_max = processors_beside_loop();
+        for (unsigned i = 0; i < BUCKET_COUNT; i++)
+                TAILQ_INIT(&reader->buckets[i].waiting);
         TAILQ_INIT(&reader->reported);
         pthread_mutex_init(&reader->lock, NULL);
         uv_timer_init(loop, &reader->retry);

@@ -32,7 +32,7 @@ struct read_job {
         void *arg;
 
         struct reader *reader;
-        struct reader_lane *lane;
+        struct reader_bucket *bucket;
         struct store_snapshot *snapshot;
         struct work_meter meter;
         atomic_bool is_cancelled;

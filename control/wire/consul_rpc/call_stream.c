@@ -261,6 +261,11 @@ const char *rpc_call_source_text(const struct rpc_call *call)
         return call->stream->link->source_text;
 }
 
+uint64_t rpc_call_caller(const struct rpc_call *call)
+{
+        return call->stream->link->turn.caller;
+}
+
 void rpc_call_on_cancel(struct rpc_call *call, void (*fn)(void *arg, struct rpc_call *call),
                         void *arg)
 {

@@ -293,6 +293,7 @@ void consul_connection_start(struct consul_rpc *rpc, uv_tcp_t *take_tcp, const c
         TAILQ_INIT(&link->partial);
         TAILQ_INIT(&link->due);
         uv_tcp_getpeername(take_tcp, (struct sockaddr *)&link->source, &length);
+        link->turn.caller = turn_caller_at((struct sockaddr *)&link->source);
         snprintf(link->source_text, sizeof(link->source_text), "%s", peer);
         LIST_INSERT_HEAD(&rpc->links, link, entry);
         rpc->handles_open++;

@@ -38,6 +38,8 @@ const struct sockaddr *rpc_call_source(const struct rpc_call *call);
 
 /** The same as "ip:port"; borrowed until the call ends. */
 const char *rpc_call_source_text(const struct rpc_call *call);
+/** turn_caller_at() of that address. */
+uint64_t rpc_call_caller(const struct rpc_call *call);
 
 /**
  * Answer a call, which ends it.

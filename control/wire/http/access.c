@@ -118,6 +118,12 @@ const struct sockaddr *http_request_peer(const struct http_request *request)
                                            : NULL;
 }
 
+void http_request_set_caller(struct http_request *request, uint64_t caller)
+{
+        if (request->connection != NULL)
+                request->connection->turn.caller = caller;
+}
+
 bool http_request_pretty(const struct http_request *request)
 {
         return http_request_param(request, "pretty") != NULL;

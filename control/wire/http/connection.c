@@ -280,7 +280,10 @@ int http_connection_take(struct http_server *server, int fd, const struct sockad
         if (address->ss_family != AF_UNIX)
                 setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
         connection->poll.data = connection;
-        connection->turn = (struct turn_item){.run = on_turn, .arg = connection};
+        connection->turn =
+            (struct turn_item){.run = on_turn,
+                               .arg = connection,
+                               .caller = turn_caller_at((const struct sockaddr *)address)};
         connection->server = server;
         connection->fd = fd;
         connection->peer = take_peer;

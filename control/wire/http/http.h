@@ -246,6 +246,8 @@ const char *http_request_body(const struct http_request *request, size_t *len);
 void http_request_take_spool(struct http_request *request, struct spool *out);
 /** Address of the client. */
 const struct sockaddr *http_request_peer(const struct http_request *request);
+/** Have its connection wait for turns as that caller from now on, not as its address. */
+void http_request_set_caller(struct http_request *request, uint64_t caller);
 /** Whether ?pretty was asked for; an argument for the writer of a JSON answer. */
 bool http_request_pretty(const struct http_request *request);
 

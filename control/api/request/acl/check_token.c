@@ -87,6 +87,7 @@ static void on_resolved(void *request, const struct acl_identity *identity,
 
         caller->identity = acl_identity_hold(identity);
         acl_identity_release(before.identity);
+        http_request_set_caller(request, api_caller_hash(request));
         if (error == NULL && !has_permission(request, identity, &refusal))
                 error = &refusal;
         if (error != NULL)

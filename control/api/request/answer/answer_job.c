@@ -4,8 +4,8 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include <xxhash.h>
 
+#include "control/agent/call.h"
 #include "control/api/request/answer/answer_internal.h"
 #include "control/api/request/answer/from_copy.h"
 #include "control/api/request/answer/stream.h"
@@ -114,7 +114,8 @@ void answer_job_join(struct api_answer *answer, const struct api_read *from)
         read->base.filter = NULL;
         read->blocking = NULL;
         read->given = read->query->is_own ? job->given : NULL;
-        read->waiter = (struct shared_waiter){.turn = {.run = on_turn, .arg = read}};
+        read->waiter = (struct shared_waiter){
+            .turn = {.run = on_turn, .arg = read, .caller = api_caller_hash(read->request)}};
         shared_wait(&answer->shared, &read->waiter);
         http_request_on_cancel(read->request, end_waiting, read);
         if (!http_request_takes_stream(read->request))
@@ -243,18 +244,11 @@ void answer_job_destroy(struct answer_job *take_job)
 
 uint64_t api_caller_hash(const struct http_request *request)
 {
-        const struct sockaddr *peer = http_request_peer(request);
-        const char *name = acl_identity_accessor(api_identity(request));
+        const char *origin = http_request_origin(request);
 
-        if (*name == '\0' || strcmp(name, ACL_ANONYMOUS_ACCESSOR) == 0)
-                name = http_request_origin(request);
-        if (name != NULL)
-                return XXH3_64bits(name, strlen(name));
-        if (peer != NULL && peer->sa_family == AF_INET)
-                return XXH3_64bits(&((const struct sockaddr_in *)peer)->sin_addr, 4);
-        if (peer != NULL && peer->sa_family == AF_INET6)
-                return XXH3_64bits(&((const struct sockaddr_in6 *)peer)->sin6_addr, 16);
-        return 0;
+        return caller_with_token(api_identity(request),
+                                 origin != NULL ? turn_caller_named(origin)
+                                                : turn_caller_at(http_request_peer(request)));
 }
 
 void answer_job_start(struct api_answer *answer, struct api_read *read,

@@ -314,13 +314,14 @@ bool api_try_copy(struct api *api, struct http_request *request)
         read = copies_may_serve(api->agent->copies, service) ? malloc(sizeof(*read)) : NULL;
         if (read == NULL)
                 return false;
-        *read = (struct api_copy_read){.api = api,
-                                       .request = request,
-                                       .service = service,
-                                       .began_ms = uv_now(&api->agent->loop),
-                                       .reader = {.doubted = on_doubted, .arg = read},
-                                       .wait = {.done = on_waited, .arg = read},
-                                       .review = {.run = on_review, .arg = read}};
+        *read = (struct api_copy_read){
+            .api = api,
+            .request = request,
+            .service = service,
+            .began_ms = uv_now(&api->agent->loop),
+            .reader = {.doubted = on_doubted, .arg = read},
+            .wait = {.done = on_waited, .arg = read},
+            .review = {.run = on_review, .arg = read, .caller = api_caller_hash(request)}};
         *api_copy_slot_of(request) = (struct api_copy_slot){read, end_read};
         http_request_on_cancel(request, stop_waiting, read);
         advance(read);

@@ -2,7 +2,9 @@
 
 #include "control/agent/acl/call.h"
 #include "control/agent/acl/resolver.h"
+#include "control/agent/call.h"
 #include "control/api/request/call.h"
+#include "control/api/request/read.h"
 #include "control/api/v1/acl/endpoints_internal.h"
 #include "control/base/bytes/memory.h"
 
@@ -102,6 +104,8 @@ void acl_http_call(struct api *api, struct http_request *request, const char *me
                       "Datacenter", json_string_nocheck(api_options(request)->datacenter)));
         exchange = memory_get(sizeof(*exchange));
         *exchange = (struct acl_exchange){api, request, acl_method_find(method), reply, NULL};
-        exchange->call = acl_call(api->agent, exchange->method, take_args, on_answer, exchange);
+        exchange->call =
+            call_for(api_caller_hash(request),
+                     acl_call(api->agent, exchange->method, take_args, on_answer, exchange));
         http_request_on_cancel(request, on_cancel, exchange);
 }

@@ -103,12 +103,13 @@ void agent_listing_start(struct api *api, struct http_request *request,
 {
         struct gathering *g = memory_get(sizeof(*g));
 
-        *g = (struct gathering){.listing.wants_text = wants_text,
-                                .api = api,
-                                .reader = api->agent->reader,
-                                .request = request,
-                                .query = query,
-                                .turn = {.run = step, .arg = g}};
+        *g =
+            (struct gathering){.listing.wants_text = wants_text,
+                               .api = api,
+                               .reader = api->agent->reader,
+                               .request = request,
+                               .query = query,
+                               .turn = {.run = step, .arg = g, .caller = api_caller_hash(request)}};
         http_request_on_cancel(request, agent_listing_release, g);
         step(g);
 }

@@ -3,9 +3,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "control/agent/call.h"
 #include "control/api/request/acl/require.h"
 #include "control/api/request/cache.h"
 #include "control/api/request/call.h"
+#include "control/api/request/read.h"
 #include "control/api/routes.h"
 #include "control/base/bytes/memory.h"
 #include "control/base/json/json_read.h"
@@ -115,8 +117,13 @@ static void ask(struct api *api, struct http_request *request, const struct mesh
         mesh_put_text(take_args, "Token", api_secret(api, request));
         exchange = memory_get(sizeof(*exchange));
         *exchange = (struct exchange){
-            api,  request, method,
-            show, list,    mesh_call(api->agent, method, take_args, on_done, exchange)};
+            api,
+            request,
+            method,
+            show,
+            list,
+            call_for(api_caller_hash(request),
+                     mesh_call(api->agent, method, take_args, on_done, exchange))};
         http_request_on_cancel(request, on_cancelled, exchange);
 }
 

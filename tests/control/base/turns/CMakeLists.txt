@@ -1,0 +1,1 @@
+lictor_test(test_turn_queue SOURCES test_turn_queue.c LIBS lictor-control)
