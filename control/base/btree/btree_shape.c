@@ -4,6 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+// The room that makes a leaf worth taking entries of a full neighbour.
+#define LEAF_SPARE 8
+
 struct separator btree_separator_make(struct btree *ix, const struct btree_entry *left,
                                       const struct btree_entry *right)
 {
@@ -82,30 +85,6 @@ static void insert_up(struct btree *ix, struct path *path, struct separator s, v
         grow_root(ix, s, right);
 }
 
-static bool is_last_leaf(const struct btree *ix, const struct path *path)
-{
-        for (uint32_t level = 0; level < ix->depth; level++) {
-                if (path->slots[level] + 1 < path->inners[level]->count)
-                        return false;
-        }
-        return true;
-}
-
-void btree_split(struct btree *ix, struct path *path, uint32_t slot)
-{
-        struct leaf *leaf = path->leaf;
-        struct leaf *right = btree_leaf_get(ix);
-        uint32_t keep = LEAF_MAX / 2;
-
-        if (slot == LEAF_MAX - 1 && is_last_leaf(ix, path))
-                keep = LEAF_MAX - 1;
-        right->count = leaf->count - keep;
-        memcpy(right->entries, &leaf->entries[keep], right->count * sizeof(struct btree_entry));
-        leaf->count = keep;
-        insert_up(ix, path, btree_separator_make(ix, &leaf->entries[keep - 1], &right->entries[0]),
-                  right);
-}
-
 static void remove_child(struct btree *ix, struct inner *node, uint32_t slot)
 {
         drop_separator(ix, &node->separators[slot]);
@@ -162,6 +141,51 @@ static void level_leaves(struct btree *ix, const struct path *path, uint32_t slo
         drop_separator(ix, &parent->separators[slot]);
         parent->separators[slot] =
             btree_separator_make(ix, &left->entries[keep - 1], &right->entries[0]);
+}
+
+static bool is_last_leaf(const struct btree *ix, const struct path *path)
+{
+        for (uint32_t level = 0; level < ix->depth; level++) {
+                if (path->slots[level] + 1 < path->inners[level]->count)
+                        return false;
+        }
+        return true;
+}
+
+// Passing entries to a neighbour, as in a B*-tree, keeps leaves fuller than splitting at once.
+static bool share_with_neighbour(struct btree *ix, const struct path *path)
+{
+        const struct inner *parent = path->inners[ix->depth - 1];
+        const uint32_t slot = path->slots[ix->depth - 1];
+
+        for (uint32_t left = slot > 0 ? slot - 1 : 0; left <= slot && left + 1 < parent->count;
+             left++) {
+                const struct leaf *neighbour = parent->children[left == slot ? slot + 1 : left];
+
+                if (neighbour->count <= LEAF_MAX - LEAF_SPARE) {
+                        level_leaves(ix, path, left);
+                        return true;
+                }
+        }
+        return false;
+}
+
+void btree_split(struct btree *ix, struct path *path, uint32_t slot)
+{
+        struct leaf *leaf = path->leaf;
+        uint32_t keep = LEAF_MAX / 2;
+        struct leaf *right;
+
+        if (slot == LEAF_MAX - 1 && is_last_leaf(ix, path))
+                keep = LEAF_MAX - 1;
+        else if (ix->depth > 0 && share_with_neighbour(ix, path))
+                return;
+        right = btree_leaf_get(ix);
+        right->count = leaf->count - keep;
+        memcpy(right->entries, &leaf->entries[keep], right->count * sizeof(struct btree_entry));
+        leaf->count = keep;
+        insert_up(ix, path, btree_separator_make(ix, &leaf->entries[keep - 1], &right->entries[0]),
+                  right);
 }
 
 static void rotate_from_right(struct inner *parent, uint32_t slot)

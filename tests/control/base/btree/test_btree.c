@@ -370,8 +370,8 @@ Test(btree, ascending_and_descending_insertions_keep_order_and_memory_in_bounds)
                 btree_seek(ix, NULL, 0, &c);
                 for (uint32_t i = 0; i < COUNT; i++)
                         cr_assert_eq(btree_cursor_next(&c, NULL, NULL), keys[i]);
-                // 24 bytes an entry: full leaves when ascending, half-full ones otherwise.
-                cr_expect_lt(btree_memory(ix) / COUNT, ascending ? 28u : 56u);
+                // 24 bytes an entry: full leaves when ascending, nearly full ones otherwise.
+                cr_expect_lt(btree_memory(ix) / COUNT, ascending ? 28u : 32u);
                 for (uint32_t i = 0; i < COUNT; i++)
                         cr_assert_eq(btree_remove(ix, keys[i], 4), keys[i]);
                 cr_expect_eq(btree_count(ix), 0);
