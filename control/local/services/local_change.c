@@ -200,18 +200,25 @@ static void drop_other_checks(struct local_state *local, const char *service_id,
 {
         const struct local_service_entry *service = local_find_service(local, service_id);
         struct local_check_entry *next;
+        const json_t *check;
+        size_t i;
 
+        for (struct local_check_entry *entry = service->checks; entry != NULL;
+             entry = entry->next_of_service)
+                entry->marked = false;
+        json_array_foreach(wanted, i, check)
+        {
+                struct local_check_entry *entry =
+                    local_find_check(local, definition_check_id(check));
+
+                if (entry != NULL)
+                        entry->marked = true;
+        }
         for (struct local_check_entry *entry = service->checks; entry != NULL; entry = next) {
                 const char *id = entry->record->check.id;
-                bool keep = false;
-                const json_t *check;
-                size_t n;
 
                 next = entry->next_of_service;
-
-                json_array_foreach(wanted, n, check) keep =
-                    keep || strcmp(definition_check_id(check), id) == 0;
-                if (!keep) {
+                if (!entry->marked) {
                         local_push_removal(local, "", id, NULL, NULL);
                         local_forget_check(local, entry);
                 }

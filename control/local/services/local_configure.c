@@ -97,25 +97,31 @@ static int read_list(const json_t *list, const struct schema_field *schema,
 static int check_owners(const struct local_state *local, const struct definitions *definitions,
                         char *error, size_t error_size)
 {
+        json_t *in_files = json_object();
         const json_t *check, *service;
-        size_t i, n;
+        int ret = 0;
+        size_t i;
 
-        json_array_foreach(definitions->checks, i, check)
+        json_array_foreach(definitions->services, i, service)
         {
+                if (json_object_set_nocheck(in_files, definition_service_id(service), json_true()) <
+                    0)
+                        ret = -ENOMEM;
+        }
+        for (i = 0; ret == 0 && (check = json_array_get(definitions->checks, i)) != NULL; i++) {
                 const char *id = json_text(check, "ServiceID");
-                bool known = id[0] == '\0' || local_find_service(local, id) != NULL;
 
-                json_array_foreach(definitions->services, n, service) known =
-                    known || strcmp(definition_service_id(service), id) == 0;
-                if (!known) {
+                if (id[0] != '\0' && local_find_service(local, id) == NULL &&
+                    json_object_get(in_files, id) == NULL) {
                         snprintf(error, error_size,
                                  "Failed to register check \"%.80s\": ServiceID \"%.80s\" does "
                                  "not exist",
                                  json_text(check, "Name"), id);
-                        return -EINVAL;
+                        ret = -EINVAL;
                 }
         }
-        return 0;
+        json_decref(in_files);
+        return ret;
 }
 
 // Appends the sidecars that services ask for, as services of their own. An invalid one is only
