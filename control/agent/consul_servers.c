@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+#include <xxhash.h>
 
 #include "control/agent/acl/caller.h"
 #include "control/agent/copies.h"
@@ -12,14 +13,33 @@
 #include "control/cluster/consul_mirror/rpc/dump.h"
 #include "control/cluster/consul_mirror/rpc/source.h"
 #include "control/cluster/feed/feed_client.h"
+#include "control/cluster/feed/feed_codec.h"
+#include "control/config/query_time.h"
 #include "control/gossip/member/members.h"
+#include "control/local/services/local.h"
+#include "lictor/units.h"
 
 /* The interval between two updates of this agent's coordinate, to which up to half is added. */
 #define COORDINATE_MS 15000u
+/* The watch of the agent's own node: how long a call blocks, and the pauses between calls. */
+#define WATCH_WAIT_MS    300000u
+#define WATCH_PAUSE_MS   250u /* after an answer, and a millisecond for each of its rows */
+#define WATCH_TICK_MS    1000u
+#define WATCH_REFUSED_MS 30000u
+
+struct node_watch {
+        uv_timer_t timer;
+        struct consul_client_call *call;
+        uint64_t index;   // of the last answer
+        bool is_filtered; // likewise, by ACLs
+        uint64_t token_hash;
+};
 
 struct consul_servers {
         struct agent *agent;
         uv_timer_t coordinate_timer;
+        struct node_watch watch;
+        unsigned open_handle_count;
         struct consul_client *client;
         struct rpc_source *rpc_source;
         struct log_proposer proposer;
@@ -142,8 +162,10 @@ struct reading {
         const char *datacenter;
 };
 
-static void tell_node(const struct reading *reading, const struct consul_node *from)
+static void tell_node(const struct reading *reading, const struct consul_dump *dump)
 {
+        static const struct consul_node nobody = {.node = {.name = NULL}};
+        const struct consul_node *from = dump->node_count > 0 ? &dump->nodes[0] : &nobody;
         const struct catalog_service **services =
             calloc(from->service_count + 1, sizeof(const struct catalog_service *));
         const struct catalog_check **checks =
@@ -169,7 +191,6 @@ static void tell_node(const struct reading *reading, const struct consul_node *f
 
 static void on_node(void *arg, const struct error *error, struct pack_slice body)
 {
-        static const struct consul_node nobody = {.node = {.name = NULL}};
         struct reading *reading = arg;
         struct arena arena = ARENA_INIT;
         struct consul_dump dump;
@@ -183,7 +204,7 @@ static void on_node(void *arg, const struct error *error, struct pack_slice body
         else if (consul_dump_get(body, reading->datacenter, &arena, &dump) < 0)
                 reading->done(reading->arg, -EBADMSG, NULL);
         else
-                tell_node(reading, dump.node_count > 0 ? &dump.nodes[0] : &nobody);
+                tell_node(reading, &dump);
         arena_fini(&arena);
         free(reading);
 }
@@ -258,6 +279,92 @@ struct local_catalog *consul_servers_catalog(struct consul_servers *servers)
         return &servers->catalog;
 }
 
+// --- A blocking query for the agent's own rows, while the DNS token hides some from the copy.
+
+static void on_watch_timer(uv_timer_t *timer);
+
+static void review(void *arg, int error, const struct local_catalog_view *view)
+{
+        struct consul_servers *servers = arg;
+
+        if (error < 0)
+                return;
+        local_review(servers->agent->local, view, servers->watch.is_filtered);
+        uv_timer_start(&servers->watch.timer, on_watch_timer,
+                       WATCH_PAUSE_MS + view->service_count + view->check_count, WATCH_TICK_MS);
+}
+
+static void on_watched(void *arg, const struct error *error, struct pack_slice body)
+{
+        struct consul_servers *servers = arg;
+        const struct reading reading = {review, servers, consul_client_datacenter(servers->client)};
+        struct arena arena = ARENA_INIT;
+        struct consul_dump dump;
+
+        servers->watch.call = NULL;
+        if (error == NULL && consul_dump_get(body, reading.datacenter, &arena, &dump) == 0) {
+                servers->watch.index = dump.meta.index;
+                servers->watch.is_filtered = dump.meta.is_filtered;
+                tell_node(&reading, &dump);
+        } else if (error != NULL && error_is_acl_refusal(error)) {
+                uv_timer_start(&servers->watch.timer, on_watch_timer, WATCH_REFUSED_MS,
+                               WATCH_TICK_MS);
+        }
+        arena_fini(&arena);
+}
+
+// At Consul's servers the index of this query moves with every node, so they are not asked.
+static bool needs_watch(const struct consul_servers *servers)
+{
+        const struct agent *agent = servers->agent;
+        struct feed_client_state state;
+
+        if (agent->local == NULL || agent->feed_client == NULL || servers->in_use ||
+            !acl_need_tokens(servers->agent))
+                return false;
+        feed_client_state(agent->feed_client, &state);
+        return !(state.flags & FEED_SEES_ALL);
+}
+
+static void stop_watching(struct node_watch *watch)
+{
+        if (watch->call != NULL)
+                consul_client_cancel(watch->call);
+        watch->call = NULL;
+        watch->index = 0;
+}
+
+static void on_watch_timer(uv_timer_t *timer)
+{
+        struct consul_servers *servers = timer->data;
+        struct node_watch *watch = &servers->watch;
+        struct consul_query query = CONSUL_QUERY_INIT;
+        const struct consul_client_question question = {
+            .method = "Internal.NodeInfo",
+            .repeatable = true,
+            .unlimited = true,
+            .timeout_ms =
+                WATCH_WAIT_MS + WATCH_WAIT_MS / WAIT_JITTER_DIVISOR + CONSUL_CLIENT_ANSWER_MS,
+            .done = on_watched,
+            .arg = servers};
+
+        if (!needs_watch(servers)) {
+                stop_watching(watch);
+                return;
+        }
+        query.token = acl_own_secret(servers->agent, OWN_TOKEN_AGENT);
+        if (watch->token_hash != XXH3_64bits(query.token, strlen(query.token)))
+                stop_watching(watch);
+        if (watch->call != NULL)
+                return;
+        watch->token_hash = XXH3_64bits(query.token, strlen(query.token));
+        query.node = servers->agent->config->node_name;
+        query.options.datacenter = consul_client_datacenter(servers->client);
+        query.options.min_index = watch->index;
+        query.options.max_wait_ns = (int64_t)WATCH_WAIT_MS * NS_PER_MS;
+        watch->call = rpc_client_read(servers->agent, &query, &question);
+}
+
 // --- The copy.
 
 static const char *dns_token(void *arg)
@@ -308,6 +415,10 @@ struct consul_servers *consul_servers_create(struct agent *agent, const struct r
                 uv_timer_init(following->loop, &servers->coordinate_timer);
                 servers->coordinate_timer.data = servers;
                 uv_timer_start(&servers->coordinate_timer, on_coordinate, COORDINATE_MS, 0);
+                uv_timer_init(following->loop, &servers->watch.timer);
+                servers->watch.timer.data = servers;
+                uv_timer_start(&servers->watch.timer, on_watch_timer, WATCH_TICK_MS, WATCH_TICK_MS);
+                servers->open_handle_count = 2;
                 consul_servers_look(servers);
                 return servers;
         }
@@ -318,13 +429,18 @@ struct consul_servers *consul_servers_create(struct agent *agent, const struct r
 
 static void on_closed(uv_handle_t *handle)
 {
-        free(handle->data);
+        struct consul_servers *servers = handle->data;
+
+        if (--servers->open_handle_count == 0)
+                free(servers);
 }
 
 void consul_servers_destroy(struct consul_servers *take_servers)
 {
         if (take_servers == NULL)
                 return;
+        stop_watching(&take_servers->watch);
+        uv_close((uv_handle_t *)&take_servers->watch.timer, on_closed);
         rpc_source_destroy(take_servers->rpc_source);
         consul_client_close(take_servers->client);
         uv_close((uv_handle_t *)&take_servers->coordinate_timer, on_closed);

@@ -80,6 +80,11 @@ int local_configure(struct local_state *local, const struct config *config, char
 /** Run anti-entropy now instead of at the next interval. */
 void local_sync(struct local_state *local);
 
+struct local_catalog_view;
+/** Repair what has drifted in the node's rows as a server lists them, for those the store lacks. */
+void local_review(struct local_state *local, const struct local_catalog_view *view,
+                  bool is_filtered);
+
 /** Stop repairing the node's rows when they change: the agent leaves, and the leader removes them.
  */
 void local_stop_repairs(struct local_state *local);

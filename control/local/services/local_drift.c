@@ -25,29 +25,39 @@ static enum drift verdict(bool is_same, uint32_t pushed, uint32_t generation)
 
 // @known  the catalog's row, or NULL; here and below.
 static enum drift drift_of_service(const struct local_state *local, const char *id,
-                                   const struct service_record *known)
+                                   const struct catalog_service *known)
 {
         const struct local_service_entry *entry =
-            local_find_service(local, known != NULL ? known->service.id : id);
+            local_find_service(local, known != NULL ? known->id : id);
 
         if (entry == NULL)
                 return known != NULL && !local_is_cluster_own(id, "") ? DRIFT_FOUND : DRIFT_NONE;
-        return verdict(known != NULL && local_same_service(entry, &known->service), entry->pushed,
+        return verdict(known != NULL && local_same_service(entry, known), entry->pushed,
                        entry->generation);
 }
 
 static enum drift drift_of_check(const struct local_state *local, const char *id,
-                                 const struct check_record *known)
+                                 const struct catalog_check *known)
 {
         const struct local_check_entry *entry =
-            local_find_check(local, known != NULL ? known->check.id : id);
+            local_find_check(local, known != NULL ? known->id : id);
 
         if (entry == NULL)
                 return known != NULL && !local_is_cluster_own("", id) ? DRIFT_FOUND : DRIFT_NONE;
         // A delayed output is no report on its way.
-        return verdict(known != NULL && local_same_check(entry, &known->check),
+        return verdict(known != NULL && local_same_check(entry, known),
                        entry->push.slot != 0 ? entry->generation : entry->pushed,
                        entry->generation);
+}
+
+static const struct catalog_service *service_in(const struct service_record *row)
+{
+        return row != NULL ? &row->service : NULL;
+}
+
+static const struct catalog_check *check_in(const struct check_record *row)
+{
+        return row != NULL ? &row->check : NULL;
 }
 
 // Compares the store's present version of a row, which may have been deleted since.
@@ -58,11 +68,12 @@ static enum drift drift_of(const struct local_state *local, union store_row row)
         const struct node_record *node;
 
         if (row.record->kind == RECORD_SERVICE)
-                return drift_of_service(local, row.service->service.id,
-                                        store_service_get(store, name, row.service->service.id));
+                return drift_of_service(
+                    local, row.service->service.id,
+                    service_in(store_service_get(store, name, row.service->service.id)));
         if (row.record->kind == RECORD_CHECK)
                 return drift_of_check(local, row.check->check.id,
-                                      store_check_get(store, name, row.check->check.id));
+                                      check_in(store_check_get(store, name, row.check->check.id)));
         node = store_node_get(store, name);
         return verdict(node != NULL && catalog_node_equal(&local->node->node, &node->node),
                        local->node_pushed, true);
@@ -76,11 +87,11 @@ static bool agrees(const struct local_state *local, const struct store_change *c
         if (change->table == STORE_SERVICES)
                 return drift_of_service(local,
                                         (after.record != NULL ? after : before).service->service.id,
-                                        after.service) == DRIFT_NONE;
+                                        service_in(after.service)) == DRIFT_NONE;
         if (change->table == STORE_CHECKS)
                 return drift_of_check(local,
                                       (after.record != NULL ? after : before).check->check.id,
-                                      after.check) == DRIFT_NONE;
+                                      check_in(after.check)) == DRIFT_NONE;
         return after.node != NULL && catalog_node_equal(&local->node->node, &after.node->node);
 }
 
@@ -150,6 +161,71 @@ static void on_changes(void *arg, uint64_t index, const struct store_change chan
                 if (c->table <= STORE_CHECKS && !local->drift.is_found &&
                     strcasecmp(c->node, local->node->node.name) == 0 && !agrees(local, c))
                         suspect(local, c->after.record != NULL ? c->after : c->before);
+}
+
+// A row is missed once: if the last review had it, or if it is new and nothing is hidden. Others
+// may be refused by ACLs, or be hidden from the reader for good.
+static bool is_missed(uint32_t *listed_in, uint32_t review, bool is_expected)
+{
+        if (*listed_in == 0 ? !is_expected : *listed_in != review - 1)
+                return false;
+        *listed_in = UINT32_MAX;
+        return true;
+}
+
+static bool misses_rows(struct local_state *local, uint32_t review, bool is_whole)
+{
+        bool misses = is_missed(&local->drift.node_listed_in, review, false);
+
+        for (size_t i = 0; i < local->service_count; i++) {
+                struct local_service_entry *entry = local->services[i];
+
+                misses |= is_missed(&entry->listed_in, review,
+                                    is_whole && entry->pushed == entry->generation);
+        }
+        for (size_t i = 0; i < local->check_count; i++) {
+                struct local_check_entry *entry = local->checks[i];
+
+                misses |= is_missed(&entry->listed_in, review,
+                                    is_whole && entry->pushed == entry->generation);
+        }
+        return misses;
+}
+
+void local_review(struct local_state *local, const struct local_catalog_view *view,
+                  bool is_filtered)
+{
+        struct local_drift *drift = &local->drift;
+        const uint32_t review = ++drift->review_count;
+        bool is_found = false;
+
+        if (!drift->listens || local->node == NULL || local->row_is_anothers)
+                return;
+        if (view->node != NULL) {
+                drift->node_listed_in = review;
+                is_found =
+                    local->node_pushed && !catalog_node_equal(&local->node->node, view->node);
+        }
+        for (size_t i = 0; i < view->service_count; i++) {
+                const struct catalog_service *known = view->services[i];
+                struct local_service_entry *entry = local_find_service(local, known->id);
+
+                is_found |= drift_of_service(local, known->id, known) == DRIFT_FOUND;
+                if (entry != NULL)
+                        entry->listed_in = review;
+        }
+        for (size_t i = 0; i < view->check_count; i++) {
+                const struct catalog_check *known = view->checks[i];
+                struct local_check_entry *entry = local_find_check(local, known->id);
+
+                is_found |= drift_of_check(local, known->id, known) == DRIFT_FOUND;
+                if (entry != NULL)
+                        entry->listed_in = review;
+        }
+        if (misses_rows(local, review, view->node != NULL && !is_filtered) || is_found) {
+                drift->is_found = true;
+                arm(local);
+        }
 }
 
 void local_drift_open(struct local_state *local)

@@ -39,6 +39,7 @@ struct local_service_entry {
         uint64_t saved;      // the change of files that saved it, by local_disk_added()
         uint32_t generation; // of the last change
         uint32_t pushed;     // the generation in the catalog
+        uint32_t listed_in;  // the last review that had its row; 0: none
         struct local_check_entry *checks;
         struct service_edge edge;
 };
@@ -69,6 +70,7 @@ struct local_check_entry {
         uint64_t saved;       // as of a service
         uint32_t generation;
         uint32_t pushed;
+        uint32_t listed_in;    // as of a service
         int64_t reap_after_ms; // 0: the service stays
         struct deadline ttl;
         struct deadline reap;
@@ -106,6 +108,7 @@ struct local_drift {
         size_t suspect_count, suspect_capacity;
         bool is_found;
         bool listens; // to the store
+        uint32_t review_count, node_listed_in;
         struct rate_limit repairs;
         uv_timer_t timer;
 };

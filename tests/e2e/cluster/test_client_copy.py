@@ -230,6 +230,21 @@ class WithAcls(Case):
             "agent": ROOT, "dns": self.token(rules)["SecretID"]}}})
                         for name, rules in (("all", READ_ALL), ("few", 'node "a" { policy = "read" }'))]
 
+    def test_a_client_repairs_rows_that_its_copy_lacks(self):
+        def checks():
+            return {row["CheckID"]: row["Status"] for row in self.write(None, "/v1/health/node/few", "GET") if row["ServiceID"]}
+
+        few, right = self.clients[1], {"service:web": "critical"}
+        self.assertEqual(few.request("PUT", f"/v1/agent/service/register?token={ROOT}",
+                                     {"Name": "web", "Check": {"TTL": "1h"}})[0], 200)
+        # Periodic anti-entropy would mend one of these in time, but not all.
+        check = {"Name": "c", "ServiceID": "web", "Status": "passing"}
+        for path, body in (("register", {"SkipNodeUpdate": True, "Check": {**check, "CheckID": "service:web"}}),
+                           ("register", {"SkipNodeUpdate": True, "Check": {**check, "CheckID": "foreign"}}),
+                           ("deregister", {"ServiceID": "web"})):
+            self.write({"Node": "few", **body}, "/v1/catalog/" + path)
+            self.assertTrue(eventually(lambda: checks() == right), body)
+
     def test_each_caller_gets_what_a_server_gives_it(self):
         careless = self.add_client("careless", {"acl": {"enabled": True, "default_policy": "allow", "tokens": {
             "agent": ROOT, "dns": ROOT}}})
