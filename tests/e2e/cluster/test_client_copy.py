@@ -118,6 +118,11 @@ class WithoutAcls(Case):
             self.assertSame(whole, path + ("&stale" if "?" in path else "?stale"))
         self.assertLess(metric(whole, "consul.client.rpc") - calls, 5)
 
+        # Consul has no cache for nodes, so this is a default read while there is a server.
+        questions = metric(self.server, "lictor.feed.questions")
+        self.assertSame(whole, "/v1/catalog/nodes?cached")
+        self.assertGreater(metric(self.server, "lictor.feed.questions"), questions)
+
         known = ask(part, "/v1/health/service/web")[1]
         orphan = self.watch(whole, "/v1/health/service/web")
         self.server.kill()
@@ -128,6 +133,7 @@ class WithoutAcls(Case):
             self.assertGreaterEqual(int(headers["X-Consul-LastContact"]), 1000)
             for strict in ("", "?consistent", "?max_stale=500ms"):
                 self.assertEqual(ask(client, "/v1/health/service/web" + strict)[0], 500, strict)
+        self.assertEqual(ask(whole, "/v1/catalog/nodes?cached")[0], 200)
         self.assertEqual(ask(part, "/v1/health/service/unasked?stale")[0], 500)
         self.assertEqual(part.dig("web.service.consul").status, "NOERROR")
         self.assertEqual(part.dig("unasked.service.consul").status, "SERVFAIL")

@@ -8,6 +8,7 @@
 #include "control/api/request/context.h"
 #include "control/api/request/forward.h"
 #include "control/api/request/read.h"
+#include "control/api/routes.h"
 #include "control/base/turns/turn_queue.h"
 #include "control/config/query_time.h"
 #include "lictor/units.h"
@@ -80,11 +81,24 @@ static void end_read(struct api_copy_read *take_read)
 
 // --- Whether the copy will do.
 
+static bool is_cut_off(const struct feed_client_state *state)
+{
+        return !state->following || state->age_ms > state->contact_ms + SILENT_MS;
+}
+
+// Where Consul keeps no cache, ?cached is a default read for as long as there is a leader to ask.
+static bool may_be_cached(const struct api_copy_read *read, const struct feed_client_state *state)
+{
+        return api_options(read->request)->cached && read->api->agent->config->http_use_cache &&
+               ((api_route_of(read->request)->rules & RENEWED) || !state->known_leader ||
+                is_cut_off(state));
+}
+
 static bool may_be_stale(const struct api_copy_read *read, const struct feed_client_state *state)
 {
         const struct query_options *options = api_options(read->request);
 
-        return (options->stale || (options->cached && read->api->agent->config->http_use_cache)) &&
+        return (options->stale || may_be_cached(read, state)) &&
                (options->max_stale_ns <= 0 ||
                 state->age_ms <= (uint64_t)options->max_stale_ns / NS_PER_MS);
 }
@@ -137,7 +151,7 @@ static bool is_fresh_enough(struct api_copy_read *read, const struct feed_client
 
         if (may_be_stale(read, state) || feed_client_has_answer(feed_client, read->question))
                 return true;
-        if (read->has_passed || !state->following ||
+        if (read->has_passed || !state->known_leader ||
             index_of(read) > api_options(read->request)->min_index)
                 return false;
         feed_client_ask_soon(feed_client, read->question);
@@ -179,17 +193,15 @@ static enum verdict judge(struct api_copy_read *read)
 static void note_facts(struct api_copy_read *read)
 {
         struct feed_client_state state;
-        bool is_cut_off;
 
         feed_client_state(read->copy->feed_client, &state);
-        is_cut_off = !state.following || state.age_ms > state.contact_ms + SILENT_MS;
         read->facts = (struct api_copy_facts){
             .known_leader = true,
             .hides_rows = state.is_part && (read->name->flags & PART_HIDES_INSTANCES)};
         if (may_be_stale(read, &state)) {
                 read->facts.known_leader = state.known_leader;
-                read->facts.is_cut_off = is_cut_off;
-                read->facts.age_ms = is_cut_off ? state.age_ms : state.contact_ms;
+                read->facts.is_cut_off = is_cut_off(&state);
+                read->facts.age_ms = is_cut_off(&state) ? state.age_ms : state.contact_ms;
         }
 }
 
