@@ -91,9 +91,9 @@ static void choose_configuration(struct ethdev_setup *s)
         if (p->openings == 0)
                 p->fills_checksums = tuning->with_tx_checksum &&
                                      (s->info.tx_offload_capa & TX_CHECKSUMS) == TX_CHECKSUMS &&
-                                     !p->config.forwards && p->backing.kind != BACKING_TAP;
+                                     !p->config.copies && p->backing.kind != BACKING_TAP;
         // All packets of a queue come from its own pool and are never shared.
-        if (!p->config.forwards)
+        if (!p->config.copies)
                 s->conf.txmode.offloads =
                     (p->fills_checksums ? TX_CHECKSUMS : 0) |
                     (s->info.tx_offload_capa & RTE_ETH_TX_OFFLOAD_MBUF_FAST_FREE);
@@ -173,7 +173,7 @@ static int configure(struct ethdev_setup *s, const struct port_error *error)
 // our own. So it answers with another MAC.
 static bool is_tap_wire(const struct ethdev_setup *s)
 {
-        return !s->port->config.forwards && has_driver(s, "net_tap");
+        return !s->port->config.copies && has_driver(s, "net_tap");
 }
 
 static int set_identity(const struct ethdev_setup *s)
@@ -212,8 +212,7 @@ static void attach_queues(struct ethdev_port *p)
                 else if (p->config.copies)
                         ethdev_copying_queue_init(&p->queues[i], p->id, i, p->pools[i]);
                 else
-                        ethdev_queue_init(&p->queues[i], p->id, i, p->pools[i], p->fills_checksums,
-                                          p->config.forwards);
+                        ethdev_queue_init(&p->queues[i], p->id, i, p->pools[i], p->fills_checksums);
                 if (p->openings == 0 && is_jumbo_tap(p))
                         ethdev_queue_bypass_tap(&p->queues[i], p->interface.tap);
                 if (p->openings == 0 && p->config.bond.is_lacp)

@@ -102,17 +102,8 @@ static unsigned ethdev_send(struct port_queue *q, const struct port_packet take_
         struct rte_mbuf *mbufs[PORT_BURST_MAX];
         unsigned sent;
 
-        for (unsigned i = 0; i < n; i++) {
-                struct rte_mbuf *m = take_packets[i].handle;
-
-                if (e->forwards) {
-                        ethdev_complete_checksum(m);
-                        m->ol_flags &= MBUF_BUFFER_FLAGS;
-                } else {
-                        m = mbuf_from_packet(&take_packets[i]);
-                }
-                mbufs[i] = m;
-        }
+        for (unsigned i = 0; i < n; i++)
+                mbufs[i] = mbuf_from_packet(&take_packets[i]);
         sent = rte_eth_tx_burst(e->port_id, e->queue_id, mbufs, (uint16_t)n);
         if (unlikely(sent < n))
                 rte_pktmbuf_free_bulk(&mbufs[sent], n - sent);
@@ -415,13 +406,12 @@ void ethdev_copying_queue_init(struct ethdev_queue *q, uint16_t port_id, uint16_
             .attached = &copying_operations,
             .port_id = port_id,
             .queue_id = queue_id,
-            .forwards = true,
             .pool = pool,
         };
 }
 
 void ethdev_queue_init(struct ethdev_queue *q, uint16_t port_id, uint16_t queue_id,
-                       struct rte_mempool *pool, bool fills_checksums, bool forwards)
+                       struct rte_mempool *pool, bool fills_checksums)
 {
         *q = (struct ethdev_queue){
             .base =
@@ -433,7 +423,6 @@ void ethdev_queue_init(struct ethdev_queue *q, uint16_t port_id, uint16_t queue_
             .attached = &ethdev_operations,
             .port_id = port_id,
             .queue_id = queue_id,
-            .forwards = forwards,
             .pool = pool,
         };
 }

@@ -19,7 +19,6 @@ struct ethdev_queue {
         const struct port_operations *attached; /* what the worker uses while there is a device */
         uint16_t port_id;
         uint16_t queue_id;
-        bool forwards;
         bool restores_tags;
         int tap_fd;          /* after ethdev_queue_bypass_tap */
         uint16_t lent_count; /* of a copying queue: mbufs of its last receive */
@@ -28,12 +27,9 @@ struct ethdev_queue {
         struct rte_mbuf *lent[PORT_BURST_MAX];
 };
 
-/**
- * @pool      buffers for what is sent as a copy.
- * @forwards  packets are sent as they came, chains included.
- */
+/** @pool  buffers for what is sent as a copy. */
 void ethdev_queue_init(struct ethdev_queue *q, uint16_t port_id, uint16_t queue_id,
-                       struct rte_mempool *pool, bool fills_checksums, bool forwards);
+                       struct rte_mempool *pool, bool fills_checksums);
 
 /**
  * The same for packets exchanged with a port that has no mbufs: those sent are copied into mbufs of

@@ -17,7 +17,6 @@ int exception_open(const struct exception_config *config, struct ethdev_port **o
             .queue_count = config->queue_count,
             .queue_max = config->queue_count,
             .pools = config->pools,
-            .forwards = true,
             .copies = true,
         };
         struct sigaction action;

@@ -28,7 +28,6 @@ struct ethdev_config {
         struct ethdev_tuning tuning;
         bool has_vlans;
         bool interrupts;    /* on receiving, if the driver has them; net_tap's are always on */
-        bool forwards;      /* packets are sent as they came, chains included */
         bool copies;        /* packets come from and go to a port without mbufs */
         bool shares_socket; /* with other memif ports of this process */
 };

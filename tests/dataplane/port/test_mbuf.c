@@ -56,25 +56,22 @@ Test(mbuf, buffers_of_a_device_are_given_back_when_their_packets_are_sent)
 {
         static uint8_t memory[2048];
         static struct rte_mbuf_ext_shared_info shared;
+        struct rte_mbuf *m = rte_pktmbuf_alloc(pool);
+        struct port_packet packet = {.data = memory, .handle = m, .length = 60};
+        struct ethdev_queue q;
         unsigned back = 0;
 
-        for (unsigned forwards = 0; forwards < 2; forwards++) {
-                struct rte_mbuf *m = rte_pktmbuf_alloc(pool);
-                struct port_packet packet = {.data = memory, .handle = m, .length = 60};
-                struct ethdev_queue q;
-
-                cr_assert_not_null(m);
-                shared.free_cb = given_back;
-                shared.fcb_opaque = &back;
-                rte_mbuf_ext_refcnt_set(&shared, 1);
-                rte_pktmbuf_attach_extbuf(m, memory, RTE_BAD_IOVA, sizeof(memory), &shared);
-                m->data_len = 60;
-                m->pkt_len = 60;
-                m->ol_flags |= RTE_MBUF_F_RX_RSS_HASH;
-                ethdev_queue_init(&q, 0, 0, NULL, false, forwards);
-                cr_expect_eq(q.base.operations->send(&q.base, &packet, 1), 1);
-                cr_expect_eq(back, forwards + 1, "forwards %u", forwards);
-        }
+        cr_assert_not_null(m);
+        shared.free_cb = given_back;
+        shared.fcb_opaque = &back;
+        rte_mbuf_ext_refcnt_set(&shared, 1);
+        rte_pktmbuf_attach_extbuf(m, memory, RTE_BAD_IOVA, sizeof(memory), &shared);
+        m->data_len = 60;
+        m->pkt_len = 60;
+        m->ol_flags |= RTE_MBUF_F_RX_RSS_HASH;
+        ethdev_queue_init(&q, 0, 0, NULL, false);
+        cr_expect_eq(q.base.operations->send(&q.base, &packet, 1), 1);
+        cr_expect_eq(back, 1);
         cr_expect_eq(rte_mempool_avail_count(pool), 255);
 }
 
@@ -86,7 +83,7 @@ Test(mbuf, a_queue_without_its_device_gives_all_buffers_back_until_it_has_anothe
         struct port_retained retained;
         struct ethdev_queue q;
 
-        ethdev_queue_init(&q, 0, 0, pool, false, false);
+        ethdev_queue_init(&q, 0, 0, pool, false);
         ethdev_queue_detach(&q);
         operations = port_operations(&q.base);
         cr_expect_eq(operations->receive(&q.base, &packet, 1), 0);
