@@ -80,7 +80,7 @@ def make_parser(description: str) -> argparse.ArgumentParser:
     add("--seconds", type=within(float, 0.01, 3600), default=1, help="of a trial (%(default)s; RFC 2544 has 60)")
     add("--resolution", type=within(float, 0.1, 50), default=2, metavar="PERCENT", help="of the search (%(default)s)")
     add("--max-rate", type=within(float, trials.RATE_MIN, 10**9), default=trials.UNLIMITED, metavar="RATE",
-        help="never ask more questions a second")
+        help="the highest that a trial is given, in questions a second")
     add("--patience", type=within(float, 0.01, 60), default=0.3, metavar="SECONDS",
         help="how long missing answers are awaited after a trial (%(default)s)")
     add("--changes", type=within(float, 0, 10**6), default=1000, metavar="RATE", help="a second (%(default)s; 0: none)")
