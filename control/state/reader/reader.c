@@ -25,7 +25,7 @@
 #define BUCKET_BUSY_MAX 16u
 // This many buckets can be fully busy at once.
 #define BUSY_BUCKETS 4u
-// With those that wait for their clients.
+// With those that wait for their clients. A bucket may always have as many as may compute.
 #define BUCKET_THREAD_MAX 256u
 #define THREAD_MAX        1024u
 #define RETRY_MS          100u
@@ -172,14 +172,15 @@ static void begin_jobs(struct reader *reader)
         unsigned passed = 0;
 
         while (reader->waiting_count > 0 && passed < BUCKET_COUNT &&
-               reader->busy_count < BUSY_BUCKETS * reader->bucket_busy_max &&
-               reader->thread_count < THREAD_MAX) {
+               reader->busy_count < BUSY_BUCKETS * reader->bucket_busy_max) {
                 struct reader_bucket *bucket =
                     &reader->buckets[reader->next_bucket++ % BUCKET_COUNT];
+                const unsigned thread_max =
+                    reader->thread_count < THREAD_MAX ? BUCKET_THREAD_MAX : reader->bucket_busy_max;
 
                 if (TAILQ_EMPTY(&bucket->waiting) ||
                     bucket->busy_count >= reader->bucket_busy_max ||
-                    bucket->thread_count >= BUCKET_THREAD_MAX)
+                    bucket->thread_count >= thread_max)
                         passed++;
                 else if (begin_job(reader, TAILQ_FIRST(&bucket->waiting)))
                         passed = 0;
@@ -391,7 +392,8 @@ void reader_discard(struct reader *reader, json_t *take_value)
 {
         struct discarding *discarding;
 
-        if (reader == NULL || !is_large(take_value)) {
+        if (reader == NULL || take_value == NULL || take_value->refcount > 1 ||
+            !is_large(take_value)) {
                 json_decref(take_value);
                 return;
         }

@@ -68,6 +68,12 @@ static inline bool read_job_is_cancelled(struct read_job *job)
         return atomic_load_explicit(&job->is_cancelled, memory_order_relaxed);
 }
 
+/** Stop its own walks. context  the job's thread. */
+static inline void read_job_give_up(struct read_job *job)
+{
+        atomic_store(&job->is_cancelled, true);
+}
+
 /** Have job->heard called. context  the job's thread. */
 void read_job_signal(struct read_job *job);
 /** From now on the job mostly waits for its client, so that another may begin. */
@@ -75,7 +81,7 @@ void read_job_set_paced(struct read_job *job);
 
 /** In a read, before it encodes a value: a large one stops a trial. returns  false then. */
 bool reader_takes_value(const struct store *store, const json_t *value);
-/** json_decref(), for a large value in a thread. */
+/** json_decref(), for the last reference to a large value in a thread. */
 void reader_discard(struct reader *reader, json_t *take_value);
 
 /** How many reads have run in threads. */

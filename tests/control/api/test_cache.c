@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "control/api/request/answer/stream.h"
 #include "tests/control/api/fixture.h"
 
 #define ARRAY_LEN(a) (sizeof(a) / sizeof((a)[0]))
@@ -173,4 +174,43 @@ Test(api_cache, many_different_questions_keep_within_bounds)
                 exchange_fini(&answer);
         }
         fixture_stop(&f);
+}
+
+static void write_for_ever(void *stream, const struct store *store)
+{
+        static const char piece[1 << 17];
+
+        while (work_meter_add(store_meter(store), 1))
+                api_stream_put(stream, piece, sizeof(piece), false);
+}
+
+static void do_nothing(void *arg)
+{
+        (void)arg;
+}
+
+Test(api_stream, a_thread_stops_waiting_for_a_client_that_takes_nothing)
+{
+        struct store *store = store_create();
+        struct api_stream stream;
+        struct read_job job = {
+            .run = write_for_ever, .heard = do_nothing, .done = do_nothing, .arg = &stream};
+        struct reader *reader;
+        char out[4096];
+        uv_loop_t loop;
+        long len;
+
+        uv_loop_init(&loop);
+        cr_assert_eq(reader_create(&loop, store, &reader), 0);
+        api_stream_init(&stream, &job, 0);
+        api_stream_open(&stream, false);
+        reader_start(reader, &job, 0);
+        reader_close(reader);
+        uv_run(&loop, UV_RUN_DEFAULT);
+        while ((len = api_stream_read(&stream, out, sizeof(out), true)) > 0)
+                continue;
+        cr_expect_eq(len, -1, "the body breaks off");
+        api_stream_fini(&stream);
+        cr_expect_eq(uv_loop_close(&loop), 0);
+        store_destroy(store);
 }

@@ -15,6 +15,7 @@
 #define PIECE_LEN        ((size_t)256 << 10)
 #define WHOLE_PER_WAITER ((size_t)1 << 20)
 #define WHOLE_MAX        ((size_t)256 << 20)
+#define PATIENCE_S       900u
 
 enum phase {
         GATHERING,
@@ -270,7 +271,7 @@ void answer_job_start(struct api_answer *answer, struct api_read *read,
                                    .writing = *writing};
         api_view_keep(&job->writing.view, &job->arena);
         read_keep(&job->writing.read, &job->arena);
-        api_stream_init(&job->stream, &job->job);
+        api_stream_init(&job->stream, &job->job, PATIENCE_S);
         read->base.filter = NULL;
         read->given = NULL;
         answer->job = job;

@@ -6,11 +6,18 @@
 
 #define DEFLATE_ROOM 65536u
 
-void api_stream_init(struct api_stream *stream, struct read_job *job)
+void api_stream_init(struct api_stream *stream, struct read_job *job, unsigned patience_s)
 {
+        pthread_condattr_t monotonic;
+
         *stream = (struct api_stream){.job = job};
+        clock_gettime(CLOCK_MONOTONIC, &stream->deadline);
+        stream->deadline.tv_sec += patience_s;
         pthread_mutex_init(&stream->lock, NULL);
-        pthread_cond_init(&stream->has_room, NULL);
+        pthread_condattr_init(&monotonic);
+        pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
+        pthread_cond_init(&stream->has_room, &monotonic);
+        pthread_condattr_destroy(&monotonic);
 }
 
 void api_stream_fini(struct api_stream *stream)
@@ -62,16 +69,22 @@ static bool compress_piece(struct api_stream *stream, const char *bytes, size_t 
 
 void api_stream_put(struct api_stream *stream, const char *bytes, size_t len, bool is_last)
 {
-        if (!stream->is_gzip)
+        bool has_failed = false;
+
+        if (stream->is_gzip)
+                has_failed = !compress_piece(stream, bytes, len, is_last);
+        else
                 byte_buffer_append(&stream->next, bytes, len);
-        else if (!compress_piece(stream, bytes, len, is_last))
-                api_stream_close(stream);
-        if (stream->next.len < DEFLATE_ROOM && !is_last)
+        if (stream->next.len < DEFLATE_ROOM && !is_last && !has_failed)
                 return;
         pthread_mutex_lock(&stream->lock);
-        while (stream->ready.len > 0 && !stream->is_closed)
-                pthread_cond_wait(&stream->has_room, &stream->lock);
-        if (!stream->is_closed) {
+        while (stream->ready.len > 0 && !stream->is_closed && !has_failed)
+                has_failed = pthread_cond_timedwait(&stream->has_room, &stream->lock,
+                                                    &stream->deadline) != 0;
+        stream->is_closed |= has_failed;
+        if (stream->is_closed) {
+                read_job_give_up(stream->job);
+        } else {
                 swap(&stream->ready, &stream->next);
                 stream->is_complete = is_last;
         }

@@ -12,9 +12,10 @@
 
 struct api_stream {
         struct read_job *job; // is signalled when there is something for the loop
-        z_stream deflater;    // the thread's, as the next two
+        z_stream deflater;    // the thread's, as the next three
         bool has_deflater;
         struct byte_buffer next;
+        struct timespec deadline;   // of the monotonic clock
         struct byte_buffer sending; // the loop's
         size_t sent_len;
 
@@ -24,8 +25,9 @@ struct api_stream {
         bool is_open, is_gzip, is_closed, is_complete;
 };
 
-// @job  borrowed.
-void api_stream_init(struct api_stream *stream, struct read_job *job);
+// @job  borrowed; gives up when the stream closes.
+// @patience_s  from now. After that the thread waits no more, since it holds a snapshot.
+void api_stream_init(struct api_stream *stream, struct read_job *job, unsigned patience_s);
 // When the job is done.
 void api_stream_fini(struct api_stream *stream);
 
