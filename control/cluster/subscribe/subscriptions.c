@@ -54,6 +54,7 @@ static int end_holding(struct subscriber *subscriber, int ret)
                 grpc_message_release(messages[i]);
         }
         byte_buffer_fini(&subscriber->held);
+        subscriber->held_len = 0;
         return ret;
 }
 

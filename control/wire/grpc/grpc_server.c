@@ -6,6 +6,7 @@
 #include <string.h>
 #include <sys/queue.h>
 
+#include "control/base/turns/turn_queue.h"
 #include "control/wire/grpc/grpc_session.h"
 #include "control/wire/socket/connection.h"
 #include "lictor/address.h"
@@ -18,6 +19,8 @@
 #define LOG_INTERVAL_MS 10000u
 #define TCP_KEEPALIVE_S 60u
 #define NO_MEMORY_TEXT  "came when there was no memory"
+// Bytes that a connection writes in one turn.
+#define FLUSH_MAX ((size_t)256 << 10)
 
 // A connection.
 struct grpc_link {
@@ -25,6 +28,8 @@ struct grpc_link {
         LIST_ENTRY(grpc_link) entry;
         struct connection *connection;
         struct grpc_session *session;
+        struct turn_item turn;
+        size_t flushed_len; // in this turn
         uint64_t since_ms;  // the beginning, or that of a write that waits
         const char *broken; // why it will be closed, "" without a complaint; NULL: open
         bool is_in_handshake;
@@ -37,6 +42,7 @@ struct grpc_server {
         LIST_HEAD(grpc_link_list, grpc_link) links;
         struct grpc_sources sources;
         uv_timer_t timer;
+        struct turn_queue *turns;
         struct grpc_server_stats stats;
         struct log_limit log_limit;
         uint64_t handshake_timeout_ms;
@@ -68,8 +74,15 @@ static void break_link(struct grpc_link *link, const char *why)
 static size_t take_output(void *arg, uint8_t *out, size_t size)
 {
         struct grpc_link *link = arg;
+        size_t len;
 
-        return grpc_session_take_output(link->session, out, size);
+        if (link->flushed_len >= FLUSH_MAX) {
+                connection_wake(link->connection);
+                return 0;
+        }
+        len = grpc_session_take_output(link->session, out, size);
+        link->flushed_len += len;
+        return len;
 }
 
 static bool is_writing(const struct grpc_link *link)
@@ -79,6 +92,8 @@ static bool is_writing(const struct grpc_link *link)
 
 static void close_link(struct grpc_link *take_link)
 {
+        turn_item_cancel(&take_link->turn);
+        take_link->flushed_len = 0;
         // Send the GOAWAY frame that says why.
         if (!take_link->is_in_handshake)
                 connection_pull(take_link->connection, take_output);
@@ -89,11 +104,12 @@ static void close_link(struct grpc_link *take_link)
         connection_close(take_link->connection);
 }
 
-static void on_flush(void *arg)
+static void flush(void *arg)
 {
         struct grpc_link *link = arg;
         struct grpc_server *server = link->server;
 
+        link->flushed_len = 0;
         if (link->broken == NULL && !is_writing(link)) {
                 connection_pull(link->connection, take_output);
                 if (is_writing(link))
@@ -108,6 +124,14 @@ static void on_flush(void *arg)
                 complain(server, link->source_text, link->broken);
         }
         close_link(link);
+}
+
+// One change may give events to thousands of connections.
+static void on_flush(void *arg)
+{
+        struct grpc_link *link = arg;
+
+        turn_queue_run(link->server->turns, &link->turn);
 }
 
 // --- Input.
@@ -194,6 +218,7 @@ static const char *admit(struct grpc_server *server, struct grpc_link *link, uv_
         int length = sizeof(address);
 
         uv_tcp_getpeername(tcp, (struct sockaddr *)&address, &length);
+        link->turn.caller = turn_caller_at((struct sockaddr *)&address);
         options.source = link->source = grpc_source_enter(&server->sources, &address);
         if (link->source == NULL)
                 return NO_MEMORY_TEXT;
@@ -234,6 +259,7 @@ static struct grpc_link *add_link(struct grpc_server *server, uv_tcp_t *take_con
         if (link != NULL) {
                 link->server = server;
                 link->connection = connection;
+                link->turn = (struct turn_item){.run = flush, .arg = link};
                 why = admit(server, link, take_connection);
         }
         if (why != NULL) {
@@ -307,6 +333,7 @@ int grpc_server_create(const struct grpc_server_options *options, struct grpc_se
         LIST_INIT(&server->sources);
         uv_timer_init(options->loop, &server->timer);
         server->timer.data = server;
+        server->turns = turn_queue_create(options->loop);
         if (options->demux != NULL)
                 demux_register(options->demux, DEMUX_GRPC, grpc_server_accept, server);
         *out = server;
@@ -335,6 +362,7 @@ void grpc_server_destroy(struct grpc_server *take_server)
                 grpc_session_go_away(link->session);
                 close_link(link);
         }
+        turn_queue_close(take_server->turns);
         uv_close((uv_handle_t *)&take_server->timer, on_handle_closed);
 }
 

@@ -9,6 +9,7 @@
 #include "control/base/protobuf/protobuf.h"
 #include "control/cluster/subscribe/subscriptions.h"
 #include "control/state/query/query.h"
+#include "control/state/reader/reader.h"
 #include "tests/control/state/fsm/machine.h"
 
 #define INSTANCE_MAX 64
@@ -472,4 +473,38 @@ Test(subscriptions, views_are_the_store_after_any_commands)
         }
         for (unsigned i = 0; i < 3; i++)
                 fini(&views[i]);
+}
+
+Test(subscriptions, changes_wait_for_a_snapshot_that_a_thread_makes)
+{
+        struct view first = view_of(subscriptions, "web", false), leaving = first, later = first;
+        struct reader *reader;
+        char id[16], check[16];
+        uv_loop_t loop;
+
+        uv_loop_init(&loop);
+        cr_assert_eq(reader_create(&loop, machine.store, &reader), 0);
+        subscriptions_set_reader(subscriptions, reader);
+        machine_node(&machine, "n", "10.0.0.1");
+        for (unsigned i = 0; i < 2 * READER_TRIAL_ROWS; i++) {
+                snprintf(id, sizeof(id), "web%u", i % 50);
+                snprintf(check, sizeof(check), "c%u", i);
+                machine_service(&machine, "n", id, "web", NULL, "", 80);
+                cr_assert_str_empty(machine_check(&machine, "n", check, id, "passing"));
+        }
+        cr_assert(subscribe(&first, 0) && subscribe(&leaving, 0));
+        cr_expect_eq(reader_job_count(reader), 1, "they share the snapshot");
+        machine_deregister(&machine, "n", "web7", "");
+        machine_check(&machine, "n", "c1", "web1", "critical");
+        cr_assert(subscribe(&later, 0));
+        unsubscribe(&leaving);
+        cr_expect_eq(first.messages, 0);
+        uv_run(&loop, UV_RUN_DEFAULT);
+        cr_expect(first.ends == 1 && later.ends == 1 && leaving.messages == 0);
+        cr_expect(is_right(&first, machine.store) && is_right(&later, machine.store));
+        fini(&first);
+        fini(&later);
+        reader_close(reader);
+        uv_run(&loop, UV_RUN_DEFAULT);
+        cr_expect_eq(uv_loop_close(&loop), 0);
 }
