@@ -85,6 +85,9 @@ static void encode_request(const struct api *api, const struct http_request *req
                         message.headers[message.header_count++] =
                             (struct relay_header){text_of(passed_on[i]), text_of(value)};
         }
+        if (pieces != RELAY_WHOLE && http_request_takes_gzip(request))
+                message.headers[message.header_count++] =
+                    (struct relay_header){text_of("Accept-Encoding"), text_of("gzip")};
         if (acl_remote_secret(api->agent->acl_resolver, secret) == secret)
                 relay_request_add_token(&message, secret);
         else

@@ -103,7 +103,10 @@ static void on_packed(uv_work_t *take_work, int status)
                 struct http_request *request = LIST_FIRST(&body->waiting);
 
                 http_compress_forget(request);
-                http_request_resume(request);
+                if (request->injected != NULL)
+                        http_injected_continue(request);
+                else
+                        http_request_resume(request);
         }
         http_body_release(body);
         free(take_work);
@@ -134,7 +137,7 @@ bool http_compress(struct http_request *request, struct http_body *body)
         if (!request->awaits_gzip)
                 LIST_INSERT_HEAD(&body->waiting, request, of_body);
         request->awaits_gzip = true;
-        if (!request->suspended)
+        if (request->injected == NULL && !request->suspended)
                 http_request_suspend(request);
         return false;
 }

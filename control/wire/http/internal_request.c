@@ -189,16 +189,25 @@ static struct http_injected_answer head_of(const struct http_request *request, u
 
 // A body that is in memory.
 struct made_body {
+        struct http_request *request;
         struct http_body *shared;
+        bool is_gzip;
         size_t at;
 };
 
 static long read_made(void *arg, char *out, size_t size)
 {
         struct made_body *body = arg;
-        const size_t left = body->shared->len - body->at, len = left < size ? left : size;
+        const struct http_body *shared = body->shared;
+        size_t len;
 
-        memcpy(out, body->shared->data + body->at, len);
+        if (body->is_gzip && !http_compress(body->request, body->shared))
+                return HTTP_STREAM_WAIT;
+        if (body->is_gzip && shared->packed == NULL)
+                return -1;
+        len = (body->is_gzip ? shared->packed_len : shared->len) - body->at;
+        len = len < size ? len : size;
+        memcpy(out, (body->is_gzip ? shared->packed : shared->data) + body->at, len);
         body->at += len;
         return (long)len;
 }
@@ -207,6 +216,7 @@ static void free_made(void *arg)
 {
         struct made_body *body = arg;
 
+        http_compress_forget(body->request);
         http_body_release(body->shared);
         free(body);
 }
@@ -218,7 +228,12 @@ static bool stream_made(struct http_request *request, unsigned status, const cha
 
         if (body == NULL)
                 return false;
-        *body = (struct made_body){.shared = shared};
+        *body = (struct made_body){.request = request,
+                                   .shared = shared,
+                                   .is_gzip = request->takes_gzip &&
+                                              (!shared->is_settled || shared->packed != NULL)};
+        if (body->is_gzip)
+                http_reply_header(request, "Content-Encoding", "gzip");
         shared->ref_count++;
         http_injected_stream(request, status, content_type, read_made, free_made, body);
         return true;

@@ -410,6 +410,10 @@ static void dispatch(struct http_request *request)
 
 void http_request_take_injected(struct http_request *request, const char *method)
 {
+        const char *accepted = http_injected_header(request, "Accept-Encoding");
+
+        // It counts for bodies that are streamed; the caller compresses the others.
+        request->takes_gzip = accepted != NULL && is_gzip_accepted(accepted);
         request->server->stats.requests++;
         request->method = http_method_parse(method);
         check_target(request, method);
