@@ -2,16 +2,20 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <xxhash.h>
 
 #include "control/agent/rpc_client.h"
 #include "control/base/bytes/memory.h"
 #include "control/cluster/server/server.h"
 #include "control/config/query_time.h"
 #include "control/state/query/options.h"
+#include "lictor/bytes.h"
 #include "lictor/units.h"
 
 #define CONFLICTS_MAX      100
 #define CONFLICT_SPREAD_MS 5
+// The newest ones. Watchers of one thing wake together.
+#define JOBS_SEARCHED 64u
 
 // --- Catching up and resolving the token.
 
@@ -127,36 +131,127 @@ struct watch *call_block(struct task *task, uint64_t wait_ms, size_t watch_count
 
 void call_answer(struct task *take_task, json_t *reply, uint64_t index)
 {
+        // Other calls may share the reply, and threads be reading it for them.
+        json_t *own = json_copy(reply);
         struct server_contact contact;
 
         server_contact(take_task->agent->server, &contact);
         if (!json_is_true(task_var(take_task, "AllowStale")))
                 contact.last_contact_ms = 0;
-        json_object_update_new(reply, json_pack("{sIsbsI}", "Index", (json_int_t)index,
-                                                "KnownLeader", contact.known_leader, "LastContact",
-                                                (json_int_t)contact.last_contact_ms * NS_PER_MS));
-        task_finish(take_task, json_incref(reply));
+        json_object_update_new(own, json_pack("{sIsbsI}", "Index", (json_int_t)index, "KnownLeader",
+                                              contact.known_leader, "LastContact",
+                                              (json_int_t)contact.last_contact_ms * NS_PER_MS));
+        task_finish(take_task, own);
 }
 
 // --- Long reads.
 
-static void abandon_job(struct task *task)
+static void unlist_job(struct call_job *job)
 {
-        struct call_job *job = task->awaited;
+        if (job->is_listed)
+                LIST_REMOVE(job, entry);
+        job->is_listed = false;
+}
 
-        job->task = NULL;
-        read_job_cancel(&job->job);
+static void leave_job(struct task *task)
+{
+        struct call *call = task->data;
+        struct call_job *job = call->job;
+
+        if (job == NULL)
+                return;
+        call->job = NULL;
+        LIST_REMOVE(call, of_job);
+        if (!LIST_EMPTY(&job->calls) || job->is_in_use)
+                return;
+        unlist_job(job);
+        if (job->is_done)
+                job->release(job);
+        else
+                read_job_cancel(&job->job);
+}
+
+// The step may end this call and others of the job.
+static void finish_job(struct task *task)
+{
+        struct call *call = task->data;
+        struct call_job *job = call->job;
+
+        job->is_in_use = true;
+        leave_job(task);
+        job->finish(task, job);
+        job->is_in_use = false;
+        if (LIST_EMPTY(&job->calls))
+                job->release(job);
 }
 
 static void on_job_done(void *arg)
 {
         struct call_job *job = arg;
+        struct call *call;
 
-        if (job->task != NULL) {
-                job->task->abandon = NULL;
-                job->finish(job->task, job);
+        unlist_job(job);
+        job->is_done = true;
+        LIST_FOREACH(call, &job->calls, of_job)
+        {
+                task_resume(call->task, NULL, json_null());
         }
-        job->release(job);
+        if (LIST_EMPTY(&job->calls))
+                job->release(job);
+}
+
+static void join_job(struct task *task, struct call_job *job)
+{
+        struct call *call = task->data;
+
+        call->job = job;
+        LIST_INSERT_HEAD(&job->calls, call, of_job);
+        task_suspend(task, leave_job, finish_job);
+}
+
+// Methods read documents, and some the services.
+static uint64_t version_of(const struct store *store)
+{
+        const uint64_t parts[] = {store_restore_count(store),
+                                  store_table_index(store, STORE_DOCUMENTS),
+                                  store_table_index(store, STORE_SERVICES)};
+
+        return XXH3_64bits(parts, sizeof(parts));
+}
+
+// Whether all arguments of @a are in @b, but for those that only say who asks and when.
+static bool is_asked_by(json_t *a, const json_t *b)
+{
+        static const char *const ignored[] = {"Token", "MinQueryIndex", "MaxQueryTime"};
+        const json_t *value;
+        const char *name;
+
+        json_object_foreach(a, name, value)
+        {
+                bool is_same = json_equal(value, json_object_get(b, name));
+
+                for (size_t i = 0; i < ARRAY_LEN(ignored); i++)
+                        is_same = is_same || strcmp(name, ignored[i]) == 0;
+                if (!is_same)
+                        return false;
+        }
+        return true;
+}
+
+bool call_join_job(struct task *task, const void *method)
+{
+        const struct call *call = task->data;
+        struct call_job *job = LIST_FIRST(&task->agent->call_jobs);
+
+        for (unsigned i = 0; job != NULL && i < JOBS_SEARCHED; i++, job = LIST_NEXT(job, entry)) {
+                if (job->method == method && acl_same_rights(job->identity, call->identity) &&
+                    job->version == version_of(task->agent->store) &&
+                    is_asked_by(job->args, task->vars) && is_asked_by(task->vars, job->args)) {
+                        join_job(task, job);
+                        return true;
+                }
+        }
+        return false;
 }
 
 uint64_t caller_with_token(const struct acl_identity *identity, uint64_t otherwise)
@@ -178,10 +273,13 @@ void call_await_job(struct task *task, struct call_job *take_job)
 {
         const struct acl_identity *identity = ((struct call *)task->data)->identity;
 
-        take_job->task = task;
         take_job->job.done = on_job_done;
-        take_job->job.arg = task->awaited = take_job;
-        task_suspend(task, abandon_job, NULL);
+        take_job->job.arg = take_job;
+        take_job->version = version_of(task->agent->store);
+        take_job->is_listed = take_job->method != NULL;
+        if (take_job->is_listed)
+                LIST_INSERT_HEAD(&task->agent->call_jobs, take_job, entry);
+        join_job(task, take_job);
         reader_start(task->agent->reader, &take_job->job,
                      caller_with_token(identity, task->turn.caller));
 }
@@ -283,6 +381,7 @@ static void release(struct task *task)
         struct call *call = task->data;
 
         leave_queue(call);
+        leave_job(task);
         stop_blocking(call);
         call->family->release(task);
         acl_identity_release(call->identity);

@@ -47,6 +47,8 @@ struct call {
         task_step_fn applied;
         unsigned conflicts;
         struct call *ahead, *behind; /* in its queue, after a conflict */
+        struct call_job *job;        /* that it waits for; or NULL */
+        LIST_ENTRY(call) of_job;
 };
 
 /** Start a call. @take_call  from memory_get(). See task_start() for the rest. */
@@ -82,14 +84,25 @@ bool call_has_waited(const struct task *task);
  */
 struct watch *call_block(struct task *task, uint64_t wait_ms, size_t watch_count);
 
-/* A method that runs in a thread: the first member of what it uses, which outlives its call. */
+/* A method that runs in a thread: the first member of what it uses, which outlives its calls. */
 struct call_job {
         struct read_job job; /* the family sets run, which gets this structure */
-        void (*finish)(struct task *task, struct call_job *job); /* a step of the call */
+        void (*finish)(struct task *task, struct call_job *job); /* a step of each of its calls */
         void (*release)(struct call_job *take_job);
-        struct task *task; /* NULL once it is cancelled */
+        /* Unless the first is NULL, calls that ask the same with the same rights share it. */
+        const void *method;
+        json_t *args;
+        struct acl_identity *identity;
+
+        /* For call.c. */
+        LIST_HEAD(, call) calls;
+        LIST_ENTRY(call_job) entry;
+        uint64_t version; /* of the store */
+        bool is_listed, is_done, is_in_use;
 };
 
+/** Wait for a job of this method that another call has started. returns  false without one. */
+bool call_join_job(struct task *task, const void *method);
 /** Wait for a method that reader_try() has stopped. */
 void call_await_job(struct task *task, struct call_job *take_job);
 
@@ -97,7 +110,7 @@ void call_await_job(struct task *task, struct call_job *take_job);
 void call_propose(struct task *task, struct log_proposer *proposer, struct document_op ops[],
                   uint32_t count, task_step_fn applied);
 
-/** End a read: @reply, which is borrowed, gets Index, KnownLeader and LastContact. */
+/** End a read, with the members of @reply and with Index, KnownLeader and LastContact. */
 void call_answer(struct task *take_task, json_t *reply, uint64_t index);
 
 #endif

@@ -204,23 +204,30 @@ static void release_list(struct call_job *take_job)
         reader_discard(listing->reader, listing->request.answer);
         listing->request.answer = NULL;
         acl_request_fini(&listing->request);
-        json_decref((json_t *)listing->request.args);
-        acl_identity_release((struct acl_identity *)listing->request.identity);
+        json_decref(listing->job.args);
+        acl_identity_release(listing->job.identity);
         free(listing);
 }
 
 static void run_list(struct task *task, const struct acl_request *request)
 {
-        struct listing *listing = memory_get(sizeof(*listing));
+        struct listing *listing;
 
-        *listing = (struct listing){
-            .job = {.job.run = compute_list, .finish = conclude_list, .release = release_list},
-            .reader = task->agent->reader,
-            .request = {.method = request->method,
-                        .args = json_incref(task->vars),
-                        .identity = acl_identity_hold(request->identity),
-                        .now = request->now},
-            .index = acl_request_index(request)};
+        if (call_join_job(task, request->method))
+                return;
+        listing = memory_get(sizeof(*listing));
+        *listing = (struct listing){.job = {.job.run = compute_list,
+                                            .finish = conclude_list,
+                                            .release = release_list,
+                                            .method = request->method,
+                                            .args = json_incref(task->vars),
+                                            .identity = acl_identity_hold(request->identity)},
+                                    .reader = task->agent->reader,
+                                    .request = {.method = request->method,
+                                                .args = task->vars,
+                                                .identity = request->identity,
+                                                .now = request->now},
+                                    .index = acl_request_index(request)};
         if (reader_try(listing->reader, compute_list, listing)) {
                 conclude_list(task, &listing->job);
                 release_list(&listing->job);

@@ -4,6 +4,7 @@
 #include <string.h>
 #include <strings.h>
 #include <sys/random.h>
+#include <xxhash.h>
 
 #include "control/agent/call.h"
 #include "control/agent/connect/ca_tasks.h"
@@ -24,7 +25,8 @@
 struct mesh_call {
         struct call call;
         const struct mesh_method *method;
-        json_t *reply; // of the last run
+        uint64_t digest; // of the last run's reply; 0: none
+        json_t *reply;   // to a change, while that is proposed
         bool has_opened_ca;
         uint64_t restores; // the store's count at the start
 };
@@ -35,12 +37,11 @@ struct method_run {
         struct reader *reader;
         const struct mesh_method *method;
         struct mesh_run run;
-        json_t *args, *last_reply;
-        struct acl_identity *identity;
         struct arena texts;
         char trust_domain[SPIFFE_PART_SIZE], now[TIMESTAMP_TEXT_MAX], id[UUID_SIZE];
-        uint64_t index; // of the state that it has read
-        bool is_ok, is_as_before;
+        uint64_t index;  // of the state that it has read
+        uint64_t digest; // of its reply, which a call that blocks need not keep; 0: none
+        bool wants_digest, is_ok;
 };
 
 // --- On the server that answers.
@@ -100,7 +101,7 @@ static bool has_seen(const struct task *task, const struct method_run *m)
         if (!(call->method->flags & MESH_BLOCKS) || min_index == 0 || call_has_waited(task) ||
             call->restores != store_restore_count(task->agent->store))
                 return false;
-        return m->index <= min_index || m->is_as_before;
+        return m->index <= min_index || (m->digest != 0 && m->digest == call->digest);
 }
 
 static bool stamp(char now[TIMESTAMP_TEXT_MAX], char id[UUID_SIZE])
@@ -116,6 +117,14 @@ static bool stamp(char now[TIMESTAMP_TEXT_MAX], char id[UUID_SIZE])
         return true;
 }
 
+static int add_to_digest(const char *text, size_t len, void *arg)
+{
+        uint64_t *digest = arg;
+
+        *digest = XXH3_64bits_withSeed(text, len, *digest);
+        return 0;
+}
+
 static void compute(void *arg, const struct store *store)
 {
         struct method_run *m = arg;
@@ -124,7 +133,10 @@ static void compute(void *arg, const struct store *store)
         m->run.reply = json_object();
         m->run.error = (struct error){0};
         m->is_ok = m->method->run(&m->run);
-        m->is_as_before = json_equal(m->run.reply, m->last_reply);
+        m->digest = 0;
+        if (m->wants_digest && work_meter_add(store_meter(store), 0) &&
+            json_dump_callback(m->run.reply, add_to_digest, &m->digest, JSON_COMPACT) < 0)
+                m->digest = 0;
         m->index = index_of(store, &m->run);
 }
 
@@ -134,15 +146,20 @@ static void conclude(struct task *task, struct call_job *job)
         struct mesh_call *call = task->data;
 
         m->run.view.store = task->agent->store;
-        json_decref(call->reply); // the run has a reference too
-        call->reply = json_incref(m->run.reply);
-        if (!m->is_ok) {
+        if (!m->is_ok && strcmp(acl_identity_accessor(job->identity),
+                                acl_identity_accessor(call->call.identity)) != 0) {
+                // A refusal names the token of the call that began the job.
+                call_serve(task);
+        } else if (!m->is_ok) {
                 task_fail_with(task, &m->run.error);
         } else if (m->run.view.changed != NULL) {
+                json_decref(call->reply);
+                call->reply = json_incref(m->run.reply);
                 propose(task, &m->run.view);
         } else if (!has_seen(task, m)) {
                 call_answer(task, m->run.reply, m->index);
         } else {
+                call->digest = m->digest;
                 block(task, &m->run);
                 // The watches come too late for what has changed while a thread was reading.
                 if (index_of(task->agent->store, &m->run) != m->index)
@@ -158,9 +175,8 @@ static void release_run(struct call_job *take_job)
         m->run.view.read = NULL;
         mesh_view_fini(&m->run.view);
         reader_discard(m->reader, m->run.reply);
-        reader_discard(m->reader, m->last_reply);
-        json_decref(m->args);
-        acl_identity_release(m->identity);
+        json_decref(m->job.args);
+        acl_identity_release(m->job.identity);
         arena_fini(&m->texts);
         free(m);
 }
@@ -172,16 +188,17 @@ static struct method_run *create_run(struct task *task)
         const char *datacenter = agent->config->datacenter;
         struct method_run *m = memory_get(sizeof(*m));
 
-        *m = (struct method_run){
-            .job = {.job.run = compute, .finish = conclude, .release = release_run},
-            .reader = agent->reader,
-            .method = call->method,
-            .args = json_incref(task->vars),
-            .last_reply = json_incref(call->reply),
-            .identity = acl_identity_hold(call->call.identity)};
+        *m = (struct method_run){.job = {.job.run = compute,
+                                         .finish = conclude,
+                                         .release = release_run,
+                                         .args = json_incref(task->vars),
+                                         .identity = acl_identity_hold(call->call.identity)},
+                                 .reader = agent->reader,
+                                 .method = call->method,
+                                 .wants_digest = task_int(task, "MinQueryIndex") != 0};
         m->run =
-            (struct mesh_run){.args = m->args,
-                              .identity = m->identity,
+            (struct mesh_run){.args = m->job.args,
+                              .identity = m->job.identity,
                               .datacenter = arena_text(&m->texts, datacenter, strlen(datacenter)),
                               .trust_domain = m->trust_domain,
                               .now = m->now,
@@ -194,7 +211,7 @@ static struct method_run *create_run(struct task *task)
 // A filter may have a pattern, whose search cannot be stopped.
 static bool read_on_loop(struct method_run *m)
 {
-        if (strstr(json_text(m->args, "Filter"), "matches") != NULL)
+        if (strstr(json_text(m->job.args, "Filter"), "matches") != NULL)
                 return false;
         if (reader_try(m->reader, compute, m))
                 return true;
@@ -205,12 +222,22 @@ static bool read_on_loop(struct method_run *m)
         return false;
 }
 
+// Whoever gets the replies of these only reads them, so calls may share one.
+static bool is_list(const struct mesh_method *method)
+{
+        return method == &mesh_entry_list || method == &mesh_entry_list_all ||
+               method == &mesh_intention_list || method == &mesh_intention_match;
+}
+
 static void run_method(struct task *task)
 {
         const struct agent *agent = task->agent;
         struct mesh_call *call = task->data;
-        struct method_run *m = create_run(task);
+        struct method_run *m;
 
+        if (call_join_job(task, call->method))
+                return;
+        m = create_run(task);
         if (call->method == &mesh_chain_get &&
             !agent_ca_trust_domain(agent->store, m->trust_domain) &&
             acl_allows(call->call.identity, ACL_SERVICE, ACL_READ, task_text(task, "Name")) &&
@@ -218,6 +245,8 @@ static void run_method(struct task *task)
                 call->has_opened_ca = true;
                 task_run(task, agent_ca_open, json_object(), call_serve);
         } else if (call->call.reads && !read_on_loop(m)) {
+                m->job.method = is_list(call->method) ? call->method : NULL;
+                m->wants_digest |= m->job.method != NULL;
                 call_await_job(task, &m->job);
                 return;
         } else if (!call->call.reads && !stamp(m->now, m->id)) {
@@ -295,7 +324,7 @@ static void route(struct task *task)
 
 static void release(struct task *task)
 {
-        reader_discard(task->agent->reader, ((struct mesh_call *)task->data)->reply);
+        json_decref(((struct mesh_call *)task->data)->reply);
 }
 
 static struct call *create(const struct mesh_method *method, bool as_server)

@@ -1,4 +1,4 @@
-// Lists. They read the store alone, so that long ones can be made in a thread.
+// Lists and batches. They read the store alone, so that long ones can be made in a thread.
 // A cluster may have a token for each of its pods, and parsing all takes long.
 // Two arguments of Lictor's own avoid it: "Brief" asks for IDs and modify indexes only, and "Text"
 // for the tokens as one JSON text, which is spliced from the stored ones.
@@ -55,6 +55,12 @@ static const char *name_of(void *arg, enum acl_kind kind, const char *id)
                 json_decref(value);
         }
         return json_string_value(json_object_get(l->names[kind], id));
+}
+
+static void forget_names(struct listing *l)
+{
+        for (size_t i = 0; i < ARRAY_LEN(l->names); i++)
+                json_decref(l->names[i]);
 }
 
 // The text of acl_show(). returns  false, with a part of it written, if a link is dead.
@@ -211,8 +217,7 @@ enum acl_outcome acl_read_list(struct acl_request *r)
         store_documents(r->store, acl_kinds[kind].document, &it);
         while ((row = store_next_document(&it)) != NULL)
                 add(&l, row);
-        for (size_t i = 0; i < ARRAY_LEN(l.names); i++)
-                json_decref(l.names[i]);
+        forget_names(&l);
         l.text.len -= l.text.len > 1; // the last comma
         put(&l.text, "]");
         answer =
@@ -220,4 +225,33 @@ enum acl_outcome acl_read_list(struct acl_request *r)
                       json_stringn_nocheck((const char *)l.text.bytes, l.as_text ? l.text.len : 0));
         byte_buffer_fini(&l.text);
         return acl_answer(r, answer);
+}
+
+enum acl_outcome acl_read_batch(struct acl_request *r)
+{
+        const struct acl_kind_info *info = &acl_kinds[r->method->kind];
+        const json_t *ids = json_object_get(r->args, info->ids_arg);
+        struct listing l = {.request = r, .hides_secrets = acl_hides_secrets(r)};
+        json_t *values = json_array(), *seen = json_object();
+
+        for (size_t i = 0; i < json_array_size(ids); i++) {
+                const char *id = json_string_value(json_array_get(ids, i));
+                const struct document_record *row =
+                    id != NULL ? store_document_get(r->store, info->document, id) : NULL;
+                json_t *value;
+
+                if (!work_meter_add(store_meter(r->store),
+                                    1 + (row != NULL ? strlen(row->document.json) / 1024 : 0)))
+                        break;
+                if (row == NULL || json_object_get(seen, row->document.name) != NULL)
+                        continue;
+                json_object_set_new(seen, row->document.name, json_true());
+                value = acl_show_row(row, name_of, &l);
+                if (l.hides_secrets)
+                        acl_set_text(value, "SecretID", ACL_HIDDEN_SECRET);
+                json_array_append_new(values, value);
+        }
+        json_decref(seen);
+        forget_names(&l);
+        return acl_answer(r, json_pack("{sosb}", info->many, values, "Redacted", l.hides_secrets));
 }

@@ -135,27 +135,6 @@ static const struct acl_entry *entry_of(struct acl_request *r, const json_t *id)
                                   : NULL;
 }
 
-enum acl_outcome acl_read_batch(struct acl_request *r)
-{
-        const struct acl_kind_info *info = &acl_kinds[r->method->kind];
-        json_t *values = json_array(), *seen = json_object();
-        const json_t *id;
-        size_t i;
-
-        json_array_foreach(json_object_get(r->args, info->ids_arg), i, id)
-        {
-                const struct acl_entry *entry = entry_of(r, id);
-
-                if (entry == NULL || json_object_get(seen, entry->row->document.name) != NULL)
-                        continue;
-                json_object_set_new(seen, entry->row->document.name, json_true());
-                json_array_append_new(values, show(r, entry));
-        }
-        json_decref(seen);
-        return acl_answer(
-            r, json_pack("{sosb}", info->many, values, "Redacted", acl_hides_secrets(r)));
-}
-
 // A token may read the roles and policies that it links to.
 enum acl_outcome acl_read_linked(struct acl_request *r)
 {

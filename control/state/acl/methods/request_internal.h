@@ -74,7 +74,6 @@ bool acl_hides_secrets(const struct acl_request *r);
 enum acl_outcome acl_check_lookup(struct acl_request *r, const char *id);
 enum acl_outcome acl_read_token(struct acl_request *r);
 enum acl_outcome acl_read(struct acl_request *r);
-enum acl_outcome acl_read_batch(struct acl_request *r);
 enum acl_outcome acl_read_linked(struct acl_request *r);
 enum acl_outcome acl_read_changes(struct acl_request *r);
 enum acl_outcome acl_read_status(struct acl_request *r);
@@ -82,5 +81,6 @@ enum acl_outcome acl_read_rights(struct acl_request *r);
 
 // --- list.c
 enum acl_outcome acl_read_list(struct acl_request *r);
+enum acl_outcome acl_read_batch(struct acl_request *r);
 
 #endif
