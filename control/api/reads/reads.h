@@ -32,6 +32,7 @@ enum read_rows {
         ROWS_COORDINATES,
         ROWS_QUERIES,
         ROWS_NODE_DUMPS, /* nodes with their services and checks, for filters alone */
+        ROWS_MEMBERS,    /* of gossip, likewise */
         ROWS_COUNT
 };
 

@@ -1,8 +1,9 @@
-#include <stdlib.h>
-
 #include "control/api/request/read.h"
 #include "control/state/acl/visible.h"
-#include "control/wire/http/http.h"
+
+static const char *const member_selectors[] = {
+    "Name",         "Addr",         "#Port",        "Tags.*",       "#Status",      "#ProtocolMin",
+    "#ProtocolMax", "#ProtocolCur", "#DelegateMin", "#DelegateMax", "#DelegateCur", NULL};
 
 // The fields that a filter may name in a shape of rows; NULL where it is ignored.
 static const char *const *const selectors_of[ROWS_COUNT] = {
@@ -15,6 +16,7 @@ static const char *const *const selectors_of[ROWS_COUNT] = {
     // The filter tests the instances whose tags are gathered.
     [ROWS_SERVICE_TAGS] = api_service_node_selectors,
     [ROWS_NODE_DUMPS] = ui_node_selectors,
+    [ROWS_MEMBERS] = member_selectors,
 };
 
 static bool compile(const char *text, const char *const *selectors,
@@ -41,26 +43,4 @@ bool api_compile_read_filter(struct read *read, struct error *error)
                 return false;
         row_filter_bind(read->filter, read->kind->rows);
         return true;
-}
-
-bool api_compile_filter(struct http_request *request, const char *const *selectors,
-                        struct filter **out)
-{
-        struct error error;
-
-        if (compile(api_options(request)->filter, selectors, api_identity(request), out, &error))
-                return true;
-        http_reply_text(request, 500, "%s", error.text);
-        return false;
-}
-
-bool api_check_filtered(struct http_request *request, const struct filter *filter,
-                        struct json_writer *w)
-{
-        if (filter_failure(filter) == NULL)
-                return true;
-        if (w != NULL)
-                json_writer_fini(w);
-        http_reply_text(request, 500, FILTER_FAILED_TEXT "%s", filter_failure(filter));
-        return false;
 }

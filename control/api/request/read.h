@@ -94,14 +94,7 @@ bool api_check_read(struct api *api, struct http_request *request);
 
 // --- filter.c
 
-// Compile the filter of a read, for its kind's rows; or ?filter, for JSON with these selectors.
-// returns  false with @error set, or when the request has been refused.
+// Compile the filter of a read, for its kind's rows. returns  false with @error set.
 bool api_compile_read_filter(struct read *read, struct error *error);
-bool api_compile_filter(struct http_request *request, const char *const *selectors,
-                        struct filter **out);
-// After the last row: if the filter could not be evaluated, refuses, frees @w and returns false.
-// @w  may be NULL.
-bool api_check_filtered(struct http_request *request, const struct filter *filter,
-                        struct json_writer *w);
 
 #endif

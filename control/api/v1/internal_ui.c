@@ -4,12 +4,12 @@
 #include <string.h>
 
 #include "control/api/request/read.h"
+#include "control/api/v1/agent/members.h"
 #include "control/api/v1/handlers.h"
 #include "control/base/bytes/ascii.h"
 #include "control/base/bytes/memory.h"
 #include "control/base/json/json_read.h"
 #include "control/base/json/json_schema.h"
-#include "control/gossip/member/members.h"
 #include "control/state/acl/visible.h"
 #include "control/state/mesh/topology.h"
 #include "control/state/query/query.h"
@@ -21,42 +21,38 @@
 
 #define VERSION_KEY "consul-version"
 
-static void add_versions(json_t *versions, const struct serf *serf)
-{
-        for (size_t i = 0; serf != NULL && i < serf_member_count(serf); i++) {
-                const struct serf_member *member = serf_member_at(serf, i);
-                char address[INET6_ADDRSTRLEN] = "", version[MEMBER_TEXT_MAX];
-                struct sockaddr_storage endpoint;
-                struct member_info info;
-
-                members_info(member, &info);
-                member_build_version(&info, version, sizeof(version));
-                pool_address_to(&member->address, &endpoint);
-                uv_ip_name((const struct sockaddr *)&endpoint, address, sizeof(address));
-                if (*version != '\0')
-                        json_object_set_new(versions, address, json_string(version));
-        }
-}
-
-// The versions that gossip knows, by address, for nodes that have registered none.
-static void *gather_versions(const struct api_read *read)
+// Gossip knows the versions of nodes that have registered none.
+static void *gather_members(const struct api_read *read)
 {
         const struct agent *agent = read->api->agent;
         const struct node_record *node = store_node_get(agent->store, read->base.name);
-        json_t *versions;
 
         if (*read->base.name != '\0' &&
             (node == NULL || text_map_get(&node->node.meta, VERSION_KEY) != NULL))
                 return NULL;
-        versions = json_object();
-        add_versions(versions, members_serf(agent->members, MEMBER_WAN));
-        add_versions(versions, members_serf(agent->members, MEMBER_LAN));
-        return versions;
+        return api_members_copy(members_serf(agent->members, MEMBER_WAN),
+                                members_serf(agent->members, MEMBER_LAN));
 }
 
-static void release_versions(void *take_versions)
+// returns  a new object, by address.
+static json_t *versions_of(const struct api_writing *writing)
 {
-        json_decref(take_versions);
+        const struct api_members *members = writing->given;
+        json_t *versions = json_object();
+
+        for (size_t i = 0; members != NULL && i < members->count && api_writing_goes_on(writing, 0);
+             i++) {
+                char address[INET6_ADDRSTRLEN], version[MEMBER_TEXT_MAX];
+                struct member_info info;
+
+                members_info(&members->items[i], &info);
+                member_build_version(&info, version, sizeof(version));
+                if (*version != '\0')
+                        json_object_set_new(versions,
+                                            api_member_address(&members->items[i], address),
+                                            json_string(version));
+        }
+        return versions;
 }
 
 static void write_dump(struct api_writing *writing, const struct catalog_node *node)
@@ -100,10 +96,11 @@ static void note_hidden(struct selection *found, const char *node)
                 continue;
 }
 
-static void write_if_passes(struct api_writing *writing, const struct node_record *record)
+static void write_if_passes(struct api_writing *writing, const json_t *versions,
+                            const struct node_record *record)
 {
         struct catalog_node node = record->node;
-        const char *version = json_string_value(json_object_get(writing->given, node.address));
+        const char *version = json_string_value(json_object_get(versions, node.address));
         struct text_pair *pairs = NULL;
 
         if (version != NULL && text_map_get(&node.meta, VERSION_KEY) == NULL) {
@@ -122,6 +119,7 @@ static void write_if_passes(struct api_writing *writing, const struct node_recor
 
 static void write_nodes(struct api_writing *writing)
 {
+        json_t *versions = versions_of(writing);
         const struct node_record *node;
         struct store_iter it;
 
@@ -129,8 +127,9 @@ static void write_nodes(struct api_writing *writing)
         json_writer_begin_array(&writing->w);
         store_nodes(writing->view.store, &it);
         while ((node = selection_next(&writing->found, &it)) != NULL)
-                write_if_passes(writing, node);
+                write_if_passes(writing, versions, node);
         json_writer_end_array(&writing->w);
+        json_decref(versions);
 }
 
 void api_ui_nodes(struct http_request *request, void *app)
@@ -138,8 +137,8 @@ void api_ui_nodes(struct http_request *request, void *app)
         static const struct api_query query = {
             {.rows = ROWS_NODE_DUMPS, .tables = READ_HEALTH, .shows_consistency = true},
             .write = write_nodes,
-            .gather = gather_versions,
-            .release = release_versions};
+            .gather = gather_members,
+            .release = api_members_release};
 
         api_read(app, request, &query, "");
 }
@@ -147,13 +146,15 @@ void api_ui_nodes(struct http_request *request, void *app)
 static void write_node(struct api_writing *writing)
 {
         const struct node_record *node = store_node_get(writing->view.store, writing->read.name);
+        json_t *versions = versions_of(writing);
 
         // No node is imported from a peer.
         if (node != NULL && *writing->read.options.peer == '\0' &&
             selection_sees(&writing->found, &node->head))
-                write_if_passes(writing, node);
+                write_if_passes(writing, versions, node);
         else
                 writing->outcome.status = 404;
+        json_decref(versions);
 }
 
 void api_ui_node(struct http_request *request, void *app)
@@ -163,8 +164,8 @@ void api_ui_node(struct http_request *request, void *app)
                                                 .takes_peer = true,
                                                 .shows_consistency = true},
                                                .write = write_node,
-                                               .gather = gather_versions,
-                                               .release = release_versions};
+                                               .gather = gather_members,
+                                               .release = api_members_release};
 
         api_read(app, request, &query, http_request_rest(request));
 }

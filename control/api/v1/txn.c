@@ -182,13 +182,47 @@ static void read_here(struct api *api, struct http_request *request, struct read
         api_read_own(api, request, &query, "", reading);
 }
 
-// --- The endpoint.
+// --- Transactions that write, and may get a tree of keys beside that.
+
+static void write_applied(struct api_writing *writing)
+{
+        writing->is_settled = true;
+        write_answer(&writing->view, &writing->w, writing->given, NULL);
+}
+
+static void release_applied(void *take_result)
+{
+        fsm_result_fini(take_result);
+        free(take_result);
+}
 
 static void answer_write(const struct api *api, struct http_request *request,
                          const struct fsm_result *result)
 {
-        reply(api, request, result, false);
+        static const struct api_query query = {
+            .write = write_applied, .release = release_applied, .is_own = true};
+        struct fsm_result visible, *kept;
+        void *rows;
+
+        if (result->txn_error_count > 0) {
+                reply(api, request, result, false);
+                return;
+        }
+        rows = acl_filter_result(api_asks_consul(api, request) ? NULL : api_identity(request),
+                                 result, &visible);
+        kept = memory_get(sizeof(*kept));
+        *kept = (struct fsm_result){.txn_rows =
+                                        memory_get(visible.txn_row_count * sizeof(*kept->txn_rows)),
+                                    .txn_row_count = visible.txn_row_count};
+        for (uint32_t i = 0; i < kept->txn_row_count; i++) {
+                kept->txn_rows[i] = visible.txn_rows[i];
+                record_take(kept->txn_rows[i].row.record);
+        }
+        free(rows);
+        api_read_own((struct api *)api, request, &query, "", kept);
 }
+
+// --- The endpoint.
 
 static void answer_read(const struct api *api, struct http_request *request,
                         const struct fsm_result *result)

@@ -341,7 +341,8 @@ size_t json_format_double(double value, char out[JSON_DOUBLE_MAX])
         // read counters as integers refuse one.
         if (fabs(value) < 1e21 && !(trunc(value) < value) && !(trunc(value) > value))
                 return (size_t)snprintf(out, JSON_DOUBLE_MAX, "%.0f", value);
-        for (int digits = 6; digits <= 17; digits++) {
+        // A number that needs fewer than 15 digits gets no more, as %g drops zeros at the end.
+        for (int digits = 15; digits <= 17; digits++) {
                 len = snprintf(out, JSON_DOUBLE_MAX, "%.*g", digits, value);
                 if (!(strtod(out, NULL) < value) && !(strtod(out, NULL) > value))
                         break;

@@ -5,6 +5,7 @@
 #include <fcntl.h>
 #include <stdbool.h>
 #include <sys/resource.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 static struct rlimit before;
@@ -36,10 +37,15 @@ void descriptors_restore(pid_t program)
 
 size_t descriptors_count(void)
 {
-        DIR *folder = opendir("/proc/self/fd");
         const struct dirent *entry;
+        struct stat status;
         size_t count = 0;
+        DIR *folder;
 
+        // Since Linux 6.2 the folder's size is their count. Listing 10,000 takes milliseconds.
+        if (stat("/proc/self/fd", &status) == 0 && status.st_size > 0)
+                return (size_t)status.st_size;
+        folder = opendir("/proc/self/fd");
         if (folder == NULL)
                 return errno == EMFILE ? descriptors_max() : 0;
         while ((entry = readdir(folder)) != NULL)

@@ -94,7 +94,7 @@ Test(api_kv, separators_of_any_length_part_keys)
 static void fill(struct fixture *f, unsigned count)
 {
         struct command c = {.type = COMMAND_KV};
-        static const uint8_t value[100];
+        static const uint8_t value[1000];
         char key[32];
 
         c.kv = (struct txn_op){.kind = TXN_KV, .verb = TXN_SET, .kv = KV_ENTRY_INIT};

@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """No read walks a large table on the control loop; what threads write and callers share is right."""
+import contextlib
 import gzip
 import http.client
 import json
@@ -9,7 +10,7 @@ import socket
 from pathlib import Path
 
 import lictor_e2e as e2e
-from consul_rpc import Plain, msgpack
+from consul_rpc import Plain, call, msgpack
 from lictor_e2e import eventually
 
 API = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "..", "control", "api")
@@ -18,7 +19,7 @@ ROWS_MAX = 1100  # READER_TRIAL_ROWS, and what is visited beside the read
 ROOT = "11111111-1111-1111-1111-111111111111"
 # They do not end by themselves.
 ENDLESS = {"/v1/agent/monitor", "/v1/agent/metrics/stream", "/v1/lictor/capture", "/v1/lictor/top", "/debug/pprof/"}
-# It judges each instance of one service by the DNS publisher's state, which only the loop may read.
+# It judges each instance of one service by the DNS publisher's state, which only the loop may read, some in each turn.
 ON_THE_LOOP = {"/v1/lictor/why/"}
 
 
@@ -117,8 +118,10 @@ class ShortTurns(e2e.TestCase):
                      "Ops": [{"KV": {"Verb": "get-tree", "DirEnt": {"Key": "big"}}}], "MaxQueryTime": 1}
         with Plain(self.agent.config["ports"]["server"]) as link:
             link.unpacker = msgpack.Unpacker(raw=True)  # hashes are no UTF-8
-            lengths = {method: len(str(self.assertShort(method, link.ask, method, arguments))) for method in methods}
-        for method in ("Health.ServiceNodes", "Txn.Read", "ACL.PolicyList", "Intention.List", "PreparedQuery.Execute"):
+            unfiltered = {**arguments, "ServiceName": ""}
+            lengths = {method: len(str(self.assertShort(method, link.ask, method, unfiltered if "ACL." in method else arguments)))
+                       for method in methods}
+        for method in ("Health.ServiceNodes", "Txn.Read", "ACL.TokenList", "Intention.List", "PreparedQuery.Execute"):
             self.assertGreater(lengths[method], 50 * COUNT, method)
 
     def test_a_streamed_answer_is_whole_and_says_what_acls_hid(self):
@@ -138,10 +141,7 @@ class ShortTurns(e2e.TestCase):
         path = "/v1/catalog/service/big"
         index, links = self.ask("GET", path)[0].getheader("X-Consul-Index"), []
         for token in list(tokens) * 20:
-            link = http.client.HTTPConnection("127.0.0.1", self.agent.http_port, timeout=e2e.PATIENCE_S)
-            self.addCleanup(link.close)
-            link.request("GET", f"{path}?index={index}", headers={"X-Consul-Token": token, "Accept-Encoding": "gzip"})
-            links.append((link, tokens[token]))
+            links.append((self.watch(f"{path}?index={index}", token, **{"Accept-Encoding": "gzip"}), tokens[token]))
         jobs = self.count("reads_in_threads")
         self.put("/v1/txn", [{"Node": {"Verb": "set", "Node": {"Node": "n1", "Address": "10.0.0.3"}}}])
         for link, count in links:
@@ -149,6 +149,75 @@ class ShortTurns(e2e.TestCase):
             self.assertEqual(len(rows), count)
             self.assertEqual(rows[0]["Address"], "10.0.0.3" if count == 311 else "10.0.0.2")
         self.assertLessEqual(self.count("reads_in_threads") - jobs, 4)
+
+    def watch(self, path, token, **headers):
+        link = http.client.HTTPConnection("127.0.0.1", self.agent.http_port, timeout=e2e.PATIENCE_S)
+        self.addCleanup(link.close)
+        link.request("GET", path, headers={"X-Consul-Token": token, **headers})
+        return link
+
+    def test_watchers_by_rpc_share_an_answer_only_with_the_same_rights(self):
+        rules = 'service "big" {{ policy = "read" }} node_prefix "{}" {{ policy = "read" }}'
+        tokens = {self.token(f"r{i}", rules.format(prefix)): count
+                  for i, (prefix, count) in enumerate((("n1", 311), ("n1", 311), ("n2", 111)))}
+        index, links = int(self.ask("GET", "/v1/health/service/big")[0].getheader("X-Consul-Index")), []
+        for token in list(tokens) * 4:
+            link = Plain(self.agent.config["ports"]["server"])
+            self.addCleanup(link.close)
+            link.send(call("Health.ServiceNodes", 1, {"Datacenter": "dc1", "Token": token, "ServiceName": "big",
+                                                      "MinQueryIndex": index}))
+            links.append((link, tokens[token]))
+        jobs = self.count("reads_in_threads")
+        self.put("/v1/txn", [{"Node": {"Verb": "set", "Node": {"Node": "n10", "Address": "10.0.0.4"}}}])
+        for link, count in links:
+            answer = link.answer()[1]
+            self.assertGreater(answer["Index"], index)
+            self.assertEqual(len(answer["Nodes"]), count)
+            self.assertEqual(any(row["Node"]["Address"] == "10.0.0.4" for row in answer["Nodes"]), count == 311)
+        self.assertLessEqual(self.count("reads_in_threads") - jobs, 4)
+
+    def test_watchers_of_config_entries_get_the_change_within_their_rights(self):
+        tokens = {self.token(f"m{i}", f'service_prefix "{prefix}" {{ policy = "read" }}'): count
+                  for i, (prefix, count) in enumerate((("s1", 311), ("s1", 311), ("s11", 111)))}
+        path = "/v1/config/service-intentions"
+        index = self.ask("GET", path + "/s11")[0].getheader("X-Consul-Index")
+        links = [(self.watch(f"{path}?index={index}", token), tokens[token]) for token in list(tokens) * 2]
+        self.put("/v1/config", {"Kind": "service-intentions", "Name": "s11", "Sources": [{"Name": "big", "Action": "deny"}]})
+        for link, count in links:
+            entries = {entry["Name"]: entry for entry in json.loads(link.getresponse().read())}
+            self.assertEqual(len(entries), count)
+            self.assertEqual(entries["s11"]["Sources"][0]["Action"], "deny")
+
+    def test_a_batch_of_policies_is_read_in_a_thread(self):
+        ids = [policy["ID"] for policy in json.loads(self.ask("GET", "/v1/acl/policies")[1])]
+        with Plain(self.agent.config["ports"]["server"]) as link:
+            link.unpacker = msgpack.Unpacker(raw=True)
+            answer = self.assertShort("batch", link.ask, "ACL.PolicyBatchRead",
+                                      {"Datacenter": "dc1", "Token": ROOT, "PolicyIDs": ids})
+        self.assertEqual([policy[b"ID"].decode() for policy in answer[1][b"Policies"]], ids)
+
+    def test_a_transaction_that_writes_gets_a_long_tree(self):
+        results = self.put("/v1/txn", [{"KV": {"Verb": "set", "Key": "small"}}, {"KV": {"Verb": "get-tree", "Key": "big"}}])
+        self.assertEqual([row["KV"]["Key"] for row in results["Results"]], ["small", *sorted(f"big/{i}" for i in range(COUNT))])
+
+    def test_why_judges_every_instance_of_a_large_service(self):
+        self.assertEqual(json.loads(self.ask("GET", "/v1/lictor/why/big")[1])["InstanceCount"], COUNT)
+
+    def test_a_client_agent_passes_a_long_answer_on_in_gzip(self):
+        path = "/v1/health/state/any?consistent&filter=Node==big"
+        config = {"server": False, "bootstrap": False, "node_name": "client", "leave_on_terminate": False,
+                  "retry_join": [f"127.0.0.1:{self.agent.config['ports']['serf_lan']}"],
+                  "acl": {"enabled": True, "default_policy": "deny", "tokens": {"agent": ROOT}}}
+        with e2e.Agent(config) as client:
+            def get(path):
+                link = http.client.HTTPConnection("127.0.0.1", client.http_port, timeout=e2e.PATIENCE_S)
+                with contextlib.closing(link):
+                    link.request("GET", path, headers={"X-Consul-Token": ROOT, "Accept-Encoding": "gzip"})
+                    return (response := link.getresponse()), response.read()
+            self.assertTrue(eventually(lambda: get("/v1/kv/big/0")[0].status == 200))
+            response, body = get(path)
+        self.assertEqual((response.getheader("Transfer-Encoding"), response.getheader("Content-Encoding")), ("chunked", "gzip"))
+        self.assertEqual(len(json.loads(gzip.decompress(body))), COUNT)
 
     def test_clients_that_go_away_leave_no_thread(self):
         for _ in range(10):

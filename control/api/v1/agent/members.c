@@ -1,11 +1,57 @@
+#include "control/api/v1/agent/members.h"
+
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "control/api/request/read.h"
 #include "control/api/v1/handlers.h"
+#include "control/base/bytes/memory.h"
 #include "control/base/filter/filter.h"
-#include "control/base/json/json_read.h"
-#include "control/gossip/member/members.h"
+
+// Longer than a packet's names and tags can be.
+#define TEXT_MAX 1024
+
+static const char *const versions[GOSSIP_VERSION_COUNT] = {
+    "ProtocolMin", "ProtocolMax", "ProtocolCur", "DelegateMin", "DelegateMax", "DelegateCur"};
+
+static void keep_slice(struct arena *arena, struct pack_slice *slice)
+{
+        if (slice->length > 0)
+                slice->bytes = memcpy(arena_get(arena, slice->length), slice->bytes, slice->length);
+}
+
+struct api_members *api_members_copy(const struct serf *first, const struct serf *second)
+{
+        const size_t first_count = first != NULL ? serf_member_count(first) : 0;
+        struct api_members *copy = memory_get_zeroed(1, sizeof(*copy));
+
+        copy->count = first_count + (second != NULL ? serf_member_count(second) : 0);
+        copy->items = arena_get(&copy->arena, copy->count * sizeof(*copy->items));
+        for (size_t i = 0; i < copy->count; i++) {
+                copy->items[i] = i < first_count ? *serf_member_at(first, i)
+                                                 : *serf_member_at(second, i - first_count);
+                keep_slice(&copy->arena, &copy->items[i].name);
+                keep_slice(&copy->arena, &copy->items[i].meta);
+        }
+        return copy;
+}
+
+void api_members_release(void *take_members)
+{
+        arena_fini(&((struct api_members *)take_members)->arena);
+        free(take_members);
+}
+
+const char *api_member_address(const struct serf_member *member, char out[INET6_ADDRSTRLEN])
+{
+        struct sockaddr_storage address;
+
+        *out = '\0';
+        pool_address_to(&member->address, &address);
+        uv_ip_name((const struct sockaddr *)&address, out, INET6_ADDRSTRLEN);
+        return out;
+}
 
 static int status_number(enum serf_status status)
 {
@@ -48,18 +94,12 @@ static void write_tags(struct json_writer *w, struct pack_slice meta)
 
 static void write_member(struct json_writer *w, const struct serf_member *member)
 {
-        static const char *const versions[GOSSIP_VERSION_COUNT] = {"ProtocolMin", "ProtocolMax",
-                                                                   "ProtocolCur", "DelegateMin",
-                                                                   "DelegateMax", "DelegateCur"};
-        struct sockaddr_storage address;
-        char ip[INET6_ADDRSTRLEN] = "";
+        char ip[INET6_ADDRSTRLEN];
 
-        pool_address_to(&member->address, &address);
-        uv_ip_name((const struct sockaddr *)&address, ip, sizeof(ip));
         json_writer_begin_object(w);
         json_writer_key(w, "Name");
         put_slice(w, member->name);
-        json_writer_put_string(w, "Addr", ip);
+        json_writer_put_string(w, "Addr", api_member_address(member, ip));
         json_writer_put_uint(w, "Port", member->address.port);
         json_writer_key(w, "Tags");
         write_tags(w, member->meta);
@@ -79,48 +119,83 @@ void api_write_self(const struct api *api, struct json_writer *w)
                 json_writer_null(w);
 }
 
-static bool passes(const struct filter *filter, const struct serf_member *member)
+static const char *text_of(struct pack_slice slice, char out[TEXT_MAX])
 {
-        struct json_writer w;
-        json_t *shown;
-        bool matches;
-
-        if (filter == NULL)
-                return true;
-        json_writer_init(&w, false);
-        write_member(&w, member);
-        shown = !w.failed ? json_read(w.data, w.len, 0, NULL) : NULL;
-        matches = shown != NULL && filter_matches(filter, shown);
-        json_decref(shown);
-        json_writer_fini(&w);
-        return matches;
+        snprintf(out, TEXT_MAX, "%.*s", (int)slice.length,
+                 slice.length > 0 ? (const char *)slice.bytes : "");
+        return out;
 }
 
-static bool may_list(struct http_request *request, const struct serf_member *member)
+static bool test_tags(const struct filter_test *test, struct pack_slice meta)
 {
-        char name[1024];
+        const char *part = filter_test_part(test, 1);
+        const char *name = part != NULL ? part : filter_test_wanted(test);
+        struct pack_slice value;
+        const bool has = name != NULL && tags_find(meta, name, &value);
+        struct tag_reader reader;
+        char text[TEXT_MAX];
+        struct tag tag;
 
-        if (api_identity(request) == NULL)
-                return true;
-        snprintf(name, sizeof(name), "%.*s", (int)member->name.length,
-                 (const char *)member->name.bytes);
-        return api_may_list(request, ACL_NODE, name);
+        if (part != NULL)
+                return filter_test_text(test, has ? text_of(value, text) : NULL);
+        return filter_test_set(test, has,
+                               tags_open(meta, &reader) < 0 || !tags_next(&reader, &tag));
+}
+
+static bool test_member(void *arg, const struct filter_test *test,
+                        const struct filter_binding *binding)
+{
+        const struct serf_member *member = arg;
+        const char *field = filter_test_part(test, 0);
+        char text[TEXT_MAX];
+
+        (void)binding;
+        if (strcmp(field, "Name") == 0)
+                return filter_test_text(test, text_of(member->name, text));
+        if (strcmp(field, "Addr") == 0)
+                return filter_test_text(test, api_member_address(member, text));
+        if (strcmp(field, "Tags") == 0)
+                return test_tags(test, member->meta);
+        for (int i = 0; i < GOSSIP_VERSION_COUNT; i++) {
+                if (strcmp(field, versions[i]) == 0)
+                        return filter_test_number(test, member->versions[i]);
+        }
+        return filter_test_number(test, strcmp(field, "Port") == 0 ? member->address.port
+                                                                   : status_number(member->status));
+}
+
+static void write_members(struct api_writing *writing)
+{
+        const struct api_members *members = writing->given;
+        const struct filter *filter = writing->read.filter;
+        struct selection *found = &writing->found;
+        char name[TEXT_MAX];
+
+        found->is_barred = !acl_allows_any(writing->read.identity, ACL_NODE, ACL_READ);
+        json_writer_begin_array(&writing->w);
+        for (size_t i = 0;
+             i < members->count && selection_wants_more(found) && api_writing_goes_on(writing, 0);
+             i++) {
+                struct serf_member *member = &members->items[i];
+
+                if (selection_may_list(found, ACL_NODE, text_of(member->name, name)) &&
+                    (filter == NULL || filter_matches_by(filter, test_member, member)))
+                        write_member(&writing->w, member);
+        }
+        json_writer_end_array(&writing->w);
 }
 
 void api_agent_members(struct http_request *request, void *app)
 {
-        static const char *const selectors[] = {"Name",         "Addr",         "#Port",
-                                                "Tags.*",       "#Status",      "#ProtocolMin",
-                                                "#ProtocolMax", "#ProtocolCur", "#DelegateMin",
-                                                "#DelegateMax", "#DelegateCur", NULL};
-        const struct api *api = app;
+        static const struct api_query query = {{.rows = ROWS_MEMBERS},
+                                               .write = write_members,
+                                               .release = api_members_release,
+                                               .is_own = true};
+        struct api *api = app;
         bool wan = *api_param(request, "wan") != '\0';
         const struct serf *serf = members_serf(api->agent->members, wan ? MEMBER_WAN : MEMBER_LAN);
         const char *segment = api_param(request, "segment");
         bool is_one = *segment != '\0' && strcmp(segment, "_all") != 0;
-        const bool is_barred = api_is_barred(request, ACL_NODE);
-        struct filter *filter;
-        struct json_writer w;
 
         if (is_one && wan) {
                 http_reply_text(request, 400, "Cannot provide a segment with wan=true");
@@ -131,21 +206,7 @@ void api_agent_members(struct http_request *request, void *app)
                                 "Network segments are not supported in this version of Consul");
                 return;
         }
-        if (!api_compile_filter(request, selectors, &filter))
-                return;
-        json_writer_init(&w, http_request_pretty(request));
-        json_writer_begin_array(&w);
-        for (size_t i = 0; serf != NULL && i < serf_member_count(serf) &&
-                           !api_list_is_settled(request, is_barred);
-             i++) {
-                if (may_list(request, serf_member_at(serf, i)) &&
-                    passes(filter, serf_member_at(serf, i)))
-                        write_member(&w, serf_member_at(serf, i));
-        }
-        json_writer_end_array(&w);
-        if (api_check_filtered(request, filter, &w))
-                http_reply_json(request, 200, &w);
-        filter_destroy(filter);
+        api_read_own(api, request, &query, "", api_members_copy(serf, NULL));
 }
 
 static void put_number(struct json_writer *w, const char *key, uint64_t value)

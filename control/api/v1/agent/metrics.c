@@ -7,6 +7,7 @@
 
 #include "control/agent/metric.h"
 #include "control/api/request/acl/check_token.h"
+#include "control/api/request/read.h"
 #include "control/api/v1/handlers.h"
 #include "control/base/bytes/ascii.h"
 #include "control/base/bytes/memory.h"
@@ -108,10 +109,14 @@ static void put_empty(struct json_writer *w, const char *key)
         json_writer_end_array(w);
 }
 
-static void write_document(struct json_writer *w, const struct agent *agent,
-                           const struct metric *metrics, size_t count)
+static double uptime_s_of(const struct agent *agent)
 {
-        const double uptime_s = (double)(uv_now(&agent->loop) - agent->start_ms + 1) / 1000;
+        return (double)(uv_now(&agent->loop) - agent->start_ms + 1) / 1000;
+}
+
+static void write_document(struct json_writer *w, double uptime_s, const struct metric *metrics,
+                           size_t count)
+{
         time_t now = time(NULL);
         char timestamp[64] = "";
         struct tm utc;
@@ -125,16 +130,6 @@ static void write_document(struct json_writer *w, const struct agent *agent,
         write_kind(w, "Counters", metrics, count, METRIC_COUNTER, uptime_s);
         write_kind(w, "Samples", metrics, count, METRIC_SAMPLE, uptime_s);
         json_writer_end_object(w);
-}
-
-static void reply_json(struct http_request *request, const struct agent *agent,
-                       const struct metric *metrics, size_t count)
-{
-        struct json_writer w;
-
-        json_writer_init(&w, http_request_pretty(request));
-        write_document(&w, agent, metrics, count);
-        http_reply_json(request, 200, &w);
 }
 
 // Names in Prometheus have letters, digits, underscores and colons only.
@@ -242,7 +237,7 @@ static void write_namesakes(FILE *file, const struct metric *samples, const stru
         write_line(file, samples, "_sum", samples->value);
 }
 
-static void reply_prometheus(struct http_request *request, const struct metric *metrics,
+static void write_prometheus(struct api_writing *writing, const struct metric *metrics,
                              size_t count)
 {
         char *text = NULL;
@@ -250,7 +245,7 @@ static void reply_prometheus(struct http_request *request, const struct metric *
         FILE *file = open_memstream(&text, &len);
 
         if (file == NULL) {
-                http_reply_empty(request, 500);
+                writing->w.failed = true;
                 return;
         }
         for (size_t i = 0; i < count; i++) {
@@ -265,12 +260,64 @@ static void reply_prometheus(struct http_request *request, const struct metric *
                         write_head(file, metric, "", type_of(metric));
                 write_sample(file, metric);
         }
-        if (fclose(file) != 0) {
-                free(text);
-                http_reply_empty(request, 500);
+        if (fclose(file) != 0)
+                writing->w.failed = true;
+        else
+                api_writing_put_bytes(writing, "text/plain; version=0.0.4; charset=utf-8", text,
+                                      len);
+        free(text);
+}
+
+struct gathered {
+        struct metric *metrics;
+        size_t count;
+        struct arena histograms;
+        double uptime_s;
+        bool is_for_prometheus;
+};
+
+static void write_gathered(struct api_writing *writing)
+{
+        const struct gathered *g = writing->given;
+
+        // Usual numbers of them stay on the loop, which answers even when all threads are busy.
+        if (g->count > READER_TRIAL_ROWS &&
+            !work_meter_add(store_meter(writing->view.store), g->count))
                 return;
+        if (g->is_for_prometheus)
+                write_prometheus(writing, g->metrics, g->count);
+        else
+                write_document(&writing->w, g->uptime_s, g->metrics, g->count);
+}
+
+static void release_gathered(void *take_gathered)
+{
+        struct gathered *g = take_gathered;
+
+        free(g->metrics);
+        arena_fini(&g->histograms);
+        free(g);
+}
+
+// returns  NULL without memory.
+static struct gathered *gather(const struct agent *agent, bool is_for_prometheus)
+{
+        struct gathered *g = memory_get(sizeof(*g));
+
+        *g = (struct gathered){.uptime_s = uptime_s_of(agent),
+                               .is_for_prometheus = is_for_prometheus};
+        if (agent->control->gather_metrics(agent, &g->metrics, &g->count) < 0) {
+                free(g);
+                return NULL;
         }
-        http_reply_bytes(request, 200, "text/plain; version=0.0.4; charset=utf-8", text, len);
+        for (size_t i = 0; i < g->count; i++) {
+                const struct histogram **histogram = &g->metrics[i].histogram;
+
+                if (*histogram != NULL)
+                        *histogram = memcpy(arena_get(&g->histograms, sizeof(**histogram)),
+                                            *histogram, sizeof(**histogram));
+        }
+        return g;
 }
 
 // Whether an Accept header names Prometheus' format: OpenMetrics, or text/plain with its version.
@@ -300,9 +347,10 @@ void api_agent_metrics(struct http_request *request, void *app)
         const char *format = http_request_param(request, "format");
         bool prometheus = (format != NULL && strcmp(format, "prometheus") == 0) ||
                           accepts_prometheus(http_request_header(request, "Accept"));
-        const struct api *api = app;
-        struct metric *metrics;
-        size_t count;
+        static const struct api_query query = {
+            .write = write_gathered, .release = release_gathered, .is_own = true};
+        struct api *api = app;
+        struct gathered *gathered;
 
         if (prometheus && api->agent->config->prometheus_retention_ms == 0) {
                 http_reply_text(request, 415,
@@ -310,15 +358,11 @@ void api_agent_metrics(struct http_request *request, void *app)
                                 "positive");
                 return;
         }
-        if (api->agent->control->gather_metrics(api->agent, &metrics, &count) < 0) {
-                http_reply_text(request, 500, "out of memory");
-                return;
-        }
-        if (prometheus)
-                reply_prometheus(request, metrics, count);
+        gathered = gather(api->agent, prometheus);
+        if (gathered != NULL)
+                api_read_own(api, request, &query, "", gathered);
         else
-                reply_json(request, api->agent, metrics, count);
-        free(metrics);
+                http_reply_text(request, 500, "out of memory");
 }
 
 // --- The stream: a document now and one for each interval.
@@ -366,7 +410,7 @@ static void on_interval(uv_timer_t *timer)
             stream->agent->control->gather_metrics(stream->agent, &metrics, &count) < 0)
                 return;
         json_writer_init(&w, true);
-        write_document(&w, stream->agent, metrics, count);
+        write_document(&w, uptime_s_of(stream->agent), metrics, count);
         json_writer_finish(&w);
         free(metrics);
         free(stream->text);

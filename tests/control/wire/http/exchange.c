@@ -35,7 +35,7 @@ static void *run_client(void *arg)
         struct job *job = arg;
         struct sockaddr_in address = {.sin_family = AF_INET, .sin_port = htons(job->port)};
         int fd = socket(AF_INET, SOCK_STREAM, 0);
-        size_t sent = 0, capacity = 1 << 20;
+        size_t sent = 0, capacity = 4 << 20;
         ssize_t n;
 
         address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);

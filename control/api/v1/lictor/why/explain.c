@@ -315,32 +315,48 @@ static void put_question(const struct why *why, struct json_writer *w)
         api_lictor_put_dns_settings(why->api->agent->config, w);
 }
 
-bool why_explain(const struct why *why, struct json_writer *w)
+void why_explain_begin(struct why *why)
 {
-        struct why_report report = {.why = why,
-                                    .agent = why->api->agent,
-                                    .w = w,
-                                    .env = why_worker_env(why, NULL),
-                                    .answers = why_records(why->buffer, why->job.message.length),
-                                    .notes = json_array()};
+        struct why_report *report = &why->report;
 
-        json_writer_begin_object(w);
-        put_question(why, w);
-        put_client(&report);
-        why_put_instances(&report);
-        note_dns_token(&report);
-        put_verdict(&report, note_guard(&report));
-        put_answers(&report);
-        json_writer_put_bool(w, "SlowPath", why->is_punted);
-        json_writer_put_string(w, "MadeBy", made_by(&report));
-        put_age(&report);
+        *report = (struct why_report){.why = why,
+                                      .agent = why->api->agent,
+                                      .w = &why->w,
+                                      .env = why_worker_env(why, NULL),
+                                      .answers = why_records(why->buffer, why->job.message.length),
+                                      .notes = json_array()};
+        json_writer_begin_object(report->w);
+        put_question(why, report->w);
+        put_client(report);
+        why_instances_begin(report);
+}
+
+bool why_explain_more(struct why_report *report)
+{
+        struct json_writer *w = report->w;
+
+        // What it points to lasts for one turn.
+        report->env = why_worker_env(report->why, NULL);
+        if (!why_instances_more(report))
+                return false;
+        note_dns_token(report);
+        put_verdict(report, note_guard(report));
+        put_answers(report);
+        json_writer_put_bool(w, "SlowPath", report->why->is_punted);
+        json_writer_put_string(w, "MadeBy", made_by(report));
+        put_age(report);
         json_writer_key(w, "Notes");
         json_writer_begin_array(w);
-        for (size_t i = 0; i < json_array_size(report.notes); i++)
-                json_writer_string(w, json_string_value(json_array_get(report.notes, i)));
+        for (size_t i = 0; i < json_array_size(report->notes); i++)
+                json_writer_string(w, json_string_value(json_array_get(report->notes, i)));
         json_writer_end_array(w);
         json_writer_end_object(w);
-        json_decref(report.answers);
-        json_decref(report.notes);
-        return report.is_filtered;
+        return true;
+}
+
+void why_explain_fini(struct why_report *report)
+{
+        why_instances_fini(report);
+        json_decref(report->answers);
+        json_decref(report->notes);
 }

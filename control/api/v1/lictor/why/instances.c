@@ -1,10 +1,12 @@
 // Each instance behind the name: whether the answer has it, and if not, why.
 
 #include <arpa/inet.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "control/api/v1/lictor/why/why.h"
 #include "control/base/bytes/ascii.h"
+#include "control/base/bytes/memory.h"
 #include "control/base/json/json_text.h"
 #include "control/dns/publisher/publisher_exclusions.h"
 #include "control/state/acl/visible.h"
@@ -15,8 +17,10 @@
 #define WHOLE_RECORDS_MAX 500u
 #define WHOLE_BYTES_MAX   49152u
 #define KEY_MAX           1100u
+// Instances that are judged in one turn. Only the loop may ask the publisher about them.
+#define STEP_COUNT 256u
 
-struct selection {
+struct why_selection {
         struct why_report *report;
         const struct catalog_query *query; // or NULL
         bool is_mesh;
@@ -25,6 +29,15 @@ struct selection {
         const struct dns_view *view; // NULL unless it narrows the answer
         char view_tag[64];           // "": it is strict, and no instance has any of its tags
         json_t *answered; // keys of the records; NULL if they are a sample, or name no instances
+
+        // The walk: once for each tag of the view until one is served, then to judge.
+        struct store_snapshot *snapshot;
+        const struct store *frozen;
+        struct store_iter it;
+        bool seeks_tag;
+        unsigned next_tag;
+        struct dns_view kept_view;
+        struct query_plan plan; // of the query
 };
 
 // A record is known by its address or host name; an SRV record by its port and the node or address
@@ -93,7 +106,7 @@ static bool has_target(const json_t *keys, uint16_t port, const char *target)
         return json_object_getn(keys, key, len) != NULL;
 }
 
-static bool is_answered(const struct selection *s, const struct lictor_instance *instance)
+static bool is_answered(const struct why_selection *s, const struct lictor_instance *instance)
 {
         const uint16_t type = s->report->why->type;
         char text[INET6_ADDRSTRLEN];
@@ -117,7 +130,7 @@ static bool is_answered(const struct selection *s, const struct lictor_instance 
 }
 
 // Why a healthy instance is left out; NULL if it is not.
-static const char *reason_of_served(const struct selection *s,
+static const char *reason_of_served(const struct why_selection *s,
                                     const struct catalog_service *service,
                                     const struct lictor_instance *instance)
 {
@@ -149,7 +162,7 @@ static const char *reason_of_served(const struct selection *s,
                                                 : "it is healthy, but the answer lacks it";
 }
 
-static void write_failing_checks(const struct selection *s, const char *node,
+static void write_failing_checks(const struct why_selection *s, const char *node,
                                  const char *service_id)
 {
         const struct check_record *record;
@@ -164,7 +177,7 @@ static void write_failing_checks(const struct selection *s, const char *node,
         }
 }
 
-static void write_instance(const struct selection *s, const struct catalog_service *service,
+static void write_instance(const struct why_selection *s, const struct catalog_service *service,
                            const struct lictor_instance *instance, const char *reason)
 {
         struct json_writer *w = s->report->w;
@@ -190,7 +203,7 @@ static void write_instance(const struct selection *s, const struct catalog_servi
         json_writer_end_object(w);
 }
 
-static void judge(const struct selection *s, const struct service_record *record)
+static void judge(const struct why_selection *s, const struct service_record *record)
 {
         static const char *const reasons[] = {
             [PUBLISHER_UNREADABLE] = "the token of DNS or of the query may not read it or its node",
@@ -216,74 +229,89 @@ static void judge(const struct selection *s, const struct service_record *record
 void why_add_claimant(struct why_report *report, const struct service_record *record,
                       bool has_answer)
 {
-        judge(&(struct selection){.report = report, .tag = "", .is_claim_answered = has_answer},
+        judge(&(struct why_selection){.report = report, .tag = "", .is_claim_answered = has_answer},
               record);
 }
 
-static bool serves_tag(const struct why_report *report, const char *tag)
-{
-        const struct service_record *record;
-        struct lictor_instance instance;
-        struct store_iter it;
-
-        store_instances(report->agent->store, report->service, &it);
-        while ((record = store_next_service(&it)) != NULL) {
-                if (text_list_has(&record->service.tags, tag) &&
-                    publisher_exclusion(report->agent->publisher, NULL, record, &instance) ==
-                        PUBLISHER_SERVED)
-                        return true;
-        }
-        return false;
-}
-
-static void apply_view(struct selection *s)
+static void begin_judging(struct why_selection *s)
 {
         struct why_report *report = s->report;
 
-        s->view =
-            dns_policy_selector(report->env.policy, &report->env.client, &report->why->job.query);
-        if (s->view == NULL)
-                return;
-        for (unsigned i = 0; i < s->view->tag_count; i++) {
-                snprintf(s->view_tag, sizeof(s->view_tag), "%.*s", s->view->tags[i][0],
-                         (const char *)s->view->tags[i] + 1);
-                if (serves_tag(report, s->view_tag)) {
-                        why_note(report,
-                                 "The view selects the tag \"%s\", the first of its tags that a "
-                                 "healthy instance has.",
-                                 s->view_tag);
-                        return;
-                }
-        }
-        s->view_tag[0] = '\0';
-        why_note(report, "No healthy instance has a tag of the view, which %s.",
-                 s->view->strict ? "is strict" : "falls back on all");
-        if (!s->view->strict)
-                s->view = NULL;
-}
-
-static void judge_all(struct selection *s, const char *service)
-{
-        struct why_report *report = s->report;
-        const struct service_record *record;
-        struct store_iter it;
-
-        snprintf(report->service, sizeof(report->service), "%s", service);
-        apply_view(s);
+        s->seeks_tag = false;
         s->answered = keys_of_answer(report);
         if (s->answered == NULL && report->env.client.subset > 0)
                 why_note(report, "The answer does not show the whole subset, so every instance "
                                  "that may be in it counts as answered.");
-        (s->is_mesh ? store_mesh_instances : store_instances)(report->agent->store, service, &it);
-        while ((record = store_next_service(&it)) != NULL) {
-                if (s->is_mesh && !query_is_mesh_of(record, service))
-                        continue;
+        (s->is_mesh ? store_mesh_instances : store_instances)(s->frozen, report->service, &s->it);
+}
+
+static void seek_next_tag(struct why_selection *s)
+{
+        if (s->next_tag < s->view->tag_count) {
+                const uint8_t *tag = s->view->tags[s->next_tag++];
+
+                snprintf(s->view_tag, sizeof(s->view_tag), "%.*s", tag[0], (const char *)tag + 1);
+                s->seeks_tag = true;
+                store_instances(s->frozen, s->report->service, &s->it);
+                return;
+        }
+        s->view_tag[0] = '\0';
+        why_note(s->report, "No healthy instance has a tag of the view, which %s.",
+                 s->view->strict ? "is strict" : "falls back on all");
+        if (!s->view->strict)
+                s->view = NULL;
+        begin_judging(s);
+}
+
+static void visit(struct why_selection *s, const struct service_record *record)
+{
+        struct why_report *report = s->report;
+        struct lictor_instance instance;
+
+        if (!s->seeks_tag) {
+                if (s->is_mesh && !query_is_mesh_of(record, report->service))
+                        return;
                 if (acl_sees(report->why->identity, &record->head))
                         judge(s, record);
                 else
                         report->is_filtered = true;
+        } else if (text_list_has(&record->service.tags, s->view_tag) &&
+                   publisher_exclusion(report->agent->publisher, NULL, record, &instance) ==
+                       PUBLISHER_SERVED) {
+                why_note(report,
+                         "The view selects the tag \"%s\", the first of its tags that a "
+                         "healthy instance has.",
+                         s->view_tag);
+                begin_judging(s);
         }
-        json_decref(s->answered);
+}
+
+// @take_plan  of a prepared query, or NULL.
+static void begin_walk(struct why_report *report, const char *service, struct query_plan *take_plan)
+{
+        const struct publisher_name *subject = &report->why->subject;
+        const struct dns_view *view =
+            dns_policy_selector(report->env.policy, &report->env.client, &report->why->job.query);
+        struct why_selection *s = report->selection = memory_get(sizeof(*s));
+
+        *s = (struct why_selection){.report = report,
+                                    .is_mesh = take_plan != NULL ? take_plan->connect
+                                                                 : subject->kind == PUBLISHER_MESH,
+                                    .tag = take_plan != NULL ? "" : subject->tag,
+                                    .snapshot = store_snapshot_gather(report->agent->store)};
+        s->frozen = store_view_open(s->snapshot, store_meter(report->agent->store));
+        snprintf(report->service, sizeof(report->service), "%s", service);
+        if (take_plan != NULL) {
+                s->plan = *take_plan;
+                s->query = &s->plan.query;
+        }
+        if (view != NULL) {
+                s->kept_view = *view;
+                s->view = &s->kept_view;
+                seek_next_tag(s);
+        } else {
+                begin_judging(s);
+        }
 }
 
 static void judge_query(struct why_report *report)
@@ -308,20 +336,16 @@ static void judge_query(struct why_report *report)
         report->has_query = true;
         if (acl_governs_query(&record->query) && !acl_sees(report->why->identity, &record->head)) {
                 report->is_filtered = true;
-        } else {
-                why_note(report, "The prepared query%s selects from the service \"%s\"%s.",
-                         query_is_template(record) ? ", a template," : "", plan.query.service,
-                         query_fails_over(plan.definition) ? ", and fails over to other datacenters"
-                                                           : "");
-                judge_all(
-                    &(struct selection){
-                        .report = report, .query = &plan.query, .is_mesh = plan.connect, .tag = ""},
-                    plan.query.service);
+                query_plan_fini(&plan);
+                return;
         }
-        query_plan_fini(&plan);
+        why_note(report, "The prepared query%s selects from the service \"%s\"%s.",
+                 query_is_template(record) ? ", a template," : "", plan.query.service,
+                 query_fails_over(plan.definition) ? ", and fails over to other datacenters" : "");
+        begin_walk(report, plan.query.service, &plan);
 }
 
-void why_put_instances(struct why_report *report)
+void why_instances_begin(struct why_report *report)
 {
         const struct publisher_name *subject = &report->why->subject;
 
@@ -332,9 +356,45 @@ void why_put_instances(struct why_report *report)
         else if (report->why->has_subject && subject->kind == PUBLISHER_QUERY)
                 judge_query(report);
         else if (report->why->has_subject && subject->kind != PUBLISHER_NODE)
-                judge_all(&(struct selection){.report = report,
-                                              .is_mesh = subject->kind == PUBLISHER_MESH,
-                                              .tag = subject->tag},
-                          subject->name);
+                begin_walk(report, subject->name, NULL);
+}
+
+bool why_instances_more(struct why_report *report)
+{
+        struct why_selection *s = report->selection;
+
+        for (unsigned count = 0; s != NULL; count++) {
+                const struct service_record *record;
+
+                if (count == STEP_COUNT)
+                        return false;
+                record = store_next_service(&s->it);
+                if (record == NULL && !s->seeks_tag)
+                        break;
+                if (record == NULL) {
+                        seek_next_tag(s);
+                        continue;
+                }
+                // The publisher knows only the present state.
+                record = store_service_get(report->agent->store, record->service.node,
+                                           record->service.id);
+                if (record != NULL)
+                        visit(s, record);
+        }
         json_writer_end_array(report->w);
+        return true;
+}
+
+void why_instances_fini(struct why_report *report)
+{
+        struct why_selection *s = report->selection;
+
+        if (s == NULL)
+                return;
+        if (s->query != NULL)
+                query_plan_fini(&s->plan);
+        json_decref(s->answered);
+        store_view_close(s->frozen);
+        store_snapshot_release(s->snapshot);
+        free(s);
 }

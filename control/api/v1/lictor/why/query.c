@@ -14,6 +14,9 @@
 #include "dataplane/dns/dns_answer.h"
 #include "dataplane/plane/plane.h"
 
+// Instances of a service that are searched for a spelling that may be read.
+#define SPELLINGS_MAX 1024u
+
 struct dns_env why_worker_env(const struct why *why, struct dns_random *random)
 {
         const struct lictor_dataplane *dataplane = why->api->agent->dataplane;
@@ -77,21 +80,49 @@ static void resolve(struct why *why, enum dns_transport transport,
                 dns_resolver_take(&why->job);
 }
 
+static void end_explaining(void *take_why)
+{
+        struct why *why = take_why;
+
+        turn_item_cancel(&why->turn);
+        why_explain_fini(&why->report);
+        json_writer_fini(&why->w);
+        free_why(why);
+}
+
+static void explain_more(void *arg)
+{
+        struct why *why = arg;
+
+        if (!why_explain_more(&why->report)) {
+                turn_queue_add(why->api->agent->turns, &why->turn);
+                return;
+        }
+        http_request_on_cancel(why->request, NULL, NULL);
+        if (why->report.is_filtered)
+                api_mark_filtered(why->request);
+        http_reply_json(why->request, 200, &why->w);
+        why_explain_fini(&why->report);
+        free_why(why);
+}
+
 static void on_answered(struct dns_job *job)
 {
         struct why *why = (struct why *)job;
         struct http_request *request = why->request;
-        struct json_writer w;
 
-        if (request != NULL)
+        if (request != NULL && job->message.verdict == DNS_ANSWERED) {
+                why->turn = (struct turn_item){
+                    .run = explain_more, .arg = why, .caller = api_caller_hash(request)};
+                http_request_on_cancel(request, end_explaining, why);
+                json_writer_init(&why->w, http_request_pretty(request));
+                why_explain_begin(why);
+                explain_more(why);
+                return;
+        }
+        if (request != NULL) {
                 http_request_on_cancel(request, NULL, NULL);
-        if (request != NULL && job->message.verdict != DNS_ANSWERED) {
                 http_reply_text(request, 500, "The question was dropped");
-        } else if (request != NULL) {
-                json_writer_init(&w, http_request_pretty(request));
-                if (why_explain(why, &w))
-                        api_mark_filtered(request);
-                http_reply_json(request, 200, &w);
         }
         free_why(why);
 }
@@ -194,7 +225,8 @@ bool why_reads_subject(const struct why *why, const struct acl_identity *identit
 
                 // Instances may differ in spelling; each is filtered by its own later.
                 store_instances(store, name, &it);
-                while ((record = store_next_service(&it)) != NULL) {
+                for (unsigned i = 0;
+                     i < SPELLINGS_MAX && (record = store_next_service(&it)) != NULL; i++) {
                         name = record->service.name;
                         if (acl_allows(identity, resource, ACL_READ, name))
                                 return true;

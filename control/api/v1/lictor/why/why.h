@@ -8,10 +8,27 @@
 
 #include "control/api/request/context.h"
 #include "control/api/v1/lictor/lictor.h"
+#include "control/base/turns/turn_queue.h"
 #include "control/dns/question.h"
 #include "control/dns/resolver.h"
 #include "control/state/summary/summary.h"
 #include "dataplane/dns/dns_name.h"
+
+/* The explanation while it is written. */
+struct why_report {
+        const struct why *why;
+        const struct agent *agent;
+        struct json_writer *w;
+        struct dns_env env; // a worker's, with the client
+        json_t *answers;    // of why_records()
+        json_t *notes;
+        struct why_selection *selection; // while a service's instances are judged; or NULL
+        bool is_filtered;                // an instance is hidden from the caller
+        bool has_query;
+        bool is_query_remote; // the copy lacks it, but the servers may have it
+        char service[256];    // whose instances were judged; "" if none
+        size_t instance_count, answered_count;
+};
 
 struct why {
         struct dns_job job;           // its message ends as the fullest answer
@@ -30,22 +47,10 @@ struct why {
         bool is_punted;       // workers hand it to the control thread
         uint16_t udp_count;
         bool udp_is_truncated;
+        struct why_report report;
+        struct json_writer w;
+        struct turn_item turn;
         uint8_t buffer[DNS_UDP_MAX];
-};
-
-/* The explanation while it is written. */
-struct why_report {
-        const struct why *why;
-        const struct agent *agent;
-        struct json_writer *w;
-        struct dns_env env; // a worker's, with the client
-        json_t *answers;    // of why_records()
-        json_t *notes;
-        bool is_filtered; // an instance is hidden from the caller
-        bool has_query;
-        bool is_query_remote; // the copy lacks it, but the servers may have it
-        char service[256];    // whose instances were judged; "" if none
-        size_t instance_count, answered_count;
 };
 
 /** Whether only recursors can know the name. */
@@ -63,12 +68,16 @@ bool why_reads_catalog(const struct why *why);
 /** Whether a token may read the subject as it is stored, or else as it was typed. */
 bool why_reads_subject(const struct why *why, const struct acl_identity *identity);
 
-/** Write the whole explanation. returns  whether ACLs have hidden a part. */
-bool why_explain(const struct why *why, struct json_writer *w);
+/** Begin why->report; go on for one turn, which returns whether it is complete; free it. */
+void why_explain_begin(struct why *why);
+bool why_explain_more(struct why_report *report);
+void why_explain_fini(struct why_report *report);
 void why_note(struct why_report *report, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
-/** Write the member "Instances", and count them. */
-void why_put_instances(struct why_report *report);
+/** Likewise for the member "Instances", whose items are counted. */
+void why_instances_begin(struct why_report *report);
+bool why_instances_more(struct why_report *report);
+void why_instances_fini(struct why_report *report);
 /** Write and count one whose rules ask for the name. */
 void why_add_claimant(struct why_report *report, const struct service_record *record,
                       bool has_answer);
