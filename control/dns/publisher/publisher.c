@@ -177,16 +177,11 @@ bool publisher_defers_walks(const struct publisher *p)
                                       DIRECT_INSTANCES_MAX;
 }
 
-static void publish_all(struct publisher *p)
+static void note_all(struct publisher *p)
 {
         struct store_change change = {.table = STORE_SERVICES};
-        struct large former = p->large;
-        const bool defers = p->dirty.defers;
         struct store_iter it;
 
-        // Entries that were not complete when the former ones go would leave a gap in answers.
-        p->dirty.defers = false;
-        large_init(&p->large);
         store_services(p->store, &it);
         while ((change.after.service = store_next_service(&it)))
                 dirty_note(&p->dirty, p->store, &change);
@@ -198,11 +193,29 @@ static void publish_all(struct publisher *p)
         store_queries(p->store, &it);
         while ((change.after.query = store_next_query(&it)))
                 dirty_note(&p->dirty, p->store, &change);
+}
+
+// Publishes in this turn what @note notes, which must include all large services.
+static void publish_afresh(struct publisher *p, void (*note)(struct publisher *p))
+{
+        const bool defers = p->dirty.defers;
+        struct large former;
+
+        // Entries that were not complete when the former ones go would leave a gap in answers.
+        p->dirty.defers = false;
+        note(p);
+        former = p->large;
+        large_init(&p->large);
         publisher_publish_nameservers(p);
         publisher_publish_dirty(p);
         // Only now, so that there are answers all the time.
         large_fini(&former);
         p->dirty.defers = defers;
+}
+
+static void publish_all(struct publisher *p)
+{
+        publish_afresh(p, note_all);
 }
 
 static void count_all_open(struct publisher *p)
@@ -324,15 +337,17 @@ int publisher_configure(struct publisher *p, const struct publisher_config *conf
                 publisher_config_fini(&copy);
                 return ret;
         }
-        keeps_large = publisher_config_keeps_large(&p->config, &copy);
+        keeps_large = large_fits(p, &copy);
         publisher_config_fini(&p->config);
         p->config = copy;
         if (p->held)
                 return 0;
-        if (!publisher_defers_walks(p) || (!keeps_large && btree_count(p->large.entries) > 0)) {
+        if (!publisher_defers_walks(p)) {
                 publish_all(p);
                 return 0;
         }
+        if (!keeps_large)
+                publish_afresh(p, large_note_all);
         for (enum backlog_walk walk = WALK_NODES; walk <= WALK_QUERIES; walk++)
                 backlog_add_walk(p, walk, "");
         return 0;

@@ -56,18 +56,12 @@ void publisher_config_fini(struct publisher_config *config)
 bool publisher_config_keeps_large(const struct publisher_config *a,
                                   const struct publisher_config *b)
 {
-        bool same = a->is_wan == b->is_wan && a->service_ttl_count == b->service_ttl_count &&
-                    a->zone.node_ttl_s == b->zone.node_ttl_s &&
-                    a->zone.node_meta_txt == b->zone.node_meta_txt &&
-                    text_equal_fold(a->zone.alt_domain ? a->zone.alt_domain : "",
-                                    b->zone.alt_domain ? b->zone.alt_domain : "") &&
-                    strcmp(a->zone.domain, b->zone.domain) == 0 &&
-                    strcmp(a->zone.datacenter, b->zone.datacenter) == 0;
-
-        for (size_t i = 0; same && i < a->service_ttl_count; i++)
-                same = a->service_ttl[i].ttl_s == b->service_ttl[i].ttl_s &&
-                       strcmp(a->service_ttl[i].pattern, b->service_ttl[i].pattern) == 0;
-        return same;
+        return a->is_wan == b->is_wan && a->zone.node_ttl_s == b->zone.node_ttl_s &&
+               a->zone.node_meta_txt == b->zone.node_meta_txt &&
+               text_equal_fold(a->zone.alt_domain ? a->zone.alt_domain : "",
+                               b->zone.alt_domain ? b->zone.alt_domain : "") &&
+               strcmp(a->zone.domain, b->zone.domain) == 0 &&
+               strcmp(a->zone.datacenter, b->zone.datacenter) == 0;
 }
 
 // returns  how many bytes of the name a rule matches, -1 when it does not apply.

@@ -151,7 +151,7 @@ void dirty_finish(struct dirty *d);
 /** Begin the next batch. */
 void dirty_clear(struct dirty *d);
 
-/** Whether the entries of large services fit both configurations. */
+/** Whether the entries of large services fit both configurations, apart from services' TTLs. */
 bool publisher_config_keeps_large(const struct publisher_config *a,
                                   const struct publisher_config *b);
 
@@ -220,6 +220,12 @@ void large_fini(struct large *take_large);
 
 /** Whether a service is kept as a large one. */
 bool large_has(struct publisher *p, const char *service);
+
+/** Whether the entries of large services also fit the next configuration. */
+bool large_fits(const struct publisher *p, const struct publisher_config *next);
+
+/** Note all instances of large services in p->dirty. */
+void large_note_all(struct publisher *p);
 
 /** Bring the entries of large services up to date with the instances noted in p->dirty. */
 void large_refresh(struct publisher *p);

@@ -279,6 +279,59 @@ static void update_instance(struct publisher *p, const struct service_record *no
 
 // --- What the publisher calls.
 
+// The name of the next large service. Its tags and queries have entries of their own.
+static const char *next_service(struct btree_cursor *c)
+{
+        const struct large_entry *entry;
+
+        while ((entry = btree_cursor_next(c, NULL, NULL)) != NULL)
+                if (entry->service.kind == LICTOR_SERVICE && *entry->service.tag == '\0')
+                        return entry->service.name;
+        return NULL;
+}
+
+static bool keeps_ttl(const struct publisher *p, const struct publisher_config *next,
+                      const char *service, bool as_asked)
+{
+        return publisher_service_ttl_s(&p->config, service, as_asked) ==
+               publisher_service_ttl_s(next, service, as_asked);
+}
+
+bool large_fits(const struct publisher *p, const struct publisher_config *next)
+{
+        const struct query_record *query;
+        struct btree_cursor c;
+        struct store_iter it;
+        const char *name;
+
+        btree_seek_prefix(p->large.entries, NULL, 0, &c);
+        while ((name = next_service(&c)) != NULL) {
+                if (!publisher_config_keeps_large(&p->config, next) ||
+                    !keeps_ttl(p, next, name, true))
+                        return false;
+                store_queries_of_service(p->store, name, &it);
+                while ((query = store_next_query(&it)) != NULL)
+                        if (!keeps_ttl(p, next, query->query.service, false))
+                                return false;
+        }
+        return true;
+}
+
+void large_note_all(struct publisher *p)
+{
+        const struct service_record *service;
+        struct btree_cursor c;
+        struct store_iter it;
+        const char *name;
+
+        btree_seek_prefix(p->large.entries, NULL, 0, &c);
+        while ((name = next_service(&c)) != NULL) {
+                store_instances(p->store, name, &it);
+                while ((service = store_next_service(&it)) != NULL)
+                        dirty_note_instance(&p->dirty, service);
+        }
+}
+
 void large_refresh(struct publisher *p)
 {
         const struct service_record *const *noted = p->dirty.instances.items;

@@ -156,13 +156,10 @@ Test(publisher, addresses_follow_tags_service_and_node_as_consul_chooses)
         bench_init(&b);
         for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
                 char want[256];
-                const char *got;
 
                 register_addresses(&b, &cases[i]);
                 snprintf(want, sizeof(want), "ttl=0 n:80 w=1 %s", cases[i].want);
-                got = fake_get(b.dp, "service web");
-                cr_expect(got && strcmp(got, want) == 0, "%s: got %s, want %s", cases[i].name, got,
-                          want);
+                expect_entry(&b, "service web", want);
         }
         bench_fini(&b);
 }
@@ -703,7 +700,7 @@ Test(publisher, a_node_with_many_services_is_published_in_steps)
         struct byte_buffer full = BYTE_BUFFER_INIT;
         struct bench b;
 
-        bench_init(&b);
+        bench_init_for(&b, 100, false);
         begin_with_crowded_node(&b, COUNT);
         cr_assert_eq(store_snapshot_write(b.m.store, append_bytes, &full), 0);
         fake_take_writes(b.dp);
@@ -715,12 +712,14 @@ Test(publisher, a_node_with_many_services_is_published_in_steps)
         cr_expect_lt(finish_steps(&b), TURN_MAX);
         compare_with_fresh(&b, 0, 1);
         expect_ok(machine_check(&b.m, "n", "alive", "", "warning"));
-        cr_expect_lt(finish_steps(&b), TURN_MAX);
-        compare_with_fresh(&b, 0, 2);
-        b.config.only_passing = true;
-        cr_assert_eq(publisher_configure(b.publisher, &b.config), 0);
-        cr_expect_lt(finish_steps(&b), TURN_MAX);
-        compare_with_fresh(&b, 0, 3);
+        b.config.service_ttl = (const struct ttl_rule[]){{"s*", 5}, {"large", 9}};
+        for (unsigned i = 0; i < 4; i++) {
+                b.config.service_ttl_count = i < 2 ? i : 2;
+                b.config.only_passing = i == 3;
+                cr_assert(i == 0 || publisher_configure(b.publisher, &b.config) == 0);
+                cr_expect_lt(finish_steps(&b), TURN_MAX);
+                compare_with_fresh(&b, 0, 2 + i);
+        }
         byte_buffer_fini(&full);
         bench_fini(&b);
 }
