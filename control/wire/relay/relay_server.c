@@ -13,8 +13,7 @@
 #define CALL_MAX 65536u
 /* Bytes of answers queued for a connection, beyond which it is not read. */
 #define BACKLOG_MAX ((size_t)16 << 20)
-/* Between two looks for requests that trickle in. */
-#define SWEEP_MS 30000u
+#define SWEEP_MS    30000u
 
 struct relay_peer;
 
@@ -379,9 +378,12 @@ struct relay_server *relay_server_create(const struct relay_server_options *opti
         server->options = *options;
         if (options->framing == NULL)
                 server->options.framing = &relay_own_framing;
+        if (options->sweep_ms == 0)
+                server->options.sweep_ms = SWEEP_MS;
         uv_timer_init(options->loop, &server->sweep);
         server->sweep.data = server;
-        uv_timer_start(&server->sweep, on_sweep, SWEEP_MS, SWEEP_MS);
+        uv_timer_start(&server->sweep, on_sweep, server->options.sweep_ms,
+                       server->options.sweep_ms);
         uv_unref((uv_handle_t *)&server->sweep);
         return server;
 }

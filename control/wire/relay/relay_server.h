@@ -24,6 +24,7 @@ struct relay_server_options {
            until return. */
         void (*handle)(void *arg, struct relay_incoming *incoming, enum relay_kind kind,
                        const uint8_t *bytes, size_t len);
+        uint64_t sweep_ms; /* between two looks for requests that trickle in; 0: 30000 */
 };
 
 /** returns  NULL without memory. */
