@@ -160,6 +160,15 @@ static int add_entry(struct bfd_speaker *speaker, struct bfd_table *fresh,
         return ret;
 }
 
+// The next reload may want the address again before a grace period has passed. The descriptor has
+// to stay valid until then, so it becomes a copy of one from which nothing can be received.
+static void release_listeners(const struct bfd_speaker *speaker, const struct bfd_table *old)
+{
+        for (const struct bfd_entry *e = old->entries; e < old->entries + old->count; e++)
+                if (!e->is_continued && e->peer->listener >= 0)
+                        (void)dup3(speaker->wake_fd, e->peer->listener, O_CLOEXEC);
+}
+
 int bfd_speaker_configure(struct bfd_speaker *speaker, const struct bfd_settings settings[],
                           const enum bfd_diagnostic holds[], size_t count,
                           const struct port_error *error)
@@ -183,6 +192,7 @@ int bfd_speaker_configure(struct bfd_speaker *speaker, const struct bfd_settings
         mark_continued(old, fresh);
         atomic_store(&speaker->table, fresh);
         bfd_sockets_wake(speaker);
+        release_listeners(speaker, old);
         TSAN_RELEASE(&old->head);
         call_rcu(&old->head, free_table);
         return 0;

@@ -112,6 +112,18 @@ class Sessions(TestCase):
         self.assertLogged("Session went down", agent)
         self.assertNotRegex(agent.log() + json.dumps(agent.get("/v1/agent/self")), f"{SECRET}|{b'next'.hex()}")
 
+    def test_a_session_that_one_reload_removes_comes_back_with_the_next(self):
+        router = self.enterContext(Router())
+        agent = self.enterContext(Agent(router.settings()))
+        bfd = agent.config["dataplane"]["bfd"]
+        for sessions in [[], bfd["sessions"]] * 2:
+            bfd["sessions"] = sessions
+            agent.write("agent.json", agent.config)
+            agent.put("/v1/agent/reload")
+        router.hear_next()
+        router.come_up()
+        self.assertNotIn("in use", agent.log())
+
     def test_it_is_up_without_servers_until_max_stale_and_drains_without_them(self):
         router = self.enterContext(Router())
         server = self.enterContext(Agent({"leave_on_terminate": False}))
