@@ -127,6 +127,28 @@ static int set_choices(struct build *build, struct runtime_config *dataplane)
         return 0;
 }
 
+static int set_eal(const struct build *build, struct runtime_config *dataplane)
+{
+        const char *const off = "--no-telemetry";
+        json_t *all = json_array();
+        const json_t *given = setting_get(build->merged, "dataplane.eal");
+        bool adds_off = !setting_bool(build->merged, "dataplane.dpdk_telemetry", true);
+        int ret = 0;
+
+        for (size_t i = 0; i < json_array_size(given); i++) {
+                // EAL may refuse an option that is given twice.
+                adds_off &= strcmp(json_string_value(json_array_get(given, i)), off) != 0;
+                ret |= json_array_append(all, json_array_get(given, i));
+        }
+        if (adds_off)
+                ret |= json_array_append_new(all, json_string(off));
+        ret = ret != 0 ? -ENOMEM
+                       : config_strings_copy(all, &dataplane->eal_arguments,
+                                             &dataplane->eal_argument_count);
+        json_decref(all);
+        return ret;
+}
+
 int build_dataplane(struct build *build)
 {
         struct config *config = build->config;
@@ -140,9 +162,7 @@ int build_dataplane(struct build *build)
         if (ret == 0)
                 ret = build_dataplane_ports(build, dataplane);
         if (ret == 0)
-                ret =
-                    config_strings_copy(setting_get(build->merged, "dataplane.eal"),
-                                        &dataplane->eal_arguments, &dataplane->eal_argument_count);
+                ret = set_eal(build, dataplane);
         dataplane->dns_port = (uint16_t)(config->ports.dns > 0 ? config->ports.dns : 0);
         dataplane->listen = config->dns_listen.addresses;
         dataplane->listen_count = config->dns_listen.count;

@@ -102,8 +102,7 @@ static const struct schema_field dataplane_port_fields[] = {
     // What is left to the [card](../cards.md#settings), where it offers that.
     OBJECT("offloads", offload_fields),
     // On a card that the kernel shares, such as [mlx5](../cards/mlx5.md), the port takes only its
-    // own
-    // addresses and UDP ports. With `false` it takes all frames. Default: `true`.
+    // own addresses and UDP ports. With `false` it takes all frames. Default: `true`.
     FLAG("isolate"),
     // Tags the port's own `addresses` with this VLAN. Reload: yes.
     NUMBER("vlan"),
@@ -193,6 +192,8 @@ const struct schema_field schema_dataplane[] = {
     TEXT("driver"),
     // Arguments for DPDK's EAL, such as `["--no-huge", "-m", "128"]`.
     TEXTS("eal"),
+    // DPDK's own socket for `dpdk-telemetry.py`. Default: `true`.
+    FLAG("dpdk_telemetry"),
     // The prefixes that may ask DNS. With `deny` there are at most 65,536, and IPv4 counts as
     // `::ffff:0:0/96`. Default: all.
     FIELD("allow", TEXT, SCHEMA_LIST, RELOADS(NO_MEMBER)),

@@ -78,6 +78,7 @@ Test(config_dataplane, a_whole_block_becomes_the_runtimes_settings)
 {
         struct built b = build_text(
             "{\"dataplane\": {\"driver\": \"dpdk\", \"eal\": [\"--no-pci\", \"-m\", \"512\"],"
+            " \"dpdk_telemetry\": false,"
             " \"lcores\": [0], \"idle\": \"poll\", \"ports\": [{\"device\": \"net_tap0\","
             " \"mac\": \"02:00:00:00:00:02\", \"addresses\": [\"10.99.0.2/24\", \"fd00::2/64\"],"
             " \"gateway\": \"10.99.0.1\", \"queues\": 2, \"exception\": \"lictor0\"}]}}");
@@ -87,8 +88,9 @@ Test(config_dataplane, a_whole_block_becomes_the_runtimes_settings)
         d = &b.config->dataplane;
         cr_expect_eq(d->driver, RUNTIME_DPDK);
         cr_expect_eq(d->idle, RUNTIME_IDLE_POLL);
-        cr_expect_eq(d->eal_argument_count, 3);
+        cr_expect_eq(d->eal_argument_count, 4);
         cr_expect_str_eq(d->eal_arguments[2], "512");
+        cr_expect_str_eq(d->eal_arguments[3], "--no-telemetry");
         cr_expect_eq(d->lcore_count, 1);
         cr_assert_eq(d->port_count, 1);
         cr_expect_str_eq(d->ports[0].mac, "02:00:00:00:00:02");
