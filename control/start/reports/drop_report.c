@@ -58,7 +58,9 @@ static void sum_up(struct drop_report *report, const struct runtime *runtime,
                 for (unsigned i = 0; i < PORT_LOSS_COUNT; i++)
                         sums[CARD + i] += c->card_dropped[i];
         }
-        // Frames for other hosts and VLANs are ordinary on a shared wire.
+        // Frames for other hosts, VLANs and protocols are ordinary on a shared wire.
+        sums[FRAME_DROP_UNHANDLED] = 0;
+        sums[FRAME_DROP_UNKNOWN_ETHERTYPE] = 0;
         sums[FRAME_DROP_NOT_FOR_US] = 0;
         sums[FRAME_DROP_UNKNOWN_VLAN] = 0;
 }
