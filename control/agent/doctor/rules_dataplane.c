@@ -198,8 +198,8 @@ static void judge_dpdk(struct doctor_report *report)
                 return;
         }
         doctor_find(report, DOCTOR_NOTE,
-                    "No port is configured. One answers millions a second, and needs a card or "
-                    "virtual wire of its own, a core and huge pages.%s",
+                    "No port is configured. One answers millions a second, and needs a core, and "
+                    "a virtual wire or else a card and huge pages.%s",
                     facts->has_iommu ? "" : " This host has no IOMMU.");
         doctor_fix_setting(report, "driver",
                            "dataplane { driver = \"dpdk\", lcores = \"auto\", ports = [{ device = "

@@ -13,7 +13,7 @@ struct card {
         const char *trap;      /* what its users stumble over; NULL: nothing */
         const char *remedy;    /* a command for that */
         uint16_t vendor;       /* on the PCI bus; 0: it is on another */
-        uint16_t ids[8][2];    /* ranges of device IDs */
+        uint16_t ids[20][2];   /* ranges around the device IDs in its driver's table (24.11) */
         uint16_t fallback_mtu; /* to try if it refuses the MTU that its driver reports */
         bool needs_mtu_call;   /* its driver ignores the MTU of rte_eth_dev_configure() */
         bool is_bifurcated;    /* the kernel keeps its interface */
