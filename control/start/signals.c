@@ -8,6 +8,7 @@
 #include "control/start/periodic/periodic.h"
 #include "control/start/reports/descriptor_report.h"
 #include "control/start/reports/drop_report.h"
+#include "control/start/reports/port_report.h"
 #include "control/start/start_internal.h"
 #include "control/start/upgrade/upgrade.h"
 #include "dataplane/port/ethdev/eal.h"
@@ -99,6 +100,7 @@ int agent_start_handles(struct agent *agent, char *error, size_t error_size)
         uv_timer_init(&agent->loop, &agent->catch_up_timer);
         agent->report_timer.data = agent->end_timer.data = agent->catch_up_timer.data = agent;
         agent->handles_open = true;
+        port_report_last_words(agent->log);
         for (size_t i = 0; i < ARRAY_LEN(numbers); i++) {
                 if (uv_signal_start(&agent->signals[i], on_signal, numbers[i]) < 0)
                         return -EIO;
@@ -120,6 +122,7 @@ void agent_stop_handles(struct agent *agent)
 {
         if (!agent->handles_open)
                 return;
+        port_report_last_words(NULL);
         for (size_t i = 0; i < ARRAY_LEN(agent->signals); i++)
                 uv_close((uv_handle_t *)&agent->signals[i], NULL);
         uv_close((uv_handle_t *)&agent->report_timer, NULL);

@@ -8,10 +8,16 @@
 // Each announcement asks who else has the address: three without an answer end the dispute.
 #define CONTEST_MS         (3u * DEFENCE_INTERVAL_MS)
 #define REOPEN_INTERVAL_MS 1000u
+#define CARD_INTERVAL_MS   400u
 
 void announce_timer_postpone(struct announce_timer *p, uint64_t now_ms)
 {
         p->reopen_ms = now_ms + REOPEN_INTERVAL_MS;
+}
+
+void announce_timer_postpone_card(struct announce_timer *p, uint64_t now_ms)
+{
+        p->reopen_ms = now_ms + CARD_INTERVAL_MS;
 }
 
 bool announce_timer_is_contested(const struct announce_timer *p, uint64_t now_ms)

@@ -6,11 +6,14 @@
  * who knew another station there find it at once, and while another station claims one of them.
  * And when a device that went away is opened anew.
  *
- * Pure: the caller looks at the link ten times a second, say, and does what it is told.
+ * Pure: the caller looks at the link in steps, and does what it is told.
  */
 
 #include <stdbool.h>
 #include <stdint.h>
+
+/* Between two looks at a port. */
+#define ANNOUNCE_TIMER_STEP_MS 100u
 
 enum announce_link {
         ANNOUNCE_TIMER_DOWN, /* may come up by itself */
@@ -39,6 +42,10 @@ enum announce_action announce_timer_step(struct announce_timer *p, uint64_t now_
 
 /** The device could not be opened: let it rest before the next try. */
 void announce_timer_postpone(struct announce_timer *p, uint64_t now_ms);
+
+/** The same for a card. A VF opens only with its PF up, and is to answer within a second of that.
+ */
+void announce_timer_postpone_card(struct announce_timer *p, uint64_t now_ms);
 
 /** Whether another station has lately claimed an address. */
 bool announce_timer_is_contested(const struct announce_timer *p, uint64_t now_ms);

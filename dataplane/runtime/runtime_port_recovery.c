@@ -10,12 +10,9 @@
 #include "dataplane/runtime/network_change.h"
 #include "dataplane/runtime/runtime_internal.h"
 
-#define LOOK_INTERVAL_MS    100u
 #define ANNOUNCE_PAUSE_MS   2u // between the networks of a port
 #define FAILURES_UNTIL_TOLD 3u
 #define STATISTICS_MS       2000u
-// A VF cannot be opened while its PF is down, and is to answer within a second of the link.
-#define CARD_RETRY_MS 400u
 // Queues that have stopped show only when there is something to send.
 #define SILENCE_MS 30000u
 // A driver may wait for a peer that hangs.
@@ -179,7 +176,7 @@ static void keep_wire(struct runtime *rt, struct dpdk_port *p)
         case ANNOUNCE_TIMER_REOPEN:
                 ret = dpdk_port_reopen(p, &error);
                 if (ret < 0 && p->status.device.is_card)
-                        p->announce_timer.reopen_ms = monotonic_ms() + CARD_RETRY_MS;
+                        announce_timer_postpone_card(&p->announce_timer, monotonic_ms());
                 else if (ret < 0 && ret != -EAGAIN)
                         announce_timer_postpone(&p->announce_timer, monotonic_ms());
                 note_reopening(rt, p, ret, text, &p->status.reopened);
@@ -252,7 +249,7 @@ static void keep_port(struct runtime *rt, struct dpdk_port *p)
 // returns  the milliseconds until the next look.
 static long look(struct runtime *rt)
 {
-        long pause_ms = LOOK_INTERVAL_MS;
+        long pause_ms = ANNOUNCE_TIMER_STEP_MS;
         struct worker_claim claim;
 
         network_changes_run(rt);

@@ -8,6 +8,7 @@
 #define MODULE              "agent.dataplane"
 #define LINES_A_MINUTE      8u
 #define DPDK_LINES_A_MINUTE 30u
+#define LAST_WORDS_MS       200u
 
 static unsigned tell_link(const struct runtime_port_status *told,
                           const struct runtime_port_status *now, const struct log *log)
@@ -120,6 +121,27 @@ void port_report_dpdk(struct dpdk_told *told, const struct log *log, uint64_t no
                 memcpy(told->last, line.text, sizeof(told->last));
                 told->lines++;
         }
+}
+
+// On any thread: a log's queues have locks, its sinks do not.
+static void write_last_words(void *arg, const struct eal_line *line)
+{
+        const struct log *shared = arg;
+        const struct log log = {.stream = shared->stream,
+                                .level = LOG_LEVEL_WARN,
+                                .json = shared->json,
+                                .file = shared->file,
+                                .syslog = shared->syslog,
+                                .queues = shared->queues};
+
+        log_write(&log, line->is_error ? LOG_LEVEL_ERROR : LOG_LEVEL_WARN, MODULE ".dpdk", "%s",
+                  line->text);
+        log_flush(&log, LAST_WORDS_MS);
+}
+
+void port_report_last_words(struct log *log)
+{
+        eal_on_last_words(log != NULL ? write_last_words : NULL, log);
 }
 
 void port_report_choices(const struct runtime *runtime, const struct log *log)

@@ -32,6 +32,9 @@ struct dpdk_told {
 /** Pass on DPDK's warnings and errors: none twice in a row, and a limited number a minute. */
 void port_report_dpdk(struct dpdk_told *told, const struct log *log, uint64_t now_ms);
 
+/** Have the words of a panic of DPDK's written to @log before the process ends. NULL: no more. */
+void port_report_last_words(struct log *log);
+
 /** Write a line for each choice of the driver "auto": AF_XDP, or sockets and why. */
 void port_report_choices(const struct runtime *runtime, const struct log *log);
 

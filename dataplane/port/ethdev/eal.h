@@ -52,6 +52,14 @@ struct eal_line {
 /** Take the oldest line of DPDK's log. returns  false when there is none. */
 bool eal_take_line(struct eal_line *out);
 
+typedef void (*eal_line_writer)(void *arg, const struct eal_line *line);
+
+/**
+ * When DPDK ends the process, hand the waiting lines and its last words to @write, on whichever
+ * thread that happens. NULL: they only go to the standard error.
+ */
+void eal_on_last_words(eal_line_writer write, void *arg);
+
 /** Register the calling thread with EAL, for memory pool caches. returns 0 or negative errno. */
 int eal_enter_thread(void);
 void eal_leave_thread(void);

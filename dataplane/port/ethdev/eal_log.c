@@ -1,6 +1,6 @@
 // DPDK's log. Any thread may write to it, while the agent's log belongs to the control thread:
-// lines wait here. Those after which DPDK ends the process cannot wait, and go to the standard
-// error.
+// lines wait here. Those after which DPDK ends the process cannot wait: they go to the standard
+// error, and to whoever has asked for them.
 
 #include "dataplane/port/ethdev/eal_log.h"
 
@@ -25,6 +25,8 @@ static struct {
         pthread_mutex_t lock; // of what follows
         struct eal_line lines[LINES_KEPT];
         unsigned written, taken, lost;
+        eal_line_writer write_last;
+        void *last_arg;
 } dpdk_log = {.error_fd = STDERR_FILENO, .lock = PTHREAD_MUTEX_INITIALIZER};
 
 static _Thread_local char first_error[sizeof(dpdk_log.lines[0].text)];
@@ -53,6 +55,23 @@ static void keep_line(const struct eal_line *line)
         pthread_mutex_unlock(&dpdk_log.lock);
 }
 
+static void tell_last_words(const struct eal_line *line)
+{
+        struct eal_line waiting;
+        eal_line_writer write_last;
+        void *arg;
+
+        pthread_mutex_lock(&dpdk_log.lock);
+        write_last = dpdk_log.write_last;
+        arg = dpdk_log.last_arg;
+        pthread_mutex_unlock(&dpdk_log.lock);
+        if (write_last == NULL)
+                return;
+        while (eal_take_line(&waiting))
+                write_last(arg, &waiting);
+        write_last(arg, line);
+}
+
 static ssize_t write_line(void *cookie, const char *text, size_t length)
 {
         const unsigned level = (unsigned)rte_log_cur_msg_loglevel();
@@ -63,17 +82,20 @@ static ssize_t write_line(void *cookie, const char *text, size_t length)
         while (n > 0 && strchr("\n .", text[n - 1]) != NULL)
                 n--;
         snprintf(line.text, sizeof(line.text), "%.*s", (int)n, text);
-        // The stack follows a panic, at a lower level.
-        if (level <= RTE_LOG_CRIT && strstr(line.text, "PANIC") != NULL)
+        // So begin rte_panic() and rte_exit(). The stack may follow, at a lower level.
+        if (level <= RTE_LOG_CRIT &&
+            (strstr(line.text, "PANIC") != NULL || strstr(line.text, "Error - exiting") != NULL))
                 dpdk_log.is_dying = true;
-        if (dpdk_log.is_verbose || dpdk_log.is_dying || level <= RTE_LOG_CRIT)
+        if (dpdk_log.is_verbose || dpdk_log.is_dying)
                 (void)!write(dpdk_log.error_fd, text, length);
         if (n == 0 || level > RTE_LOG_WARNING)
                 return (ssize_t)length;
         // The first complaint names the cause, those after it what failed in its wake.
         if (line.is_error && first_error[0] == '\0')
                 memcpy(first_error, line.text, sizeof(first_error));
-        if (!is_noise(line.text))
+        if (dpdk_log.is_dying)
+                tell_last_words(&line);
+        else if (!is_noise(line.text))
                 keep_line(&line);
         return (ssize_t)length;
 }
@@ -93,6 +115,14 @@ void eal_log_open(bool is_verbose)
 void eal_log_set_error_fd(int fd)
 {
         dpdk_log.error_fd = fd;
+}
+
+void eal_on_last_words(eal_line_writer write, void *arg)
+{
+        pthread_mutex_lock(&dpdk_log.lock);
+        dpdk_log.write_last = write;
+        dpdk_log.last_arg = arg;
+        pthread_mutex_unlock(&dpdk_log.lock);
 }
 
 bool eal_take_line(struct eal_line *out)

@@ -218,7 +218,7 @@ static void attach_queues(struct ethdev_port *p)
                 if (p->openings == 0 && p->config.bond.is_lacp)
                         ethdev_queue_serve_lacp(&p->queues[i]);
                 if (p->openings == 0 && p->status.is_card)
-                        ethdev_queue_serve_card(&p->queues[i], p->joins_vlans);
+                        ethdev_queue_serve_card(&p->queues[i], p->status.rx_ring, p->joins_vlans);
         }
 }
 

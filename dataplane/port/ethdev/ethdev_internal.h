@@ -31,7 +31,8 @@ struct ethdev_health {
         bool was_down;          /* its link, on a card that resets with it */
         bool counts_departures; /* as the device has been seen to */
         /* Samples since there was progress. */
-        unsigned starved, unsent, blocked[ETHDEV_QUEUE_MAX];
+        unsigned unsent, starved[ETHDEV_QUEUE_MAX], blocked[ETHDEV_QUEUE_MAX];
+        bool has_received[ETHDEV_QUEUE_MAX]; /* since the device was opened */
 };
 
 struct ethdev_rule {

@@ -197,6 +197,11 @@ static unsigned card_receive(struct port_queue *q, struct port_packet packets[],
         const unsigned received = ethdev_receive(q, packets, n);
 
         count(&e->progress.polls, 1);
+        e->backlog = received == n ? e->backlog + received : 0;
+        if (unlikely(e->backlog >= e->long_backlog)) {
+                e->backlog = 0;
+                count(&e->progress.backlogs, 1);
+        }
         for (unsigned i = 0; i < received; i++) {
                 struct rte_mbuf *m = packets[i].handle;
 
@@ -369,8 +374,9 @@ static const struct port_operations copying_operations = {
     .send = copying_send,
 };
 
-void ethdev_queue_serve_card(struct ethdev_queue *q, bool restores_tags)
+void ethdev_queue_serve_card(struct ethdev_queue *q, uint16_t rx_ring, bool restores_tags)
 {
+        q->long_backlog = rx_ring / 4;
         q->restores_tags = restores_tags;
         q->base.operations = q->attached = &card_operations;
 }

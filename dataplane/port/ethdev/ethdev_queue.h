@@ -11,6 +11,7 @@ struct rte_mempool;
 /* Written by the worker. All but received are counted for cards only. */
 struct ethdev_progress {
         uint64_t received, polls;
+        uint64_t backlogs;          /* times a good part of the receive ring was waiting */
         uint64_t accepted, refused; /* frames to send */
 };
 
@@ -20,8 +21,9 @@ struct ethdev_queue {
         uint16_t port_id;
         uint16_t queue_id;
         bool restores_tags;
-        int tap_fd;          /* after ethdev_queue_bypass_tap */
-        uint16_t lent_count; /* of a copying queue: mbufs of its last receive */
+        int tap_fd;                     /* after ethdev_queue_bypass_tap */
+        uint16_t lent_count;            /* of a copying queue: mbufs of its last receive */
+        uint32_t backlog, long_backlog; /* frames in an unbroken run of full bursts */
         struct rte_mempool *pool;
         struct ethdev_progress progress;
         struct rte_mbuf *lent[PORT_BURST_MAX];
@@ -48,7 +50,7 @@ void ethdev_queue_serve_lacp(struct ethdev_queue *q);
  * Have a new queue count its progress and make up for what cards get wrong.
  * @restores_tags  put VLAN tags that the card has stripped back into their frames.
  */
-void ethdev_queue_serve_card(struct ethdev_queue *q, bool restores_tags);
+void ethdev_queue_serve_card(struct ethdev_queue *q, uint16_t rx_ring, bool restores_tags);
 
 /**
  * Take a queue from its device: nothing is received any more and what is sent is dropped. The

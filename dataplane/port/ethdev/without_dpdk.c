@@ -52,6 +52,10 @@ bool eal_take_line(struct eal_line *out)
         return false;
 }
 
+void eal_on_last_words(eal_line_writer write, void *arg)
+{
+}
+
 int eal_enter_thread(void)
 {
         return -ENOTSUP;

@@ -33,7 +33,7 @@ static struct rte_flow flows[64];
 static struct rte_mempool *pool;
 static struct rte_mbuf *ring[4096];
 static unsigned ring_count;
-static void *first_queue;
+static void **queues;
 static bool is_known_all_multicast; // what DPDK believes
 
 void test_card_insert(const struct card_model *model)
@@ -54,6 +54,7 @@ static void reset(void)
         forget_flows();
         card->is_deaf = card->is_mute = card->is_clogged = card->is_isolated = false;
         card->takes_all_multicast = is_known_all_multicast = false;
+        card->is_half_closed = false;
         card->group_count = card->mtu = 0;
         card->stats = (struct rte_eth_stats){0};
 }
@@ -128,8 +129,9 @@ enum arrival test_card_arrive(const void *frame, unsigned length)
 
 static uint16_t receive(void *queue, struct rte_mbuf **out, uint16_t wanted)
 {
-        const uint16_t n =
-            queue == first_queue ? (uint16_t)RTE_MIN((unsigned)wanted, ring_count) : 0;
+        const uint16_t n = queue == queues[card->chosen_queue]
+                               ? (uint16_t)RTE_MIN((unsigned)wanted, ring_count)
+                               : 0;
 
         if (wanted % RTE_MAX(card->model->burst_multiple, 1) != 0)
                 DEMAND(false, "a burst that its vector path rounds down");
@@ -194,7 +196,7 @@ WRAP(rte_eth_dev_info_get, uint16_t id, struct rte_eth_dev_info *info)
         info->hash_key_size = (uint8_t)m->key_size;
         info->max_rx_pktlen = m->max_frame;
         info->max_mtu = m->max_mtu != 0 ? m->max_mtu : UINT16_MAX;
-        return ret;
+        return card->is_half_closed ? -EIO : ret;
 }
 
 WRAP(rte_eth_dev_configure, uint16_t id, uint16_t rx, uint16_t tx, const struct rte_eth_conf *conf)
@@ -275,10 +277,12 @@ WRAP(rte_eth_dev_set_mtu, uint16_t id, uint16_t mtu)
 WRAP(rte_eth_dev_start, uint16_t id)
 {
         struct rte_eth_fp_ops *bursts = &rte_eth_fp_ops[id];
-        const int ret = __real_rte_eth_dev_start(id);
+        const int ret = card->is_pf_down ? -EIO : __real_rte_eth_dev_start(id);
 
+        if (ret < 0)
+                return ret;
         DEMAND(card->mtu != 0, "no MTU has reached the device");
-        first_queue = bursts->rxq.data[0];
+        queues = bursts->rxq.data;
         bursts->rx_pkt_burst = receive;
         bursts->tx_pkt_burst = transmit;
         bursts->tx_pkt_prepare = prepare;
@@ -302,8 +306,12 @@ WRAP(rte_eth_dev_stop, uint16_t id)
 WRAP(rte_eth_dev_reset, uint16_t id)
 {
         (void)id;
-        if (card->model->lacks_reset || card->refuses_reset)
-                return card->refuses_reset ? -EIO : -ENOTSUP;
+        if (card->model->lacks_reset)
+                return -ENOTSUP;
+        // As after iavf_dev_reset, when iavf_dev_init has failed.
+        card->is_half_closed = card->refuses_reset || card->is_pf_down;
+        if (card->is_half_closed)
+                return -EIO;
         reset();
         return 0;
 }

@@ -50,9 +50,11 @@ extern struct test_card {
         struct rte_eth_conf conf;
         struct rte_eth_stats stats;
         uint16_t rx_ring, tx_ring, mtu;
+        uint16_t chosen_queue; /* which gets all frames */
         bool has_no_link, refuses_reset;
+        bool is_pf_down; /* it can be neither reset nor started */
         /* These end with a reset. */
-        bool is_deaf, is_mute, is_clogged;
+        bool is_deaf, is_mute, is_clogged, is_half_closed;
         bool is_recovering, is_started, is_isolated, takes_all_multicast;
         unsigned starts, group_count, flow_count;
         uint8_t sent[TEST_CARD_FRAME]; /* the last frame, as it is on the wire */
@@ -64,7 +66,7 @@ void test_card_insert(const struct card_model *model);
 
 enum arrival { ARRIVAL_QUEUED, ARRIVAL_FILTERED, ARRIVAL_TO_KERNEL, ARRIVAL_LOST };
 
-/** A frame comes from the wire. Queue 0 gets all. */
+/** A frame comes from the wire. */
 enum arrival test_card_arrive(const void *frame, unsigned length);
 
 /** Raise an event as a driver does. Any but a recovery's success makes the card deaf and mute. */

@@ -20,6 +20,7 @@ static const struct port_error error = {text, sizeof(text)};
 static struct ethdev_port *port;
 static struct port_queue *queue;
 static uint64_t now_ms;
+static struct announce_timer timer;
 static struct ethdev_destination wanted[70];
 static size_t wanted_count;
 
@@ -39,6 +40,7 @@ static int try_card(const struct card_model *model, struct ethdev_config config)
         ethdev_port_close(port);
         port = NULL;
         text[0] = '\0';
+        timer = (struct announce_timer){0};
         test_card_insert(model);
         config.device = TEST_CARD_DEVICE;
         config.queue_max = config.queue_count = config.queue_count != 0 ? config.queue_count : 1;
@@ -72,8 +74,10 @@ static const struct card_model *model_of(const char *driver)
 static void keep(uint64_t after_ms)
 {
         (void)ethdev_port_keep(port, now_ms += after_ms);
-        if (ethdev_port_link(port) == ANNOUNCE_TIMER_GONE)
-                (void)ethdev_port_reopen(port, &error);
+        if (announce_timer_step(&timer, now_ms, ethdev_port_link(port), false) ==
+                ANNOUNCE_TIMER_REOPEN &&
+            ethdev_port_reopen(port, &error) < 0)
+                announce_timer_postpone_card(&timer, now_ms);
         if (ethdev_port_lacks_filters(port))
                 EXPECT(ethdev_port_set_filters(port, wanted, wanted_count, &error) == 0);
 }
@@ -224,7 +228,7 @@ Test(cards, answer_again_after_their_events)
                 } else if (m->event == RTE_ETH_EVENT_INTR_RMV) {
                         EXPECT(ethdev_port_link(port) == ANNOUNCE_TIMER_GONE &&
                                !test_card.is_started);
-                        keep(100);
+                        keep(500);
                         expect_recovery(ETHDEV_FAULT_REMOVED, 1);
                 } else {
                         keep(5000);
@@ -238,6 +242,23 @@ Test(cards, answer_again_after_their_events)
                         keep(100);
                         expect_recovery(ETHDEV_FAULT_RECOVERY_FAILED, 1);
                 }
+        }
+}
+
+// The other half of the second is the driver's.
+Test(cards, answer_within_half_a_second_of_their_link_whenever_that_returns)
+{
+        open_card(model_of("net_iavf"), (struct ethdev_config){0});
+        for (unsigned outage = 1; outage <= 12; outage++) {
+                test_card.is_pf_down = true;
+                test_card_raise(RTE_ETH_EVENT_INTR_RESET);
+                for (unsigned step = 0; step < outage; step++)
+                        keep(ANNOUNCE_TIMER_STEP_MS);
+                EXPECT(ethdev_port_link(port) == ANNOUNCE_TIMER_GONE);
+                test_card.is_pf_down = false;
+                for (unsigned step = 0; step < 500 / ANNOUNCE_TIMER_STEP_MS; step++)
+                        keep(ANNOUNCE_TIMER_STEP_MS);
+                expect_recovery(ETHDEV_FAULT_RESET, outage);
         }
 }
 
@@ -267,6 +288,36 @@ Test(cards, are_reopened_when_their_queues_stop_without_an_event)
                 ask_for_seconds(4);
                 expect_recovery(ETHDEV_FAULT_RX_STALLED, 3);
         }
+}
+
+// Seconds in which so many frames reach one of two queues, and the card drops others.
+static void lose_for_seconds(unsigned seconds, uint16_t index, unsigned arrivals)
+{
+        const struct build frame = query4("twelve bytes", 12);
+
+        test_card.chosen_queue = index;
+        for (unsigned s = 0; s < seconds; s++) {
+                for (unsigned i = 0; i < arrivals; i++)
+                        (void)test_card_arrive(frame.bytes, frame.length);
+                test_card.stats.imissed++;
+                for (unsigned i = 0; i < 2; i++) {
+                        queue = ethdev_port_queue(port, i);
+                        drain();
+                }
+                keep(1000);
+        }
+}
+
+Test(cards, are_reopened_for_one_dead_queue_but_not_for_an_idle_one)
+{
+        open_card(model_of("net_ice"), (struct ethdev_config){.queue_count = 2});
+        lose_for_seconds(1, 1, 1);
+        lose_for_seconds(5, 0, ETHDEV_RING_DEFAULT);
+        EXPECT(status().faults == 0);
+        lose_for_seconds(3, 0, 100);
+        EXPECT(status().faults == 1 && status().last_fault == ETHDEV_FAULT_RX_STALLED);
+        lose_for_seconds(10, 0, 100);
+        EXPECT(status().faults == 1);
 }
 
 Test(cards, count_their_losses_and_are_not_blamed_for_a_still_lcore_or_a_pulled_cable)
@@ -381,6 +432,28 @@ Test(cards, have_their_warnings_and_errors_kept_for_the_log)
         cr_expect(line.is_error && strcmp(line.text, "error 0") == 0 && line.lost == 0);
 }
 
+static void append_line(void *arg, const struct eal_line *line)
+{
+        char *end = strchr(arg, '\0');
+
+        snprintf(end, sizeof(text) - strlen(arg), "%s|", line->text);
+}
+
+Test(cards, hand_over_the_words_of_a_panic_at_once_with_those_before_it)
+{
+        const int type = rte_log_register("test.card");
+        struct eal_line line;
+
+        while (eal_take_line(&line))
+                ;
+        eal_on_last_words(append_line, text);
+        rte_log(RTE_LOG_CRIT, (uint32_t)type, "grave\n");
+        cr_expect_str_empty(text);
+        rte_log(RTE_LOG_CRIT, (uint32_t)type, "PANIC in f():\n");
+        rte_log(RTE_LOG_CRIT, (uint32_t)type, "why\n");
+        cr_expect_str_eq(text, "grave|PANIC in f():|why|");
+}
+
 Test(devices, are_told_apart_by_their_names)
 {
         static const struct {
@@ -405,5 +478,6 @@ Test(devices, are_told_apart_by_their_names)
         cr_expect_null(card_of_driver("net_virtio_user"));
         cr_expect_str_eq(card_of_pci_id(0x8086, 0x1889)->driver, "net_iavf");
         cr_expect_str_eq(card_of_pci_id(0x8086, 0x15c5)->driver, "net_ixgbe_vf");
+        cr_expect_str_eq(card_of_pci_id(0x8086, 0x15d1)->driver, "net_ixgbe");
         cr_expect_null(card_of_pci_id(0x10ec, 0x1889));
 }

@@ -51,12 +51,41 @@ static uint64_t queue_growth(const uint64_t *counter, uint64_t *before)
         return growth(__atomic_load_n(counter, __ATOMIC_RELAXED), before);
 }
 
-// Receiving has stalled if the card drops frames while every queue is polled in vain. Sending has
-// if a ring stays full, or if the card takes frames and counts none as sent.
-static enum ethdev_fault find_stall(struct ethdev_port *p, uint64_t missed, uint64_t departed)
+// A ring that overflows because its lcore is slow or was held up shows as a backlog, or as a lack
+// of polls. If the card drops frames without either, a queue that yields nothing has stopped.
+// Beside queues that work it must have worked too: RSS may leave one idle while the bus is the
+// limit, and resets would then never end.
+static bool has_receiving_stalled(struct ethdev_port *p, uint64_t missed)
 {
         struct ethdev_health *h = &p->health;
-        bool is_starved = missed > 0, is_blocked = false;
+        bool is_silent[ETHDEV_QUEUE_MAX], are_all_silent = true;
+        bool is_unexplained = missed > 0, has_stalled = false;
+
+        for (unsigned i = 0; i < p->queue_count; i++) {
+                const struct ethdev_progress *now = &p->queues[i].progress;
+                struct ethdev_progress *before = &h->progress[i];
+
+                is_unexplained &= queue_growth(&now->polls, &before->polls) > 0;
+                is_unexplained &= queue_growth(&now->backlogs, &before->backlogs) == 0;
+                is_silent[i] = queue_growth(&now->received, &before->received) == 0;
+                are_all_silent &= is_silent[i];
+                h->has_received[i] |= !is_silent[i];
+        }
+        for (unsigned i = 0; i < p->queue_count; i++) {
+                const bool is_starved =
+                    is_unexplained && is_silent[i] && (are_all_silent || h->has_received[i]);
+
+                h->starved[i] = is_starved ? h->starved[i] + 1 : 0;
+                has_stalled |= h->starved[i] >= STALLED_SAMPLES;
+        }
+        return has_stalled;
+}
+
+// A ring stays full, or the card takes frames and counts none as sent.
+static bool has_sending_stalled(struct ethdev_port *p, uint64_t departed)
+{
+        struct ethdev_health *h = &p->health;
+        bool is_blocked = false;
         uint64_t accepted = 0;
 
         for (unsigned i = 0; i < p->queue_count; i++) {
@@ -64,25 +93,29 @@ static enum ethdev_fault find_stall(struct ethdev_port *p, uint64_t missed, uint
                 struct ethdev_progress *before = &h->progress[i];
                 const uint64_t taken = queue_growth(&now->accepted, &before->accepted);
 
-                is_starved &= queue_growth(&now->polls, &before->polls) > 0;
-                is_starved &= queue_growth(&now->received, &before->received) == 0;
                 if (queue_growth(&now->refused, &before->refused) > 0 || taken > 0)
                         h->blocked[i] = taken > 0 ? 0 : h->blocked[i] + 1;
                 is_blocked |= h->blocked[i] >= STALLED_SAMPLES;
                 accepted += taken;
         }
-        h->starved = is_starved ? h->starved + 1 : 0;
         h->counts_departures |= departed > 0;
         h->unsent = departed > 0 ? 0 : h->unsent + (accepted > 0 && h->counts_departures);
-        if (h->starved >= STALLED_SAMPLES)
+        return is_blocked || h->unsent >= STALLED_SAMPLES;
+}
+
+static enum ethdev_fault find_stall(struct ethdev_port *p, uint64_t missed, uint64_t departed)
+{
+        const bool is_mute = has_sending_stalled(p, departed);
+
+        if (has_receiving_stalled(p, missed))
                 return ETHDEV_FAULT_RX_STALLED;
-        return is_blocked || h->unsent >= STALLED_SAMPLES ? ETHDEV_FAULT_TX_STALLED
-                                                          : ETHDEV_FAULT_NONE;
+        return is_mute ? ETHDEV_FAULT_TX_STALLED : ETHDEV_FAULT_NONE;
 }
 
 static void forget_stalls(struct ethdev_health *h)
 {
-        h->starved = h->unsent = 0;
+        h->unsent = 0;
+        memset(h->starved, 0, sizeof(h->starved));
         memset(h->blocked, 0, sizeof(h->blocked));
 }
 
@@ -123,6 +156,11 @@ void ethdev_health_begin(struct ethdev_port *p)
         p->health.departed = stats.opackets + stats.oerrors;
         p->health.fault = ETHDEV_FAULT_NONE;
         p->health.was_down = false;
+        for (unsigned i = 0; i < p->queue_count; i++) {
+                (void)queue_growth(&p->queues[i].progress.received,
+                                   &p->health.progress[i].received);
+                p->health.has_received[i] = false;
+        }
         forget_stalls(&p->health);
 }
 

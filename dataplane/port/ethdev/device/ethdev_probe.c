@@ -12,6 +12,17 @@
 #include "dataplane/port/ethdev/ethdev_internal.h"
 #include "dataplane/port/shm/socket_path.h"
 
+// By port ID. A driver whose reset has failed may tell nothing any more, as iavf's, and a device
+// that is closed but not removed cannot be probed again.
+static struct rte_device *probed[RTE_MAX_ETHPORTS];
+
+static struct rte_device *device_of(uint16_t id, struct rte_device *fallback)
+{
+        struct rte_eth_dev_info info;
+
+        return rte_eth_dev_info_get(id, &info) == 0 ? info.device : fallback;
+}
+
 static int find_port(const char *device, uint16_t *id)
 {
         char name[DEVICE_NAME_MAX];
@@ -31,14 +42,14 @@ static int find_port(const char *device, uint16_t *id)
 
 int ethdev_probe(const char *device, uint16_t *id, const struct port_error *error)
 {
-        int ret;
+        int ret = find_port(device, id);
 
-        if (find_port(device, id) == 0)
-                return 0;
-        eal_forget_error();
-        ret = dpdk_probe(device);
-        if (ret == 0)
-                ret = find_port(device, id);
+        if (ret < 0) {
+                eal_forget_error();
+                ret = dpdk_probe(device);
+                if (ret == 0)
+                        ret = find_port(device, id);
+        }
         if (ret < 0)
                 return port_fail(
                     error, ret,
@@ -47,14 +58,15 @@ int ethdev_probe(const char *device, uint16_t *id, const struct port_error *erro
                     "PCI one must be bound to vfio-pci (dpdk-devbind.py --status) and --no-pci not "
                     "be given: lictor doctor tells what it needs",
                     device, eal_first_error(strerror(-ret)));
+        probed[*id] = device_of(*id, NULL);
         return 0;
 }
 
 void ethdev_remove(uint16_t id)
 {
-        struct rte_eth_dev_info info;
-        struct rte_device *device = rte_eth_dev_info_get(id, &info) == 0 ? info.device : NULL;
+        struct rte_device *device = device_of(id, probed[id]);
 
+        probed[id] = NULL;
         (void)rte_eth_dev_close(id);
         if (device != NULL)
                 (void)rte_dev_remove(device);
