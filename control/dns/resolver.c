@@ -220,6 +220,7 @@ static void resolve_query(struct dns_job *job, const struct publisher_name *name
                 finish_refused(job);
                 return;
         }
+        job->failover_ms = uv_now(job->resolver->expiry.loop);
         // Other datacenters would be asked with this agent's token.
         if (publisher != NULL && failover->ask != NULL && job->identity == NULL)
                 job->failover = failover->ask(failover->arg, name->name, on_failover, job);

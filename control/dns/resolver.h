@@ -103,6 +103,7 @@ struct dns_job {
         struct recursor_call *call;
         void *elsewhere;           /* a call to another datacenter */
         void *failover;            /* likewise */
+        uint64_t failover_ms;      /* when that began */
         void *virtual_ip;          /* a call to the servers */
         void *miss;                /* likewise, through misses */
         void *delegated;           /* a call through held_queries */

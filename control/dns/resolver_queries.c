@@ -23,8 +23,10 @@ void dns_job_finish_query(struct dns_job *job, const char *name, struct svc_entr
 
         dns_answer(&env, &job->message, &job->query, take_entry);
         if (job->identity == NULL) {
-                publisher_offer(resolver->config.publisher, name, take_entry, origin,
-                                uv_now(resolver->expiry.loop));
+                const struct publisher_question question = {name, origin, job->failover_ms,
+                                                            uv_now(resolver->expiry.loop)};
+
+                publisher_offer(resolver->config.publisher, &question, take_entry);
                 on_expiry(&resolver->expiry);
         } else {
                 plane_discard(resolver->config.dataplane, take_entry);

@@ -23,6 +23,7 @@ struct publisher_config {
         size_t service_ttl_count;
         bool only_passing;    /* leave out warning instances too */
         bool translate_wan;   /* queries that fail over get addresses tagged for the WAN */
+        bool keeps_failover;  /* their answers may be kept for a moment (publisher_repeated.h) */
         bool is_wan;          /* the store is another datacenter's: all its names get them */
         size_t large_service; /* instances from which a change costs what it changes; 0: 64 */
 };

@@ -3,6 +3,7 @@
 
 #include "control/base/bytes/memory.h"
 #include "control/dns/publisher/publisher_internal.h"
+#include "control/dns/publisher/publisher_repeated.h"
 #include <stdlib.h>
 #include <string.h>
 
@@ -26,6 +27,8 @@ static struct backlog_item *add_item(struct publisher *p, enum backlog_walk walk
         const size_t size = strlen(name) + 1;
         struct backlog_item *item = memory_get_zeroed(1, sizeof(*item) + size);
 
+        // Names of templates do not wait for steps: the slow path compiles the present state.
+        repeated_withdraw_all(p);
         item->walk = walk;
         memcpy(item->name, name, size);
         STAILQ_INSERT_TAIL(walk == WALK_NONE ? &p->backlog.changes : &p->backlog.walks, item, link);

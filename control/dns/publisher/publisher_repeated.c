@@ -15,6 +15,9 @@
 // Names removed in one turn.
 #define EXPIRED_MAX 1024u
 
+// Of either limit, the part that names get with their first question.
+#define EAGER_SHARE 16u
+
 static const struct {
         unsigned questions;
         uint64_t life_ms;
@@ -23,18 +26,25 @@ static const struct {
 struct name {
         TAILQ_ENTRY(name) by_age;
         LIST_ENTRY(name) by_hash;
-        LIST_ENTRY(name) by_service; // while it is published
-        uint64_t hash, service_hash, until_ms;
+        LIST_ENTRY(name) by_service; // once it is FIT
+        uint64_t hash, service_hash, since_ms;
         uint32_t bytes; // of its entry in the table; 0: it is only counted
         unsigned questions;
+        enum { UNEXAMINED, FIT, UNFIT } fitness;
         enum publisher_origin origin;
         char text[];
 };
 
+// Names with the same time to live, the oldest first.
+struct queue {
+        TAILQ_HEAD(, name) names;
+        size_t count;
+};
+
 struct repeated {
-        TAILQ_HEAD(name_queue, name) by_age[ARRAY_LEN(rules)];
-        LIST_HEAD(name_list, name) by_hash[BUCKETS], by_service[BUCKETS];
-        size_t count, bytes;
+        struct queue counted[ARRAY_LEN(rules)], published[ARRAY_LEN(rules)];
+        LIST_HEAD(, name) by_hash[BUCKETS], by_service[BUCKETS];
+        size_t bytes;
 };
 
 static uint64_t hash_folded(const char *text)
@@ -47,101 +57,139 @@ static uint64_t hash_folded(const char *text)
         return svc_key_hash(lower, length);
 }
 
+static struct queue *queue_of(struct repeated *r, const struct name *name)
+{
+        return name->bytes != 0 ? &r->published[name->origin] : &r->counted[name->origin];
+}
+
+static void enqueue(struct repeated *r, struct name *name, uint64_t now_ms)
+{
+        name->since_ms = now_ms;
+        TAILQ_INSERT_TAIL(&queue_of(r, name)->names, name, by_age);
+        queue_of(r, name)->count++;
+        r->bytes += name->bytes;
+}
+
+static void dequeue(struct repeated *r, struct name *name)
+{
+        TAILQ_REMOVE(&queue_of(r, name)->names, name, by_age);
+        queue_of(r, name)->count--;
+        r->bytes -= name->bytes;
+}
+
 static void drop(const struct publisher *p, struct name *take_name)
 {
-        struct repeated *r = p->repeated;
-
-        if (take_name->bytes != 0) {
+        if (take_name->bytes != 0)
                 lictor_service_remove(p->dp, LICTOR_QUERY, take_name->text, "");
+        if (take_name->fitness == FIT)
                 LIST_REMOVE(take_name, by_service);
-        }
         LIST_REMOVE(take_name, by_hash);
-        TAILQ_REMOVE(&r->by_age[take_name->origin], take_name, by_age);
-        r->bytes -= take_name->bytes;
-        r->count--;
+        dequeue(p->repeated, take_name);
         free(take_name);
 }
 
-// returns  NULL when there are too many.
-static struct name *find_or_add(struct publisher *p, const char *text, enum publisher_origin origin,
-                                uint64_t now_ms)
+static struct name *find_or_add(struct publisher *p, const struct publisher_question *question)
 {
-        const uint64_t hash = hash_folded(text);
-        const size_t size = strlen(text) + 1;
+        const uint64_t hash = hash_folded(question->name);
+        const size_t size = strlen(question->name) + 1;
         struct repeated *r = p->repeated;
         struct name *name;
 
         if (r == NULL) {
                 r = p->repeated = memory_get_zeroed(1, sizeof(*r));
-                for (size_t i = 0; i < ARRAY_LEN(rules); i++)
-                        TAILQ_INIT(&r->by_age[i]);
+                for (size_t i = 0; i < ARRAY_LEN(rules); i++) {
+                        TAILQ_INIT(&r->counted[i].names);
+                        TAILQ_INIT(&r->published[i].names);
+                }
         }
         for (name = LIST_FIRST(&r->by_hash[hash % BUCKETS]); name != NULL;
              name = LIST_NEXT(name, by_hash))
-                if (name->hash == hash && name->origin == origin && strcmp(name->text, text) == 0)
+                if (name->hash == hash && name->origin == question->origin &&
+                    strcmp(name->text, question->name) == 0)
                         return name;
-        if (r->count == PUBLISHER_REPEATED_NAMES_MAX)
-                return NULL;
+        // A flood of names that never repeat pushes out only its own kind.
+        if (r->counted[question->origin].count == PUBLISHER_COUNTED_NAMES_MAX)
+                drop(p, TAILQ_FIRST(&r->counted[question->origin].names));
         name = memory_get_zeroed(1, sizeof(*name) + size);
         name->hash = hash;
-        name->origin = origin;
-        name->until_ms = now_ms + rules[origin].life_ms;
-        memcpy(name->text, text, size);
+        name->origin = question->origin;
+        memcpy(name->text, question->name, size);
         LIST_INSERT_HEAD(&r->by_hash[hash % BUCKETS], name, by_hash);
-        TAILQ_INSERT_TAIL(&r->by_age[origin], name, by_age);
-        r->count++;
+        enqueue(r, name, question->answered_ms);
         return name;
 }
 
-// returns  false when there is no such query any more, or it depends on other services than its
-// own.
-static bool find_service(const struct publisher *p, struct name *name)
+// Servers also execute the queries whose token cannot be resolved here. Such an answer need not
+// have failed over, and this store is not told when its instances or the token's rights change.
+static bool has_failed_over(const struct publisher *p, const struct query_record *query,
+                            const struct query_plan *plan)
 {
-        const struct query_record *query = query_find(p->store, name->text);
+        const bool is_partial = p->rights.lacks_queries || p->config.zone.query_templates;
+
+        return query_fails_over(plan->definition) && !(is_partial && *query->query.token != '\0');
+}
+
+// Whether the name's query depends on its own service alone. If so, its changes drop the name.
+static bool is_fit(const struct publisher *p, struct name *name)
+{
+        const struct query_record *query;
         char error[QUERY_ERROR_MAX];
         struct query_plan plan;
-        bool is_own;
 
+        if (name->fitness != UNEXAMINED)
+                return name->fitness == FIT;
+        name->fitness = UNFIT;
+        query = query_find(p->store, name->text);
         if (query == NULL || query_plan_init(query, name->text, "", &plan, error) < 0)
                 return false;
-        name->service_hash = hash_folded(plan.query.service);
-        is_own = !plan.connect;
+        if (!plan.connect &&
+            (name->origin == PUBLISHER_LOCAL || has_failed_over(p, query, &plan))) {
+                name->fitness = FIT;
+                name->service_hash = hash_folded(plan.query.service);
+                LIST_INSERT_HEAD(&p->repeated->by_service[name->service_hash % BUCKETS], name,
+                                 by_service);
+        }
         query_plan_fini(&plan);
-        return is_own;
+        return name->fitness == FIT;
 }
 
-// While there is plenty of room, a second compilation costs more than an entry that nobody wants.
-static bool is_due(const struct repeated *r, const struct name *name, size_t bytes)
+static bool is_due(const struct publisher *p, struct name *name, uint64_t asked_ms, size_t bytes)
 {
-        if (name->bytes != 0 || r->bytes + bytes > PUBLISHER_REPEATED_BYTES_MAX)
+        const struct repeated *r = p->repeated;
+        const size_t count = r->published[name->origin].count;
+        const bool repeats = ++name->questions >= rules[name->origin].questions;
+
+        if (name->bytes != 0 || count == PUBLISHER_REPEATED_NAMES_MAX ||
+            r->bytes + bytes > PUBLISHER_REPEATED_BYTES_MAX)
                 return false;
-        return name->questions >= rules[name->origin].questions ||
-               (name->origin == PUBLISHER_LOCAL && r->bytes < PUBLISHER_REPEATED_BYTES_MAX / 16);
+        // Changes drop the name, so none has overtaken an answer that was asked for in its time.
+        if (name->origin == PUBLISHER_REMOTE)
+                return is_fit(p, name) && repeats && asked_ms > name->since_ms;
+        // With plenty of room, a second compilation costs more than an entry that nobody wants.
+        return (repeats || (count < PUBLISHER_REPEATED_NAMES_MAX / EAGER_SHARE &&
+                            r->bytes < PUBLISHER_REPEATED_BYTES_MAX / EAGER_SHARE)) &&
+               is_fit(p, name);
 }
 
-void publisher_offer(struct publisher *p, const char *text, struct svc_entry *take_entry,
-                     enum publisher_origin origin, uint64_t now_ms)
+void publisher_offer(struct publisher *p, const struct publisher_question *question,
+                     struct svc_entry *take_entry)
 {
-        // While the state is replaced, what differs is found by comparing with the published one.
-        struct name *name =
-            p->held || store_is_settling(p->store) ? NULL : find_or_add(p, text, origin, now_ms);
         const uint32_t bytes = take_entry->size;
-        struct repeated *r = p->repeated;
+        struct name *name = NULL;
 
-        if (name != NULL)
-                name->questions++;
-        if (name == NULL || !is_due(r, name, bytes) || !find_service(p, name)) {
+        // While the state is replaced, what differs is found by comparing with the published one.
+        if (!p->held && !store_is_settling(p->store) &&
+            (question->origin == PUBLISHER_LOCAL || p->config.keeps_failover))
+                name = find_or_add(p, question);
+        if (name == NULL || !is_due(p, name, question->asked_ms, bytes)) {
                 plane_discard(p->dp, take_entry);
                 return;
         }
         if (plane_add_entry(p->dp, take_entry) < 0)
                 return;
+        dequeue(p->repeated, name);
         name->bytes = bytes;
-        r->bytes += bytes;
-        name->until_ms = now_ms + rules[origin].life_ms;
-        LIST_INSERT_HEAD(&r->by_service[name->service_hash % BUCKETS], name, by_service);
-        TAILQ_REMOVE(&r->by_age[origin], name, by_age);
-        TAILQ_INSERT_TAIL(&r->by_age[origin], name, by_age);
+        enqueue(p->repeated, name, question->answered_ms);
 }
 
 // returns  when the next one's time is over.
@@ -150,16 +198,20 @@ static uint64_t drop_until(const struct publisher *p, uint64_t now_ms, size_t mo
         uint64_t next_ms = UINT64_MAX;
         size_t count = 0;
 
-        for (size_t i = 0; p->repeated != NULL && i < ARRAY_LEN(rules); i++) {
-                struct name *name = TAILQ_FIRST(&p->repeated->by_age[i]), *next;
+        // Answers of other datacenters go first, as their time is a promise.
+        for (size_t i = 2 * ARRAY_LEN(rules); p->repeated != NULL && i-- > 0;) {
+                const struct queue *queues =
+                    i % 2 != 0 ? p->repeated->published : p->repeated->counted;
+                const uint64_t life_ms = rules[i / 2].life_ms;
+                struct name *name = TAILQ_FIRST(&queues[i / 2].names), *next;
 
-                for (; name != NULL && name->until_ms <= now_ms && count < most;
+                for (; name != NULL && name->since_ms + life_ms <= now_ms && count < most;
                      name = next, count++) {
                         next = TAILQ_NEXT(name, by_age);
                         drop(p, name);
                 }
-                if (name != NULL && name->until_ms < next_ms)
-                        next_ms = name->until_ms;
+                if (name != NULL && name->since_ms + life_ms < next_ms)
+                        next_ms = name->since_ms + life_ms;
         }
         if (count > 0)
                 lictor_commit(p->dp);
@@ -182,7 +234,7 @@ void repeated_withdraw_dirty(const struct publisher *p)
 
         if (p->dirty.queries.count > 0)
                 repeated_withdraw_all(p);
-        for (size_t i = 0; p->repeated != NULL && p->repeated->bytes > 0 && i < p->dirty.tags.count;
+        for (size_t i = 0; p->repeated != NULL && i < p->dirty.tags.count;
              i++) {
                 const uint64_t hash = hash_folded(tags[i].service);
 

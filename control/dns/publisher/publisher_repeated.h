@@ -12,22 +12,30 @@
 
 #include "control/dns/publisher/publisher.h"
 
-/* Names that are counted or published; beyond either limit the slow path goes on answering. */
-#define PUBLISHER_REPEATED_NAMES_MAX 65536u
+/* Beyond these the slow path goes on answering. The first is for each origin. */
+#define PUBLISHER_REPEATED_NAMES_MAX 32768u
 #define PUBLISHER_REPEATED_BYTES_MAX ((size_t)128 << 20)
+/* Of each origin's names that are not published, the newest are remembered. */
+#define PUBLISHER_COUNTED_NAMES_MAX 16384u
 
 enum publisher_origin {
         PUBLISHER_LOCAL, /* published with the first or second question, for a minute */
         PUBLISHER_REMOTE /* changes are not told: with the eighth in half a second, for as long */
 };
 
+struct publisher_question {
+        const char *name; /* in lower case */
+        enum publisher_origin origin;
+        uint64_t asked_ms; /* another datacenter */
+        uint64_t answered_ms;
+};
+
 /**
  * Count a question for a query, and publish or discard the entry that has answered it.
- * @name        in lower case.
  * @take_entry  compiled just now, with the publisher's own rights and not for the WAN.
  */
-void publisher_offer(struct publisher *p, const char *name, struct svc_entry *take_entry,
-                     enum publisher_origin origin, uint64_t now_ms);
+void publisher_offer(struct publisher *p, const struct publisher_question *question,
+                     struct svc_entry *take_entry);
 
 /** Remove names whose time is over. returns  when to call again; UINT64_MAX: after an offer. */
 uint64_t publisher_expire(struct publisher *p, uint64_t now_ms);

@@ -1,4 +1,5 @@
 #include "control/dns/publisher/publisher_internal.h"
+#include "control/dns/publisher/publisher_repeated.h"
 #include <string.h>
 
 // Rows published in one step. Only a service with more than INSTANCES_STEP is split.
@@ -131,6 +132,7 @@ static void begin(void *arg, const struct store *former)
 {
         struct publisher *p = arg;
 
+        repeated_withdraw_all(p);
         p->takeover.former = former;
         if (p->held) {
                 p->takeover.phase = TAKEOVER_DONE;

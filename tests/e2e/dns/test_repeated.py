@@ -67,14 +67,51 @@ class Templates(TestCase):
         self.assertEqual(self.agent.dig("alias.service.consul").data, ["10.0.0.1", "web.service.consul."])
 
 
+class Rights(TestCase):
+    def call(self, method, path, body=None):
+        return self.agent.request(method, f"{path}?token=root", body)[1]
+
+    def token(self, name):
+        """Returns a token that reads nodes and services, and the path of its policy."""
+        rules = 'node_prefix "" { policy = "read" } service_prefix "" { policy = "read" }'
+        policy = self.call("PUT", "/v1/acl/policy", {"Name": name, "Rules": rules})["ID"]
+        return self.call("PUT", "/v1/acl/token", {"Policies": [{"ID": policy}]}), "/v1/acl/policy/" + policy
+
+    def test_workers_lose_a_name_with_the_rights_that_it_was_read_with(self):
+        self.agent = self.enterContext(Agent({"acl": {"enabled": True, "default_policy": "deny", "tokens": {
+            "initial_management": "root"}}}))
+        self.assertTrue(eventually(lambda: self.agent.request("GET", "/v1/acl/token/self?token=root")[0] == 200))
+        (dns, dns_policy), (lent, _) = self.token("dns"), self.token("lent")
+        self.call("PUT", "/v1/agent/token/dns", {"Token": dns["SecretID"]})
+        self.call("PUT", "/v1/catalog/register", {"Node": "one", "Address": "10.0.0.1", "Service": {"Service": "web"}})
+        self.call("POST", "/v1/query", TEMPLATE)
+        self.call("POST", "/v1/query", {**TEMPLATE, "Name": "lent-", "Token": lent["SecretID"]})
+        for name, change, status in (
+                ("geo-web.query.consul", ("PUT", dns_policy, {"Name": "dns", "Rules": ""}), "NXDOMAIN"),
+                ("lent-web.query.consul", ("DELETE", "/v1/acl/token/" + lent["AccessorID"]), "SERVFAIL")):
+            self.assertTrue(eventually(lambda: self.agent.dig(name).data == ["10.0.0.1"]), name)
+            self.call(*change)
+            self.assertTrue(eventually(lambda: self.agent.dig(name).status == status), name)
+
+
 class Failover(GossipCase):
-    def test_a_name_that_failed_over_goes_to_the_workers_for_a_moment(self):
+    def fail_over(self, dns_config):
         far = self.start(Member("far", {"datacenter": "dc2"}))
-        near = self.start(Member("near", {"retry_join_wan": [far.wan]}))
+        near = self.start(Member("near", {"retry_join_wan": [far.wan], "dns_config": dns_config}))
         register(far, "one", "10.2.0.1")
         near.request("POST", "/v1/query", {"Name": "away", "Service": {"Service": "web",
                                                                        "Failover": {"Datacenters": ["dc2"]}}})
         self.until(lambda: near.dig("away.query.consul").data == ["10.2.0.1"])
+        return near, far
+
+    def test_no_answer_is_kept_when_its_age_is_limited(self):
+        near, far = self.fail_over({"max_stale": "1h"})
+        self.assertEqual(repeat(near, "away.query.consul"), 100)
+        register(far, "two", "10.2.0.2")
+        self.assertEqual(near.dig("away.query.consul").data, ["10.2.0.1", "10.2.0.2"])
+
+    def test_a_name_that_failed_over_goes_to_the_workers_for_a_moment(self):
+        near, far = self.fail_over({})
         self.until(lambda: repeat(near, "away.query.consul") < 50)
         register(far, "two", "10.2.0.2")
         self.assertTrue(eventually(lambda: near.dig("away.query.consul").data == ["10.2.0.1", "10.2.0.2"]))

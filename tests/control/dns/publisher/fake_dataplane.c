@@ -299,7 +299,7 @@ struct svc_entry *plane_compile_node(struct lictor_dataplane *dp, const struct l
         return entry_of(&t);
 }
 
-// Names that repeat are tested with the real data plane (tests/e2e/dns/test_repeated.py).
+// Names that repeat are tested with the real data plane (test_repeated.c).
 void plane_discard(struct lictor_dataplane *dp, struct svc_entry *take_entry)
 {
         (void)dp;
