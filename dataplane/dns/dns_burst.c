@@ -135,7 +135,8 @@ __attribute__((noinline)) static uint32_t respond_for_zones(struct general_burst
                         __builtin_prefetch((const uint8_t *)nodes[k] + nodes[k]->size - 1);
         DNS_FOR_EACH(i, taken) {
                 turn_to(b, i);
-                auth_finish(&b->env, &b->messages[i], &b->queries[i], &questions[i], *node++);
+                auth_finish(&b->env, &b->messages[i], &b->queries[i], questions[i].zone,
+                            &questions[i].name, *node++);
         }
         return taken;
 }

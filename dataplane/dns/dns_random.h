@@ -29,10 +29,11 @@ static inline uint32_t dns_random_below(struct dns_random *random, uint32_t n)
 /* Take a number below n from a random word, and leave the rest of its randomness there. */
 static inline uint32_t dns_random_take(uint64_t *word, uint32_t n)
 {
-        __extension__ const unsigned __int128 product = (unsigned __int128)*word * n;
+        const uint32_t number = (uint32_t)(__extension__(unsigned __int128) * word * n >> 64);
 
-        *word = (uint64_t)product;
-        return (uint32_t)(product >> 64);
+        // Multiplied again, as GCC takes both halves of one product through the stack.
+        *word *= n;
+        return number;
 }
 
 /** The first three picks of dns_choose(), without a branch. With n = 2 the third is 2. */

@@ -97,6 +97,9 @@ static void rank_page(struct ranking *r, const struct dns_page_hashes *hashes, u
 }
 
 #ifdef __x86_64__
+// Pages whose passing records are noted before any is ranked, so that no branch depends on a page.
+#define PAGES_SIFTED 256u
+
 // The same for a list in pages with AVX2, where a page is two vectors and tells which records pass.
 __attribute__((target("avx2"))) static void
 rank_pages_widely(struct ranking *r, const struct dns_subset_list *list, uint32_t first)
@@ -104,35 +107,49 @@ rank_pages_widely(struct ranking *r, const struct dns_subset_list *list, uint32_
         const __m256i low_factor = _mm256_set1_epi16((int16_t)r->low_factor);
         const __m256i high_factor = _mm256_set1_epi16((int16_t)r->high_factor);
         const __m256i offset = _mm256_set1_epi16((int16_t)r->offset);
-        __m256i bar = _mm256_set1_epi16(r->bar);
+        const struct dns_page_hashes *const *pages = (const void *)list->at;
+        const size_t page_count = (list->count + DNS_PAGE_RECORDS - 1) / DNS_PAGE_RECORDS;
 
-        for (uint32_t at = 0; at < list->count; at += DNS_PAGE_RECORDS) {
-                const struct dns_page_hashes *hashes = dns_page_of(list->at, at);
-                __m256i coarse[2], are_out;
-                uint32_t passing;
+        for (size_t page = 0; page < page_count;) {
+                const size_t end =
+                    page_count - page < PAGES_SIFTED ? page_count : page + PAGES_SIFTED;
+                const __m256i bar = _mm256_set1_epi16(r->bar);
+                uint32_t numbers[PAGES_SIFTED], are_out[PAGES_SIFTED];
+                size_t count = 0;
 
-                for (size_t half = 0; half < 2; half++) {
-                        const __m256i low = _mm256_loadu_si256((const __m256i *)hashes->low + half);
-                        const __m256i high =
-                            _mm256_loadu_si256((const __m256i *)hashes->high + half);
+#pragma GCC unroll 2
+                for (; page < end; page++) {
+                        const __m256i *low = (const __m256i *)pages[page]->low;
+                        const __m256i *high = (const __m256i *)pages[page]->high;
+                        __m256i halves[2];
+                        uint32_t mask;
 
-                        coarse[half] = _mm256_add_epi16(
-                            _mm256_add_epi16(_mm256_mullo_epi16(low, low_factor), offset),
-                            _mm256_mullo_epi16(high, high_factor));
+                        for (size_t i = 0; i < 2; i++)
+                                halves[i] = _mm256_cmpgt_epi16(
+                                    _mm256_add_epi16(
+                                        _mm256_add_epi16(
+                                            _mm256_mullo_epi16(_mm256_loadu_si256(low + i),
+                                                               low_factor),
+                                            offset),
+                                        _mm256_mullo_epi16(_mm256_loadu_si256(high + i),
+                                                           high_factor)),
+                                    bar);
+                        mask = (uint32_t)_mm256_movemask_epi8(
+                            _mm256_packs_epi16(halves[0], halves[1]));
+                        numbers[count] = (uint32_t)page;
+                        are_out[count] = mask;
+                        count += mask != UINT32_MAX;
                 }
-                are_out = _mm256_cmpgt_epi16(_mm256_min_epi16(coarse[0], coarse[1]), bar);
-                passing = ~(uint32_t)_mm256_movemask_epi8(are_out);
-                if (__builtin_expect(passing == 0, 1))
-                        continue;
-                // Of the two bits of a lane, one stands for each half.
-                for (; passing != 0; passing &= passing - 1) {
-                        const unsigned bit = (unsigned)__builtin_ctz(passing);
-                        const unsigned i = bit / 2 + bit % 2 * (DNS_PAGE_RECORDS / 2);
+                for (size_t k = 0; k < count; k++)
+                        for (uint32_t passing = ~are_out[k]; passing != 0; passing &= passing - 1) {
+                                // Packing has exchanged a page's second and third quarter.
+                                const unsigned bit = (unsigned)__builtin_ctz(passing);
+                                const unsigned i = (bit & 7) | (bit & 8) << 1 | (bit & 16) >> 1;
+                                const uint32_t at = numbers[k] * DNS_PAGE_RECORDS;
 
-                        if (at + i < list->count)
-                                rank_record(r, hashes, i, first + at);
-                }
-                bar = _mm256_set1_epi16(r->bar);
+                                if (at + i < list->count)
+                                        rank_record(r, pages[numbers[k]], i, first + at);
+                        }
         }
 }
 #endif
@@ -172,18 +189,21 @@ void dns_subset_map(const struct dns_client *client, const struct dns_subset_lis
         uint64_t state = random_next(&(uint64_t){client->address.high}) ^ client->address.low;
         const uint64_t drawn = random_next(&state);
         const uint32_t expected = 2u * client->subset + 2;
-        struct ranking r = {.low_factor = (uint16_t)(drawn | 1),
-                            .high_factor = (uint16_t)(drawn >> 16 | 1),
-                            .offset = (uint16_t)(drawn >> 32),
-                            .tie_factor = (uint32_t)random_next(&state) | 1,
-                            .size = client->subset};
+        struct ranking r;
 
+        // Field by field, as clearing the scores would cost as much as a short list.
+        r.low_factor = (uint16_t)(drawn | 1);
+        r.high_factor = (uint16_t)(drawn >> 16 | 1);
+        r.offset = (uint16_t)(drawn >> 32);
+        r.tie_factor = (uint32_t)random_next(&state) | 1;
+        r.size = client->subset;
+        r.count = 0;
+        assert(r.size <= lists[0].count + lists[1].count);
         // Starting with a bar that twice the set is expected to pass saves most insertions. For two
         // clients in a hundred at most it is too low.
-        rank_all(&r, lists,
-                 INT16_MIN + (int32_t)((expected << 16) / (lists[0].count + lists[1].count)));
-        if (r.count < r.size)
-                rank_all(&r, lists, INT16_MAX);
+        for (int32_t range = 1 + (int32_t)((expected << 16) / (lists[0].count + lists[1].count));
+             r.count < r.size; range *= 4)
+                rank_all(&r, lists, INT16_MIN + range);
         for (uint32_t i = 0; i < count; i++)
                 picks[i] = r.indexes[picks[i]];
 }

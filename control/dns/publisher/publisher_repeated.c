@@ -234,8 +234,7 @@ void repeated_withdraw_dirty(const struct publisher *p)
 
         if (p->dirty.queries.count > 0)
                 repeated_withdraw_all(p);
-        for (size_t i = 0; p->repeated != NULL && i < p->dirty.tags.count;
-             i++) {
+        for (size_t i = 0; p->repeated != NULL && i < p->dirty.tags.count; i++) {
                 const uint64_t hash = hash_folded(tags[i].service);
 
                 for (struct name *name = LIST_FIRST(&p->repeated->by_service[hash % BUCKETS]),

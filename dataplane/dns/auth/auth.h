@@ -33,7 +33,8 @@ struct auth_zone {
 /* Once readers have it, only the table changes. */
 struct auth {
         struct svc_table *table;
-        uint64_t apex_depths; /* auth_depth_bit() of each apex's labels */
+        uint64_t apex_depths;  /* auth_depth_bit() of each apex's labels */
+        uint64_t apex_lengths; /* likewise of its bytes; together they spare most lookups */
 };
 
 struct auth_record {
@@ -95,6 +96,42 @@ struct auth_name {
         uint8_t at[DNS_LABELS_MAX + 1]; /* of each label, then of the root */
 };
 
+/** auth_zone_of(). @near  NULL, or a zone of that view in which the name may well be. */
+const struct auth_zone *auth_zone_around(const struct auth *auth, const struct auth_name *name,
+                                         const char *view, const struct auth_zone *near);
+
+/** Whether a name is in one of the catalog's domains. */
+bool auth_is_of_catalog(const struct dns_zone *catalog, const struct auth_name *name);
+
+/* An entry's payload is a row of these, each followed by its records' data and padded to 4. */
+struct auth_rrset {
+        uint32_t ttl_s;
+        uint16_t type;
+        uint16_t count;
+        uint16_t at[]; /* count + 1 offsets from the RRset's start: of each record, of the end */
+};
+
+/** A name's records of a type, for ANY its first. NULL when it has none, or @node is NULL. */
+const struct auth_rrset *auth_rrset_of(const struct svc_entry *node, uint16_t type);
+
+/**
+ * The same for a name's entry in its zone's first layer, where that settles the answer: nothing
+ * hides static records there but a delegation above them.
+ */
+static inline const struct auth_rrset *auth_own_rrset(const struct auth_zone *zone,
+                                                      const struct svc_entry *node, uint16_t type)
+{
+        return zone->cut_depths == 0 && zone->static_count > 0 ? auth_rrset_of(node, type) : NULL;
+}
+
+/** Whether an RRset is sent as it is: not rotated, not compressed, without additional records. */
+bool auth_rrset_is_verbatim(const struct auth_rrset *rrset);
+
+static inline const uint8_t *auth_rrset_data(const struct auth_rrset *rrset, unsigned i)
+{
+        return (const uint8_t *)rrset + rrset->at[i];
+}
+
 /* A question between the steps of auth_respond(), which a burst takes together. */
 struct auth_question {
         const struct auth_zone *zone;
@@ -114,8 +151,8 @@ bool auth_begin(const struct dns_env *env, const struct dns_message *message,
 
 /** Answer as auth_respond() does. @node  the entry of that key, or NULL. */
 void auth_finish(const struct dns_env *env, struct dns_message *message,
-                 const struct dns_query *query, const struct auth_question *question,
-                 const struct svc_entry *node);
+                 const struct dns_query *query, const struct auth_zone *zone,
+                 const struct auth_name *name, const struct svc_entry *node);
 
 /** Whether a question is for one of env->auth's zones. */
 bool auth_covers(const struct dns_env *env, const struct dns_message *message,

@@ -58,10 +58,8 @@ static bool ends_chain(const struct outcome *o, const struct auth_rrset *alias)
 // @node  of the question's name in its zone's first layer, or NULL.
 static void resolve(const struct dns_env *env, struct outcome *o, const struct svc_entry *node)
 {
-        // Nothing hides records of the first static layer but a delegation above them.
-        o->rrset = auth_rrset_of(node, o->search.type);
-        if (o->rrset != NULL && o->search.zone->cut_depths == 0 &&
-            o->search.zone->static_count > 0) {
+        o->rrset = auth_own_rrset(o->search.zone, node, o->search.type);
+        if (o->rrset != NULL) {
                 o->match = (struct auth_match){.node = node};
                 if (env->key_hashes != NULL)
                         *env->key_hashes = node->hash;
@@ -190,18 +188,18 @@ static enum dns_rcode objection(const struct dns_message *message, const struct 
 }
 
 void auth_finish(const struct dns_env *env, struct dns_message *message,
-                 const struct dns_query *query, const struct auth_question *question,
-                 const struct svc_entry *node)
+                 const struct dns_query *query, const struct auth_zone *zone,
+                 const struct auth_name *name, const struct svc_entry *node)
 {
         struct outcome o;
         struct auth_reply r;
         enum dns_rcode rcode;
         bool is_whole;
 
-        o.search = auth_search_in(env, question->zone, query->type);
-        o.name = &question->name;
+        o.search = auth_search_in(env, zone, query->type);
+        o.name = name;
         o.alias_count = 0;
-        r.zone = question->zone;
+        r.zone = zone;
         r.target_count = 0;
         resolve(env, &o, node);
         rcode = objection(message, query);
@@ -217,7 +215,7 @@ void auth_finish(const struct dns_env *env, struct dns_message *message,
                 return;
         }
         dns_reply_open(&r.reply, env, message, query);
-        is_whole = write_records(&r, question->name.wire, &o);
+        is_whole = write_records(&r, name->wire, &o);
         rcode = o.match.node == NULL ? DNS_NXDOMAIN : DNS_NOERROR;
         if (dns_tells_errors(env) && (rcode == DNS_NXDOMAIN || env->origin.age_s > DNS_STALE_AGE_S))
                 dns_reply_zone_edns(&r.reply, rcode, is_by_catalog(env, &o));
@@ -238,7 +236,7 @@ __attribute__((noinline)) bool auth_respond(const struct dns_env *env, struct dn
         question.zone = NULL;
         if (!auth_begin(env, message, query, &question, &key))
                 return false;
-        auth_finish(env, message, query, &question,
+        auth_finish(env, message, query, question.zone, &question.name,
                     svc_lookup_probe(svc_lookup_begin(env->auth->table), &key));
         return true;
 }

@@ -8,22 +8,6 @@
 /* Names whose records one answer's additional section may hold. */
 #define AUTH_TARGETS_MAX 64u
 
-/* An entry's payload is a row of these, each followed by its records' data and padded to 4. */
-struct auth_rrset {
-        uint32_t ttl_s;
-        uint16_t type;
-        uint16_t count;
-        uint16_t at[]; /* count + 1 offsets from the RRset's start: of each record, of the end */
-};
-
-/** A name's records of a type, for ANY its first. NULL when it has none, or @node is NULL. */
-const struct auth_rrset *auth_rrset_of(const struct svc_entry *node, uint16_t type);
-
-static inline const uint8_t *auth_rrset_data(const struct auth_rrset *rrset, unsigned i)
-{
-        return (const uint8_t *)rrset + rrset->at[i];
-}
-
 const struct svc_entry *auth_entry(const struct auth *auth, const uint8_t *key, size_t length);
 
 struct auth_search {
@@ -54,10 +38,6 @@ static inline bool auth_name_is_in(const struct auth_name *name, const struct dn
         return name->length - name->at[up] == apex->length;
 }
 
-/** auth_zone_of(). @near  NULL, or a zone of that view in which the name may well be. */
-const struct auth_zone *auth_zone_around(const struct auth *auth, const struct auth_name *name,
-                                         const char *view, const struct auth_zone *near);
-
 /** @name  at or below the zone's apex. */
 struct auth_match auth_find(const struct auth_search *search, const struct auth_name *name);
 
@@ -73,9 +53,8 @@ const struct auth_zone *auth_zone_for(const struct dns_env *env, const struct au
  */
 struct auth_search auth_search_target(const struct dns_env *env, const struct auth_name *name,
                                       uint16_t type, const struct auth_zone *near);
-bool auth_is_of_catalog(const struct dns_zone *catalog, const struct auth_name *name);
 
-/** The entry of such a name, if the catalog may be answered from; or NULL. */
+/** The entry of a name in the catalog's domains, if the catalog may be answered from; or NULL. */
 const struct svc_entry *auth_catalog_entry(const struct dns_env *env, const uint8_t *name);
 
 struct auth_owner {

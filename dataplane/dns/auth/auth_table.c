@@ -96,6 +96,7 @@ int auth_add_zone(struct auth *auth, const struct auth_zone *zone, const char *v
                 return ret;
         memcpy((uint8_t *)entry + entry->payload_offset, zone, sizeof(*zone));
         auth->apex_depths |= auth_depth_bit(auth_name_depth(zone->apex.wire));
+        auth->apex_lengths |= auth_depth_bit(zone->apex.length);
         return svc_table_put(auth->table, entry);
 }
 
@@ -111,29 +112,44 @@ void auth_name_split(struct auth_name *name, const uint8_t *wire)
         name->depth = (uint8_t)depth;
 }
 
+// Not inlined, so that a name in the zone of the one before it needs no room for a key.
+__attribute__((noinline)) static const struct auth_zone *
+find_zone(const struct auth *auth, const uint8_t *apex, size_t length, const char *view)
+{
+        uint8_t key[SVC_KEY_MAX];
+        const struct svc_entry *entry = auth_entry(auth, key, zone_key(key, apex, length, view));
+
+        if (entry == NULL && *view != '\0')
+                entry = auth_entry(auth, key, zone_key(key, apex, length, ""));
+        return entry != NULL ? (const struct auth_zone *)svc_entry_payload(entry) : NULL;
+}
+
+// The most labels, up to @depth, that an apex may have; 0: none has so few.
+static unsigned next_apex_depth(const struct auth *auth, unsigned depth)
+{
+        // Depths from 64 on share their bits with others.
+        return depth >= 64 ? depth
+                           : 63u - (unsigned)__builtin_clzll(
+                                       (auth->apex_depths & UINT64_MAX >> (63 - depth)) | 1);
+}
+
 const struct auth_zone *auth_zone_around(const struct auth *auth, const struct auth_name *name,
                                          const char *view, const struct auth_zone *near)
 {
-        const uint64_t apex_depths = auth->apex_depths;
+        for (unsigned depth = next_apex_depth(auth, name->depth); depth > 0;
+             depth = next_apex_depth(auth, depth - 1)) {
+                const uint8_t *apex = name->wire + name->at[name->depth - depth];
+                const size_t length = (size_t)(name->wire + name->length - apex);
+                const struct auth_zone *zone;
 
-        for (unsigned depth = name->depth; depth > 0; depth--) {
-                const uint8_t *apex;
-                const struct svc_entry *entry;
-                uint8_t key[SVC_KEY_MAX];
-                size_t length;
-
-                if ((apex_depths & auth_depth_bit(depth)) == 0)
+                if ((auth->apex_lengths & auth_depth_bit((unsigned)length)) == 0)
                         continue;
-                apex = name->wire + name->at[name->depth - depth];
-                length = (size_t)(name->wire + name->length - apex);
                 if (near != NULL && near->apex.length == length &&
                     svc_bytes_equal(near->apex.wire, apex, length))
                         return near;
-                entry = auth_entry(auth, key, zone_key(key, apex, length, view));
-                if (entry == NULL && *view != '\0')
-                        entry = auth_entry(auth, key, zone_key(key, apex, length, ""));
-                if (entry != NULL)
-                        return (const struct auth_zone *)svc_entry_payload(entry);
+                zone = find_zone(auth, apex, length, view);
+                if (zone != NULL)
+                        return zone;
         }
         return NULL;
 }

@@ -60,20 +60,40 @@ static void note_target(struct auth_reply *r, const uint8_t *data, size_t data_l
             (struct auth_target){{name, r->reply.at + offset}, length, type};
 }
 
-// RFC 3958: the flag says what the replacement is asked for.
-static void note_replacement(struct auth_reply *r, const uint8_t *data, size_t length)
+// RFC 3958: the flag says what the replacement is asked for. returns  that type, or 0.
+static uint16_t replacement_type(const uint8_t *data)
 {
         const uint8_t *flags = data + 4;
+
+        if (flags[0] == 0)
+                return DNS_TYPE_NAPTR;
+        if ((flags[1] | 0x20) == 's')
+                return DNS_TYPE_SRV;
+        return (flags[1] | 0x20) == 'a' ? DNS_TYPE_A : 0;
+}
+
+static void note_replacement(struct auth_reply *r, const uint8_t *data, size_t length)
+{
+        const uint16_t type = replacement_type(data);
         unsigned at = 4;
 
+        if (type == 0)
+                return;
         for (unsigned texts = 0; texts < 3; texts++)
                 at += data[at] + 1u;
-        if (flags[0] == 0)
-                note_target(r, data, length, at, DNS_TYPE_NAPTR);
-        else if ((flags[1] | 0x20) == 's')
-                note_target(r, data, length, at, DNS_TYPE_SRV);
-        else if ((flags[1] | 0x20) == 'a')
-                note_target(r, data, length, at, DNS_TYPE_A);
+        note_target(r, data, length, at, type);
+}
+
+bool auth_rrset_is_verbatim(const struct auth_rrset *rrset)
+{
+        if (rrset->type != DNS_TYPE_NAPTR)
+                return rrset->count == 1 &&
+                       (rrset->type == DNS_TYPE_A || rrset->type == DNS_TYPE_AAAA ||
+                        rrset->type == DNS_TYPE_TXT);
+        for (unsigned i = 0; i < rrset->count; i++)
+                if (replacement_type(auth_rrset_data(rrset, i)) != 0)
+                        return false;
+        return true;
 }
 
 // Only names in the types of RFC 1035 may be compressed (RFC 3597 section 4).

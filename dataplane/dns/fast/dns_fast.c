@@ -218,7 +218,7 @@ uint32_t dns_fast_respond(const struct dns_env *env, struct dns_message messages
                           uint64_t hashes[], unsigned n)
 {
         struct fast_burst b;
-        uint32_t others;
+        uint32_t others, for_zones = 0;
 
         b.env = env;
         b.directory = svc_lookup_begin(env->table);
@@ -228,11 +228,14 @@ uint32_t dns_fast_respond(const struct dns_env *env, struct dns_message messages
         b.with_subset = 0;
         b.answer_flags = checksum_word(env->zone->answer_flags | DNS_FLAG_AA);
         others = parse_short(&b, n);
+        if (others != 0 && env->auth != NULL && !dns_is_by_client(env))
+                for_zones = fast_answer_zones(&b, others);
         if (others != 0)
-                others = parse_long(&b, others);
+                others = parse_long(&b, others ^ for_zones);
         if (b.with_edns != 0)
                 others |= parse_edns(&b);
-        (dns_is_by_client(env) ? fast_sort_by_client : fast_sort)(&b, dns_set_of_first(n) ^ others);
+        (dns_is_by_client(env) ? fast_sort_by_client
+                               : fast_sort)(&b, dns_set_of_first(n) ^ others ^ for_zones);
         write_answers(&b);
         return others | b.sets[DNS_SHAPE_GENERAL];
 }

@@ -29,15 +29,20 @@ DNS_STAGE void fast_write_one_a(struct fast_burst *restrict b)
         const struct fast_header header = {b->answer_flags, .answers = 1};
 
         DNS_FOR_EACH(i, b->sets[DNS_SHAPE_ONE_A]) {
-                const struct fast_question *q = &b->questions[i];
+                const struct dns_payload *payload = b->questions[i].payload;
+                // Copies, which no store into the message makes the compiler read again. Questions
+                // without EDNS were answered while they were sorted.
+                const struct dns_plain plain = {.end = b->questions[i].plain.end,
+                                                .udp_size = b->questions[i].plain.udp_size,
+                                                .edns_length = DNS_OPT_LENGTH};
                 struct dns_message *message = &b->messages[i];
-                const size_t end = q->plain.end, records_end = end + DNS_RECORD_A_LENGTH;
+                uint8_t *to = message->data + plain.end;
 
-                message->sum_change =
-                    checksum_fold(fast_closing_sum(message, &q->plain, records_end, header.flags) +
-                                  checksum_move(q->payload->a_sum, end));
-                memcpy(message->data + end, q->payload + 1, DNS_RECORD_A_LENGTH);
-                fast_close(message, &q->plain, message->data + records_end, header);
+                message->sum_change = checksum_fold(
+                    fast_closing_sum(message, &plain, DNS_RECORD_A_LENGTH, header.flags) +
+                    checksum_move(payload->a_sum, plain.end));
+                memcpy(to, payload + 1, DNS_RECORD_A_LENGTH);
+                fast_close(message, &plain, to + DNS_RECORD_A_LENGTH, header);
         }
 }
 

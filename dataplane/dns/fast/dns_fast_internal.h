@@ -40,6 +40,9 @@ void fast_sort(struct fast_burst *b, uint32_t set);
 /** Likewise, but with the tags of each client's view. */
 void fast_sort_by_client(struct fast_burst *b, uint32_t set);
 
+/** Answer the questions of a set that are for further zones. returns  those. */
+uint32_t fast_answer_zones(struct fast_burst *b, uint32_t set);
+
 /*
  * Each of these takes the set of a shape. It answers the messages, or moves them to the set of a
  * shape that comes later.
@@ -141,21 +144,26 @@ __attribute__((always_inline)) static inline void fast_close(struct dns_message 
  * what fast_close() will add, but for the count of glue, less the query's EDNS record.
  */
 static inline uint64_t fast_closing_sum(const struct dns_message *message,
-                                        const struct dns_plain *plain, size_t records_end,
+                                        const struct dns_plain *plain, size_t records_length,
                                         uint16_t flags)
 {
         const uint16_t asked = checksum_load(message->data + 2);
         const uint64_t sum = (uint64_t)(uint16_t)~asked + checksum_word(1) +
                              ((asked & checksum_word(DNS_FLAG_RD | DNS_FLAG_CD)) | flags);
-        uint16_t theirs;
+        const uint8_t *size = message->data + plain->end + DNS_OPT_UDP_SIZE;
+        const size_t length = (size_t)message->length - plain->end - DNS_OPT_UDP_SIZE;
+        uint64_t change;
 
         if (plain->edns_length == 0)
                 return sum;
-        theirs = checksum_fold(
-            checksum_add_long(0, message->data + plain->end, (size_t)message->length - plain->end));
-        return sum + checksum_move((uint16_t)~theirs, plain->end) +
-               checksum_move((uint64_t)checksum_word(DNS_TYPE_OPT) + checksum_word(plain->udp_size),
-                             records_end + 1);
+        // From the size on, a record without options is one word.
+        change = ~(length == 8 ? load_u64(size) : checksum_add_long(0, size, length));
+        change =
+            (change >> 32) + (uint32_t)change + checksum_move(checksum_load(size), records_length);
+        if (records_length % 2 != 0)
+                change += (uint16_t)~checksum_word(DNS_TYPE_OPT) +
+                          checksum_move(checksum_word(DNS_TYPE_OPT), 1);
+        return sum + checksum_move(change, (size_t)plain->end + DNS_OPT_UDP_SIZE);
 }
 
 #endif

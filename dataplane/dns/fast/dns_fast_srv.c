@@ -50,8 +50,7 @@ DNS_STAGE void fast_write_one_srv(struct fast_burst *restrict b)
                     checksum_word((uint16_t)(DNS_POINTER | (end + DNS_SRV_TARGET)));
                 struct dns_message *message = &b->messages[i];
                 struct fast_header header = {b->answer_flags, .answers = 1};
-                const uint64_t sum =
-                    fast_closing_sum(message, &q->plain, end + length, header.flags);
+                const uint64_t sum = fast_closing_sum(message, &q->plain, length, header.flags);
                 uint64_t records_sum = q->payload->srv_sum;
                 uint8_t *to = message->data + end;
 
@@ -136,13 +135,12 @@ static inline void write_metadata(const uint8_t *data, uint8_t *to, const struct
 
 __attribute__((always_inline)) static inline void write_drawn(struct dns_message *message,
                                                               const struct dns_plain *plain,
-                                                              const struct drawn *d, uint64_t bare,
-                                                              uint16_t flags)
+                                                              const struct drawn *d, bool is_lean,
+                                                              uint64_t bare, uint16_t flags)
 {
         uint8_t *const data = message->data, *to = data + plain->end;
         struct fast_header header = {flags, .answers = d->count};
         size_t target_at = plain->end + DNS_SRV_TARGET;
-        const bool is_lean = d->is_lean;
 
         for (uint32_t k = 0; k < header.answers; k++) {
                 const uint8_t *record = dns_block_wire(d->blocks[k]);
@@ -157,10 +155,12 @@ __attribute__((always_inline)) static inline void write_drawn(struct dns_message
                 const struct dns_block block = *d->blocks[k];
 
                 if ((bare & 1) == 0) {
-                        fast_copy(to,
-                                  dns_block_wire(d->blocks[k]) + block.record_length +
-                                      block.node_length,
-                                  block.address_length);
+                        const uint8_t *address =
+                            dns_block_wire(d->blocks[k]) + block.record_length + block.node_length;
+
+                        memcpy(to, address, DNS_RECORD_A_LENGTH);
+                        if (__builtin_expect(block.address_length > DNS_RECORD_A_LENGTH, 0))
+                                memcpy(to, address, DNS_RECORD_AAAA_LENGTH);
                         store_be16(to, (uint16_t)(DNS_POINTER | target_at));
                         if (!is_lean && block.glue_count > 1)
                                 write_metadata(data, to + block.address_length, d->blocks[k],
@@ -189,6 +189,7 @@ __attribute__((always_inline)) static inline bool write_srv(struct fast_burst *b
         const uint32_t allowed = fast_least(wanted, fast_answer_max(b->env->zone, plain));
         uint32_t picks[PICKS_MAX];
         uint64_t bare;
+        uint16_t flags;
         size_t size;
         struct drawn d;
 
@@ -207,8 +208,11 @@ __attribute__((always_inline)) static inline bool write_srv(struct fast_burst *b
         if ((d.is_lean && d.count <= 1) || plain->end + size + DNS_PAYLOAD_SLACK >
                                                fast_least(message->capacity, DNS_POINTER_REACH))
                 return false;
-        write_drawn(message, plain, &d, bare,
-                    b->answer_flags | fast_truncation(b->env->zone, d.count < wanted));
+        flags = b->answer_flags | fast_truncation(b->env->zone, d.count < wanted);
+        if (d.is_lean)
+                write_drawn(message, plain, &d, true, bare, flags);
+        else
+                write_drawn(message, plain, &d, false, bare, flags);
         return true;
 }
 

@@ -41,15 +41,21 @@ static inline bool dns_plain_has_header(const uint8_t *data, uint8_t additional_
 /* Whether bytes are an EDNS record of version 0 without options, or with one that is ignored. */
 static inline bool dns_plain_is_edns(const uint8_t *record, size_t length)
 {
+        static const uint8_t fixed[8] = {0xff, 0xff, 0xff, [DNS_OPT_VERSION] = 0xff};
+        static const uint8_t usual[8] = {[2] = DNS_TYPE_OPT};
         const uint8_t *option = record + DNS_OPT_LENGTH;
 
+        // The commonest has no options; whatever its size and flags, two words tell.
+        if (length == DNS_OPT_LENGTH)
+                return (load_u64(record) & load_u64(fixed)) == load_u64(usual) &&
+                       load_be16(option - 2) == 0;
         if (length < DNS_OPT_LENGTH || record[0] != 0 || load_be16(record + 1) != DNS_TYPE_OPT ||
             record[DNS_OPT_VERSION] != 0 || load_be16(option - 2) != length - DNS_OPT_LENGTH)
                 return false;
         length -= DNS_OPT_LENGTH;
         // An empty option may ask for something.
-        return length == 0 || (length > 4 && load_be16(option) != DNS_OPTION_ECS &&
-                               load_be16(option + 2) == length - 4);
+        return length > 4 && load_be16(option) != DNS_OPTION_ECS &&
+               load_be16(option + 2) == length - 4;
 }
 
 static inline bool dns_plain_has_suffix(const struct dns_plain_suffix *suffix, const uint8_t *text)
@@ -107,6 +113,7 @@ dns_plain_parse_as(const struct dns_plain_suffix *suffix, enum dns_kind kind,
         if (type >= sizeof(asks) || asks[type] == 0 || (data[2] & 0xF8) != 0 ||
             load_u64(data + 4) != load_u64(counts[end < message->length]))
                 return false;
+        static_assert(DNS_KIND_SERVICE % 2 == 1, "it covers the count of records");
         // The kind takes the place of the header's last byte, which is 0 or 1.
         first = dns_vector_or(dns_vector_lower(dns_vector_load(key)),
                               dns_vector_load(kinds[DNS_KIND_SERVICE]));

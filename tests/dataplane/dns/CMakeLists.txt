@@ -19,7 +19,8 @@ set(frames_sources test_dns_frames.c ../packet/frame_builder.c)
 lictor_test(test_dns_frames SOURCES ${frames_sources} LIBS dns_world)
 
 # The same with the responder as processors without SSE2 or NEON compile it.
-set(fast_path dns_fast.c dns_fast_addresses.c dns_fast_denial.c dns_fast_srv.c dns_fast_views.c)
+set(fast_path dns_fast.c dns_fast_addresses.c dns_fast_denial.c dns_fast_srv.c dns_fast_views.c
+  dns_fast_zones.c)
 list(TRANSFORM fast_path PREPEND ${PROJECT_SOURCE_DIR}/dataplane/dns/fast/)
 add_library(portable_responder OBJECT ${fast_path})
 target_compile_options(portable_responder PRIVATE -U__SSE2__ -U__ARM_NEON)

@@ -77,6 +77,11 @@ class Rights(TestCase):
         policy = self.call("PUT", "/v1/acl/policy", {"Name": name, "Rules": rules})["ID"]
         return self.call("PUT", "/v1/acl/token", {"Policies": [{"ID": policy}]}), "/v1/acl/policy/" + policy
 
+    def lose(self, name, status, *change):
+        self.assertTrue(eventually(lambda: self.agent.dig(name).data == ["10.0.0.1"]), name)
+        self.call(*change)
+        self.assertTrue(eventually(lambda: self.agent.dig(name).status == status), name)
+
     def test_workers_lose_a_name_with_the_rights_that_it_was_read_with(self):
         self.agent = self.enterContext(Agent({"acl": {"enabled": True, "default_policy": "deny", "tokens": {
             "initial_management": "root"}}}))
@@ -86,12 +91,8 @@ class Rights(TestCase):
         self.call("PUT", "/v1/catalog/register", {"Node": "one", "Address": "10.0.0.1", "Service": {"Service": "web"}})
         self.call("POST", "/v1/query", TEMPLATE)
         self.call("POST", "/v1/query", {**TEMPLATE, "Name": "lent-", "Token": lent["SecretID"]})
-        for name, change, status in (
-                ("geo-web.query.consul", ("PUT", dns_policy, {"Name": "dns", "Rules": ""}), "NXDOMAIN"),
-                ("lent-web.query.consul", ("DELETE", "/v1/acl/token/" + lent["AccessorID"]), "SERVFAIL")):
-            self.assertTrue(eventually(lambda: self.agent.dig(name).data == ["10.0.0.1"]), name)
-            self.call(*change)
-            self.assertTrue(eventually(lambda: self.agent.dig(name).status == status), name)
+        self.lose("geo-web.query.consul", "NXDOMAIN", "PUT", dns_policy, {"Name": "dns", "Rules": ""})
+        self.lose("lent-web.query.consul", "SERVFAIL", "DELETE", "/v1/acl/token/" + lent["AccessorID"])
 
 
 class Failover(GossipCase):

@@ -87,8 +87,8 @@ static bool offer_remote(unsigned count, uint64_t asked_ms, uint64_t answered_ms
         bool is_published = false;
 
         while (count-- > 0)
-                is_published =
-                    offer((struct publisher_question){"t-a", PUBLISHER_REMOTE, asked_ms, answered_ms});
+                is_published = offer(
+                    (struct publisher_question){"t-a", PUBLISHER_REMOTE, asked_ms, answered_ms});
         return is_published;
 }
 
