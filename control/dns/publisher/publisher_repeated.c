@@ -37,13 +37,13 @@ struct name {
 
 // Names with the same time to live, the oldest first.
 struct queue {
-        TAILQ_HEAD(, name) names;
+        TAILQ_HEAD(name_queue, name) names;
         size_t count;
 };
 
 struct repeated {
         struct queue counted[ARRAY_LEN(rules)], published[ARRAY_LEN(rules)];
-        LIST_HEAD(, name) by_hash[BUCKETS], by_service[BUCKETS];
+        LIST_HEAD(name_list, name) by_hash[BUCKETS], by_service[BUCKETS];
         size_t bytes;
 };
 
