@@ -184,6 +184,9 @@ static void compare(const struct lictor_zone *zone, unsigned frame_count)
                                                zone->domain);
                 }
         }
+        // Types are sampled by burst.
+        cr_expect_gt(got.asked_by_type[COUNTED_A], 0);
+        memset(got.asked_by_type, 0, sizeof(got.asked_by_type));
         cr_expect_arr_eq(&got, &wanted, sizeof(got));
         cr_expect_gt(got.answered_by_rcode[DNS_NOERROR], frame_count / 4);
         cr_expect_eq(got.guard_truncated > 0, guard != NULL);
