@@ -61,7 +61,7 @@ json_t *settings_check(const json_t *settings, bool hcl, struct lines *later, js
 /** Note a key that a block lacks, with the key that was probably meant. @path  ends with it. */
 void mistyped_note(json_t *mistyped, const struct schema_field *block, const char *path,
                    const char *key);
-/** Write such notes as lines "NAME:LINE: ...". @text  after source_parse(), or NULL. */
+/** Write such notes as lines "* NAME:LINE: ...". @text  after source_parse(), or NULL. */
 void mistyped_print(const json_t *mistyped, const char *name, const char *text, FILE *out);
 
 /** Check all durations in merged settings; adds lines "KEY: invalid duration: ...". */

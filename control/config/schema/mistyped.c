@@ -90,7 +90,7 @@ void mistyped_print(const json_t *mistyped, const char *name, const char *text, 
                 for (size_t k = 0; k < i; k++)
                         earlier += differ_in_positions_only(path, text_at(mistyped, k, 0));
                 line = text != NULL ? hcl_locate(text, strlen(text), path, earlier) : 0;
-                fprintf(out, "%s%s", i > 0 ? "\n" : "", name);
+                fprintf(out, "%s* %s", i > 0 ? "\n" : "", name);
                 if (line > 0)
                         fprintf(out, ":%u", line);
                 fprintf(out, ": unknown key %s%s", path, text_at(mistyped, i, 1));

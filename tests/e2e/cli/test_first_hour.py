@@ -45,7 +45,7 @@ class Mistakes(TestCase):
             Path(folder, name).write_bytes(content)
             said = lictor("validate", name, cwd=folder)
         self.assertEqual(said.returncode, 1)
-        return [line.removeprefix(f"{name}:") for line in said.stderr.splitlines() if line.startswith(f"{name}:")]
+        return [line.removeprefix(f"* {name}:") for line in said.stderr.splitlines() if line.startswith(f"* {name}:")]
 
     def test_a_mistyped_key_gets_its_line_and_the_nearest_key(self):
         for content in HCL.encode(), HCL.replace("\n", "\r\n").encode("utf-16"):
