@@ -209,7 +209,6 @@ static int watch_loop(struct agent *agent, char *error, size_t error_size)
 {
         int ret = loop_meter_create(&agent->loop_meter, &agent->loop);
 
-        agent->turns = turn_queue_create(&agent->loop);
         if (ret == 0)
                 ret = reader_create(&agent->loop, agent->store, &agent->reader);
         if (ret < 0)
@@ -306,6 +305,7 @@ int agent_start(struct agent *agent, void (*settled)(const struct agent *agent),
         signal(SIGPIPE, SIG_IGN);
         descriptors_raise();
         agent->loop_open = true;
+        agent->turns = turn_queue_create(&agent->loop); // auto_config's tasks need it already
         agent->start_ms = uv_now(&agent->loop);
         agent->start_unix_s = time(NULL);
         // Offline: as the table's only writer it may read without being waited for.

@@ -386,7 +386,7 @@ class Enforcement(TestCase):
                                   "origin": "dc2"}),
                     "SUBSCRIBE": grpc_client.request("hidden") + grpc_client.texts((3, token.encode()))}
         self.assertEqual(set(KINDS) - set(reads("")),
-                         {"PROPOSE", "LOADS", "ENVELOPE", "INDEX", "CANCEL", "PING", "MORE"})
+                         {"PROPOSE", "LOADS", "ENVELOPE", "INDEX", "CANCEL", "PING", "MORE", "NOTE"})
         for kind, message in reads(ROOT).items():
             self.assertIn(CANARY.encode(), self.relay(kind, ROOT, message), kind)
         self.assertIn(b"hidden", self.relay("LOADS", ROOT, b"".join(map(pack, (0, 0, "hidden", "hidden", 1, 7)))))

@@ -40,7 +40,7 @@ class Links(TestCase):
         self.assertEqual(list(pages.broken_links(markdown_files())), [])
 
     def test_the_table_of_pages_has_every_page(self):
-        table = (SOURCE / "docs/README.md").read_text()
+        table = (SOURCE / "docs/README.md").read_text() + (SOURCE / "docs/cards.md").read_text()
         self.assertEqual([page for page in SOURCE.glob("docs/**/*.md")
                           if f"]({page.relative_to(SOURCE / 'docs')})" not in table and page.name != "README.md"], [])
 

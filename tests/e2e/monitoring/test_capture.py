@@ -54,13 +54,13 @@ class Traffic(TestCase):
         udp.send(b"abc")
         for client in (udp, tcp):
             self.ask(client, "WEB.service.consul")
-            self.ask(client, "alias.service.consul")
+            self.ask(client, "web.connect.consul" if client is udp else "alias.service.consul")
         self.ask(udp, ESCAPE)
         text = "\n".join(line for capture in captures for line in capture.finish())
         port = udp.getsockname()[1]
         for line in (rf"127.0.0.1:{port} \(3 bytes, no question\) -> DROPPED short",
                      rf"127.0.0.1:{port} web.service.consul A -> NOERROR 10.0.0.7 .* #0\)",
-                     rf"127.0.0.1:{port} alias.* NOERROR web.service.consul 10.0.0.7 .*slow path\)",
+                     rf"127.0.0.1:{port} web.connect.consul A -> NXDOMAIN .*slow path\)",
                      r"web.service.consul A -> NOERROR 10.0.0.7 .*tcp\)", r"alias.* 10.0.0.7 .*tcp\)"):
             self.assertRegex(text, line)
         self.assertIn(r" \027\0912j.consul A -> NXDOMAIN", filtered.finish()[0])

@@ -75,7 +75,7 @@ class Why(TestCase):
         for name, kind, words in (
                 ("none", "A", "No instance"), ("none", "A", "'TTL': 9"), ("none.query", "A", "No prepared query"),
                 ("n1.node", "A", "is answered"), ("n1.node", "AAAA", "no record of this type"), ("none.node", "A", "no node"),
-                ("web.consul", "A", "no known form"), ("example.test", "A", "no recursors"), ("alias", "A", "control thread"),
+                ("web.consul", "A", "no known form"), ("example.test", "A", "no recursors"), ("alias", "A", "n4.node.consul"),
                 ("web.service.dc9.consul", "A", "datacenter"), ("4.0.0.10.in-addr.arpa", "PTR", "n4.node"),
                 ("txt.epc.example", "TXT", "static"), ("mail.epc.example", "MX", "static"),
                 ("www.epc.example", "A", "lictor why web.service.consul"), ("none.epc.example", "NAPTR", "refused")):
@@ -124,7 +124,8 @@ class Why(TestCase):
         report = json.loads(result.stdout)
         self.assertEqual((result.returncode, report["Running"], report["Rung"]), (0, True, "sockets"), report)
         self.assertEqual({finding["Topic"] for finding in report["Findings"]},
-                         {"rung", "rate", "AF_XDP", "DPDK", "huge pages", "limits", "clock", "disk", "names", "MTU", "ports", "cluster"})
+                         {"rung", "rate", "AF_XDP", "DPDK", "huge pages", "limits", "clock", "disk", "names", "MTU", "ports",
+                          "HTTP", "cluster"})
         self.assertIn("no Ethernet interface", result.stdout)
 
     def test_the_doctor_s_commands_fix_ports_in_use(self):
