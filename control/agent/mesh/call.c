@@ -21,6 +21,8 @@
 #include "lictor/units.h"
 
 #define BOOTSTRAP_POLL_MS 10
+// A change that others have overtaken so often in its thread is worked out on the loop.
+#define THREAD_CONFLICTS_MAX 8u
 
 struct mesh_call {
         struct call call;
@@ -209,7 +211,7 @@ static struct method_run *create_run(struct task *task)
 }
 
 // A filter may have a pattern, whose search cannot be stopped.
-static bool read_on_loop(struct method_run *m)
+static bool try_on_loop(struct method_run *m)
 {
         if (strstr(json_text(m->job.args, "Filter"), "matches") != NULL)
                 return false;
@@ -244,17 +246,18 @@ static void run_method(struct task *task)
             !call->has_opened_ca) {
                 call->has_opened_ca = true;
                 task_run(task, agent_ca_open, json_object(), call_serve);
-        } else if (call->call.reads && !read_on_loop(m)) {
+        } else if (!call->call.reads && !stamp(m->now, m->id)) {
+                task_fail(task, "no random numbers");
+        } else if (call->call.conflicts >= THREAD_CONFLICTS_MAX) {
+                compute(m, agent->store);
+                conclude(task, &m->job);
+        } else if (try_on_loop(m)) {
+                conclude(task, &m->job);
+        } else {
                 m->job.method = is_list(call->method) ? call->method : NULL;
                 m->wants_digest |= m->job.method != NULL;
                 call_await_job(task, &m->job);
                 return;
-        } else if (!call->call.reads && !stamp(m->now, m->id)) {
-                task_fail(task, "no random numbers");
-        } else {
-                if (!call->call.reads)
-                        compute(m, agent->store);
-                conclude(task, &m->job);
         }
         release_run(&m->job);
 }

@@ -46,6 +46,17 @@ static json_t *table_of(json_t **tables, const char *kind)
         return json_object_get(*tables, kind);
 }
 
+// The index is noted now, as the command may be made when the store has moved on.
+static void note_scan(struct mesh_view *view, const char *kind)
+{
+        if (view->scanned == NULL)
+                view->scanned = json_object();
+        if (json_object_get(view->scanned, kind) == NULL)
+                json_object_set_new(
+                    view->scanned, kind,
+                    json_integer((json_int_t)store_documents_index(view->store, kind)));
+}
+
 static char *key_of(const char *name)
 {
         char *key = memory_get_zeroed(strlen(name) + 1, 1);
@@ -65,7 +76,7 @@ json_t *mesh_view_get(struct mesh_view *view, const char *kind, const char *name
                 json_object_set_new_nocheck(
                     read, key, record != NULL ? mesh_document_load(record) : json_null());
                 if (json_object_size(read) > SINGLE_READS_MAX)
-                        table_of(&view->scanned, kind);
+                        note_scan(view, kind);
         }
         if (!view->hides_changes)
                 value = json_object_get(json_object_get(view->changed, kind), key);
@@ -82,7 +93,7 @@ json_t *mesh_view_list(struct mesh_view *view, const char *kind, const char *men
         const struct document_record *record;
         struct store_iter it;
 
-        table_of(&view->scanned, kind);
+        note_scan(view, kind);
         store_documents(view->store, kind, &it);
         while ((record = store_next_document(&it)) != NULL) {
                 if (quoted == NULL || strstr(record->document.json, quoted) != NULL)
@@ -148,11 +159,11 @@ struct command_documents mesh_view_command(const struct mesh_view *view, struct 
                 add_op(&command, arena,
                        (struct document_op){DOCUMENT_CHECK_KIND,
                                             {kind, "", NULL},
-                                            store_documents_index(view->store, kind)});
+                                            (uint64_t)json_integer_value(table)});
         }
         json_object_foreach(view->read, kind, table)
         {
-                if (mesh_has(view->scanned, kind))
+                if (json_object_get(view->scanned, kind) != NULL)
                         continue;
                 json_object_foreach(table, name, value)
                 {

@@ -14,7 +14,7 @@
 struct mesh_view {
         const struct store *store;
         json_t *read;       /* by kind and lower-cased name: the value or null */
-        json_t *scanned;    /* the set of kinds that were read whole */
+        json_t *scanned;    /* by kind that was read whole: its index then */
         json_t *changed;    /* as read; null deletes */
         bool hides_changes; /* for a while, to compare with the stored state */
 };

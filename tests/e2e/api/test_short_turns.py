@@ -124,6 +124,17 @@ class ShortTurns(e2e.TestCase):
         for method in ("Health.ServiceNodes", "Txn.Read", "ACL.TokenList", "Intention.List", "PreparedQuery.Execute"):
             self.assertGreater(lengths[method], 50 * COUNT, method)
 
+    def test_a_change_that_is_checked_against_all_entries_is_checked_in_a_thread(self):
+        def defaults(protocol):
+            return self.ask("PUT", "/v1/config", {"Kind": "proxy-defaults", "Name": "global", "Config": {"protocol": protocol}})
+
+        self.assertEqual(self.assertShort("proxy-defaults", defaults, "http")[0].status, 200)
+        self.addCleanup(self.put, "/v1/config/proxy-defaults/global", None, "DELETE")
+        self.put("/v1/config", {"Kind": "service-intentions", "Name": "zz", "Sources": [
+            {"Name": "other", "Permissions": [{"Action": "allow", "HTTP": {"PathPrefix": "/"}}]}]})
+        self.addCleanup(self.put, "/v1/config/service-intentions/zz", None, "DELETE")
+        self.assertIn(b"incompatible with L7", self.assertShort("refused", defaults, "tcp")[1])
+
     def test_a_streamed_answer_is_whole_and_says_what_acls_hid(self):
         token = self.token("most", 'node_prefix "" { policy = "read" } service_prefix "" { policy = "read" } '
                                    'node "n999" { policy = "deny" }')
