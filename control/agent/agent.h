@@ -145,8 +145,8 @@ struct agent {
         struct health_answers *health_answers;
         struct task_scheduler scheduler;
         struct call *last_queued_calls[CALL_QUEUE_COUNT];
-        LIST_HEAD(, call_job) call_jobs; /* that other calls may join */
-        bool mesh_bootstrapping;         /* config_entries.bootstrap is yet to be applied */
+        LIST_HEAD(call_job_head, call_job) call_jobs; /* that other calls may join */
+        bool mesh_bootstrapping; /* config_entries.bootstrap is yet to be applied */
 
         char node_id[37];  /* UUID text */
         uint64_t start_ms; /* uv_now at start */

@@ -95,7 +95,7 @@ struct call_job {
         struct acl_identity *identity;
 
         /* For call.c. */
-        LIST_HEAD(, call) calls;
+        LIST_HEAD(call_head, call) calls;
         LIST_ENTRY(call_job) entry;
         uint64_t version; /* of the store */
         bool is_listed, is_done, is_in_use;

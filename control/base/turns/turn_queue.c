@@ -9,16 +9,18 @@
 
 #define SLICE_NS 2000000u
 
+TAILQ_HEAD(turn_items, turn_item);
+
 // It exists while a caller has items that wait.
 struct caller_queue {
         struct id_node node;
-        TAILQ_HEAD(, turn_item) items;
+        struct turn_items items;
         TAILQ_ENTRY(caller_queue) entry;
 };
 
 struct turn_queue {
-        TAILQ_HEAD(, turn_item) items; // of all callers, in the order of their arrival
-        TAILQ_HEAD(, caller_queue) rotation;
+        struct turn_items items; // of all callers, in the order of their arrival
+        TAILQ_HEAD(caller_queues, caller_queue) rotation;
         struct id_table callers;
         size_t count;
         uv_idle_t idle;   // active while items wait

@@ -18,7 +18,7 @@
 // A snapshot that is being made, for all with the same rights who come before the next change.
 struct making {
         struct read_job job;
-        LIST_HEAD(, subscriber) subscribers;
+        LIST_HEAD(subscriber_head, subscriber) subscribers;
         struct acl_identity *identity;
         uint64_t index;
         struct byte_buffer frames;

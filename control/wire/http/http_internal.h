@@ -113,7 +113,7 @@ struct http_body {
         char *data, *packed; // the second is NULL if gzip is not worth it
         size_t len, packed_len;
         bool has_begun, is_settled; // compressing; until it has settled, packed is a thread's
-        LIST_HEAD(, http_request) waiting;
+        LIST_HEAD(http_request_head, http_request) waiting;
 };
 
 // Reference-counted.

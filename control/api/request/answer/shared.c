@@ -22,8 +22,8 @@
 
 struct shared_answers {
         struct id_table by_hash;
-        TAILQ_HEAD(, shared_answer) by_use; // the least recently used first
-        size_t total;                       // bytes
+        TAILQ_HEAD(shared_answer_head, shared_answer) by_use; // the least recently used first
+        size_t total;                                         // bytes
         uint64_t seed;
         uint32_t seen[SEEN_SETS][SEEN_WAYS]; // hashes of questions that came once
         uint8_t next_seen[SEEN_SETS];

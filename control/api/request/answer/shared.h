@@ -34,7 +34,7 @@ struct shared_answer {
         void (*abandon)(struct shared_answer *answer); // nobody waits for it any more
         void (*destroy)(struct shared_answer *take_answer);
         bool is_made;
-        TAILQ_HEAD(, shared_waiter) waiters;
+        TAILQ_HEAD(shared_waiter_head, shared_waiter) waiters;
 
         // For shared.c.
         size_t ref_count, size;
