@@ -70,6 +70,7 @@ static void put_row(const struct read *read, struct byte_buffer *b, const void *
                 put_query(read, b, row.query);
                 break;
         case ROWS_NODE_DUMPS:
+        case ROWS_MEMBERS:
         case ROWS_NONE:
         case ROWS_COUNT:
                 break;

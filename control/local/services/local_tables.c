@@ -161,7 +161,7 @@ void local_drop_service_entry(struct local_state *local, struct local_service_en
         take_out(
             local, (void **)local->services, &local->service_count,
             search(local, local->service_count, service_id_at, entry->record->service.id, &found));
-        record_release(entry->record != NULL ? &entry->record->head : NULL);
+        record_release(&entry->record->head);
         json_decref(entry->definition);
         free(entry);
 }
