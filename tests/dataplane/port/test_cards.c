@@ -10,7 +10,8 @@
 #include "tests/dataplane/packet/frame_builder.h"
 #include "tests/dataplane/port/test_card.h"
 
-#define EACH_CARD(m)                                                                               \
+// Declares m.
+#define EACH_CARD()                                                                                \
         for (const struct card_model *m = card_models; m < card_models + card_model_count; m++)
 #define EXPECT(condition)                                                                          \
         cr_expect(condition, "%s: %s; %s", test_card.model->source, #condition, text)
@@ -141,7 +142,7 @@ static enum arrival solicit(const uint8_t address[16])
 
 Test(cards, answer_on_their_vector_paths_by_default_and_with_offloads_on_request)
 {
-        EACH_CARD(m)
+        EACH_CARD()
         {
                 struct build unsummed = query4("twelve bytes", 12);
                 uint8_t arp[42] = {0xff};
@@ -181,7 +182,7 @@ Test(cards, take_frames_of_their_largest_mtu_in_one_piece_and_refuse_a_larger)
         struct port_packet packets[PORT_BURST_MAX];
 
         memcpy(frame, query4("twelve bytes", 12).bytes, 54);
-        EACH_CARD(m)
+        EACH_CARD()
         {
                 const unsigned largest = m->true_max_mtu != 0 ? m->true_max_mtu
                                          : m->max_mtu != 0    ? m->max_mtu
@@ -211,7 +212,7 @@ static void expect_recovery(enum ethdev_fault fault, uint64_t faults)
 
 Test(cards, answer_again_after_their_events)
 {
-        EACH_CARD(m)
+        EACH_CARD()
         {
                 if (m->event == RTE_ETH_EVENT_UNKNOWN)
                         continue;
@@ -272,7 +273,7 @@ static void ask_for_seconds(unsigned seconds)
 
 Test(cards, are_reopened_when_their_queues_stop_without_an_event)
 {
-        EACH_CARD(m)
+        EACH_CARD()
         {
                 open_card(m, (struct ethdev_config){0});
                 ask_for_seconds(4);
