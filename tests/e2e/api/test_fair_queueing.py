@@ -21,15 +21,18 @@ class FairQueueing(e2e.TestCase):
 
     def served_before(self, agent, crowd, single):
         """How many of the crowd's requests are served before one that arrives after them all."""
-        links = [self.connect(agent, *caller) for caller in [crowd] * CROWD + [single]]
-        body = json.dumps([{"KV": {"Verb": "set", "Key": f"k{i}"}} for i in range(64)]).encode()
+        # The connection that was used last may still be first in epoll's list.
+        last = self.connect(agent, *single)
+        links = [self.connect(agent, *crowd) for _ in range(CROWD)] + [last]
         agent.process.send_signal(signal.SIGSTOP)
         try:
-            for link, token in links:
+            for number, (link, token) in enumerate(links):
+                body = json.dumps([{"KV": {"Verb": "set", "Key": f"k{i}", "Flags": number}} for i in range(64)]).encode()
                 link.request("PUT", "/v1/txn", body, {"X-Consul-Token": token})
         finally:
             agent.process.send_signal(signal.SIGCONT)
         *others, own = [json.load(link.getresponse())["Results"][0]["KV"]["ModifyIndex"] for link, _ in links]
+        self.assertEqual(len({*others, own}), len(links))
         return sum(index < own for index in others)
 
     def test_addresses_and_tokens_take_turns(self):
