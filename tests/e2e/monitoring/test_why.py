@@ -125,7 +125,7 @@ class Why(TestCase):
         self.assertEqual((result.returncode, report["Running"], report["Rung"]), (0, True, "sockets"), report)
         self.assertEqual({finding["Topic"] for finding in report["Findings"]},
                          {"rung", "rate", "AF_XDP", "DPDK", "huge pages", "limits", "clock", "disk", "names", "MTU", "ports",
-                          "HTTP", "cluster"})
+                          "files", "HTTP", "cluster"})
         self.assertIn("no Ethernet interface", result.stdout)
 
     def test_the_doctor_s_commands_fix_ports_in_use(self):
