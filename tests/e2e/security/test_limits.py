@@ -66,7 +66,8 @@ class Limits(TestCase):
             self.server.get("/v1/catalog/nodes")  # so that the answer is kept
         limit(self.server, request_limits={"mode": "enforcing", "read_rate": 0, "write_rate": 0})
         for agent in (self.server, self.client):
-            self.assertEqual(agent.get("/v1/catalog/nodes")[0], 429)
+            # A client answers other reads of the catalog from its copy.
+            self.assertEqual(agent.get("/v1/catalog/nodes" + "?consistent" * (agent is self.client))[0], 429)
             self.assertEqual(agent.request("PUT", "/v1/kv/k")[0], 503)
             self.assertEqual(agent.get("/v1/status/peers")[0], 200)
         with Plain(self.port) as rpc:
