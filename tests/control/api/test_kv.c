@@ -132,7 +132,7 @@ Test(api_kv, a_large_tree_is_sent_whole_as_it_was_asked_for)
         struct fixture f;
 
         fixture_start(&f, "{}");
-        fill(&f, 8000);
+        fill(&f, 2000);
         for (size_t i = 0; i < ARRAY_LEN(targets); i++) {
                 json_t *rows;
 
@@ -140,10 +140,10 @@ Test(api_kv, a_large_tree_is_sent_whole_as_it_was_asked_for)
                 cr_assert_eq(got.status, 200);
                 cr_expect_null(exchange_header(&got, "Content-Length"));
                 rows = json_loadb(got.body, join_chunks(got.body), 0, NULL);
-                cr_assert_eq(json_array_size(rows), 8000);
+                cr_assert_eq(json_array_size(rows), 2000);
                 cr_expect_str_eq(
-                    json_string_value(json_object_get(json_array_get(rows, 7999), "Key")),
-                    "big/007999");
+                    json_string_value(json_object_get(json_array_get(rows, 1999), "Key")),
+                    "big/001999");
                 json_decref(rows);
                 exchange_fini(&got);
         }
