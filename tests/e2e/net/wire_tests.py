@@ -56,17 +56,16 @@ class BasicWireTests:
         self.assertEqual(self.dig("web.service.consul", "A", "+tcp").data, ["192.0.2.7"])
 
     def test_a_capture_has_answers_the_slow_path_and_drops(self):
-        self.agent.register("aka", Address="node1.node.consul")
-        self.assertTrue(eventually(lambda: self.dig("aka.service.consul").data))
+        self.assertTrue(eventually(lambda: self.dig("node1.node.consul").data))
         with Capture(self.agent, "-count=1", f"name ~ nobody and server = {AGENT_IP6}") as fast, \
                 Capture(self.agent, "-count=1", f"slow and server = {AGENT_IP}") as slow, \
                 Capture(self.agent, "-count=1", "drop = bad_udp_length") as dropped:
             self.dig("nobody.service.consul", server=AGENT_IP6)
-            self.dig("aka.service.consul")
+            self.dig("web.connect.consul")  # workers leave the mesh's names to the control thread
             with self.client.entered(), Wire(self.interface) as wire:
                 wire.send(query4(self.agent.dns_port, length=999))
             self.assertRegex(fast.finish()[0], r"nobody.service.consul A -> NXDOMAIN .*lcore")
-            self.assertRegex(slow.finish()[0], CLIENT_IP + r":\d+ aka.* NOERROR node1.node.consul .*lcore")
+            self.assertRegex(slow.finish()[0], CLIENT_IP + r":\d+ web.connect.consul A -> NXDOMAIN .*lcore")
             self.assertRegex(dropped.finish()[0], f"{CLIENT_IP}:{CLIENT_PORT} web.* DROPPED bad_udp_length")
 
     def test_a_steady_load_is_answered(self):
