@@ -14,7 +14,7 @@ if(TARGET lictor)
     # Alone: each has an lcore that polls and a generator that wants the other CPU.
     set_tests_properties(e2e_net_${name} PROPERTIES
       LABELS e2e TIMEOUT 600 SKIP_RETURN_CODE 77 RUN_SERIAL ON
-      ENVIRONMENT "LICTOR_BINARY=$<TARGET_FILE:lictor>;PYTHONDONTWRITEBYTECODE=1")
+      ENVIRONMENT "LICTOR_BINARY=$<TARGET_FILE:lictor>;PYTHONDONTWRITEBYTECODE=1;PYTHONPATH=${CMAKE_CURRENT_SOURCE_DIR}/../lib")
   endforeach()
   # Their workers sleep.
   set_tests_properties(e2e_net_auto e2e_net_bfd e2e_net_networks PROPERTIES RUN_SERIAL OFF)

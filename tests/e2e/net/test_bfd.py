@@ -13,9 +13,9 @@ import time
 import unittest
 from unittest import mock
 
-from namespaces import AGENT_IP, DIES_WITH_TEST, Namespace, NamespaceAgent, PortAgent, cpus, need_root_or_skip, run, wait_for_wire
-import upgrading  # from ../lib, which namespaces has put on the path
+import upgrading
 from lictor_e2e import TestCase, eventually, main, need_programs
+from namespaces import AGENT_IP, DIES_WITH_TEST, Namespace, NamespaceAgent, PortAgent, cpus, need_root_or_skip, run, wait_for_wire
 from releases import needs_release, program_of
 from routers import FRR, Bird, Frr, Switch
 from test_af_xdp import lay_wire
