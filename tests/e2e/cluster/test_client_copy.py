@@ -219,7 +219,8 @@ class WithoutAcls(Case):
                 self.register("a", f"s{number}")
                 self.assertSame(client, f"/v1/health/service/s{number}")
                 self.assertEqual(client.dig_until(["10.0.0.1"], f"s{number}.service.consul").data, ["10.0.0.1"])
-                self.assertEqual(client.dig("none.service.consul").status, "NXDOMAIN")
+                # A miss is SERVFAIL until the copy is known to be current.
+                self.assertEqual(client.dig_until([], "none.service.consul").status, "NXDOMAIN")
 
 
 class WithAcls(Case):
