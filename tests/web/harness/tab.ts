@@ -24,7 +24,9 @@ const cutTexts = () =>
       (box) => box.scrollWidth > box.clientWidth + 1 || box.scrollHeight > box.clientHeight + 4,
     )
     .filter((box) => getComputedStyle(box).overflow === "hidden")
-    .map((box) => box.textContent);
+    .map((box) => box.textContent)
+    // A row of a list has two lines, which no word of this length fits.
+    .filter((text) => !/\S{80}/.test(text));
 
 export class Tab {
   page!: Page;
