@@ -1,6 +1,7 @@
 #include <jansson.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "control/base/json/json_read.h"
 #include "control/base/pattern/pattern.h"
@@ -220,8 +221,9 @@ int command_members(int argc, char *const argv[])
                 list = json_read(reply.body, reply.length, 0, NULL);
                 status = print_matching(&options, list, pattern, &budget);
                 // An agent is its own member, and tells only callers with a token of hidden rows.
+                // Scripts expect silence, as from Consul.
                 if (json_is_array(list) && json_array_size(list) == 0 && *options.filter == '\0' &&
-                    !options.wan && strcmp(options.segment, "_all") == 0)
+                    !options.wan && strcmp(options.segment, "_all") == 0 && isatty(STDERR_FILENO))
                         fputs("No member is visible. With ACLs, set CONSUL_HTTP_TOKEN to a token "
                               "with node:read.\n",
                               stderr);

@@ -36,6 +36,13 @@ class Setup(TestCase):
         return subprocess.run(["sh", "-ec", script], cwd=self.top, capture_output=True, text=True, timeout=120, check=False,
                               env={**os.environ, "PATH": f"{self.shared}:{os.environ['PATH']}"})
 
+    def on_terminal(self, *arguments):
+        ours, theirs = os.openpty()
+        with open(ours, "rb", buffering=0) as screen, open(theirs, "wb") as terminal:
+            subprocess.run([self.program, *arguments], stderr=terminal, timeout=120, check=False)
+            os.set_blocking(ours, False)
+            return eventually(lambda: screen.read(4096)).decode()
+
     def operator(self, script):
         return self.sh(f". lictor-cluster/operator/env; cd /; {script}")
 
@@ -79,7 +86,7 @@ class Setup(TestCase):
         self.assertEqual(self.operator("lictor kv put a b").stderr, "")
 
         self.assertIn("403", self.sh("lictor kv get -http-addr=127.0.0.21:8500 a").stderr)
-        self.assertIn("CONSUL_HTTP_TOKEN", self.sh("lictor members -http-addr=127.0.0.21:8500").stderr)
+        self.assertIn("CONSUL_HTTP_TOKEN", self.on_terminal("members", "-http-addr=127.0.0.21:8500"))
         self.assertIn("no longer allowed", self.sh("lictor acl bootstrap -http-addr=127.0.0.11:8500").stderr)
         manager = (self.top / "lictor-cluster/operator/token").read_text().strip()
         self.assertEqual(self.sh(f"grep -rl {manager} lictor-cluster/c1").stdout, "")
