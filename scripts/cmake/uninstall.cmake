@@ -13,7 +13,7 @@ foreach(manifest IN LISTS manifests)
     execute_process(COMMAND rm -f "$ENV{DESTDIR}${path}" COMMAND_ERROR_IS_FATAL ANY)
     # Lictor's own folders go with their last file.
     cmake_path(GET path PARENT_PATH folder)
-    while(folder MATCHES "/(include|share|doc)/(lib)?lictor[^/]*(/[^/]+)?$")
+    while(folder MATCHES "/(include|share|doc)/(lib)?lictor[^/]*(/[^/]+)*$")
       execute_process(COMMAND rmdir "$ENV{DESTDIR}${folder}" ERROR_QUIET)
       cmake_path(GET folder PARENT_PATH folder)
     endwhile()
