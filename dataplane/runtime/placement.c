@@ -28,7 +28,9 @@ static void list_demands(struct placement *p, const struct runtime_config *confi
                     (unsigned)config->listen_count * config->socket_worker_count, CPU_ANY_NODE};
                 return;
         }
-        for (size_t i = 0; i < config->port_count && i < RUNTIME_PORT_MAX; i++)
+        if (config->port_count > RUNTIME_PORT_MAX)
+                return; // the check of the settings refuses them
+        for (size_t i = 0; i < config->port_count; i++)
                 p->ports[p->port_count++] = (struct cpu_demand){
                     config->ports[i].queue_count, device_node(config->ports[i].bond.member_count > 0
                                                                   ? config->ports[i].bond.members[0]
