@@ -272,6 +272,7 @@ static void deliver(struct cached_token *token)
         token->is_delivering = true;
         while (token->fetch == NULL && (wait = TAILQ_FIRST(&token->waits)) != NULL) {
                 // It has joined a fetch that may have come before a change which it knows of.
+                // NOLINTNEXTLINE(clang-analyzer-unix.Malloc): the one freed below has left the list
                 if (token->identity != NULL && wait->announced_index > token->known_index &&
                     cache->announced_index > token->known_index && begin_fetch(cache, token))
                         break;
