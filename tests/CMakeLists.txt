@@ -7,7 +7,8 @@ add_compile_options("$<$<CONFIG:RelWithDebInfo>:-O1;-g1>")
 include(CheckLinkerFlag)
 check_linker_flag(C -fuse-ld=mold LICTOR_HAS_MOLD)
 if(LICTOR_HAS_MOLD)
-  add_link_options(-fuse-ld=mold)
+  # With some layouts, mold 1.10 begins RELRO in a page that is not mapped, and the test cannot start.
+  add_link_options(-fuse-ld=mold LINKER:-z,norelro)
 endif()
 add_link_options(-fno-lto)
 
