@@ -66,7 +66,7 @@ static void examine_settings_folder(struct doctor_file *file)
                 file_access_explain(file->path, -errno, file->problem, sizeof(file->problem));
                 return;
         }
-        snprintf(pattern, sizeof(pattern), "%s/*.{hcl,json}", file->path);
+        snprintf(pattern, sizeof(pattern), "%.511s/*.{hcl,json}", file->path);
         if (glob(pattern, GLOB_BRACE | GLOB_NOESCAPE | GLOB_PERIOD, NULL, &found) != 0)
                 return;
         for (size_t i = 0; i < found.gl_pathc && *file->problem == '\0'; i++) {
